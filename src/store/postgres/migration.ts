@@ -4,6 +4,7 @@ import { DOCUMENTS } from './documents.sql.ts';
 import { HISTORY } from './history.sql.ts';
 import { RULE } from './rule.sql.ts';
 import { TABLES } from './tables.sql.ts';
+import { TREE } from './tree.sql.ts';
 import type { Session } from './connection.ts';
 import { identifier, literal } from './literal.ts';
 
@@ -12,9 +13,15 @@ interface Migration {
   readonly sql: string;
   /** The lowest version that a build must know to serve the schema from then on. */
   readonly minimum: number;
+  /** The checksum that it was released with, when it still contained the rule of its time. */
+  readonly checksum?: string;
 }
 
-const MIGRATIONS: readonly Migration[] = [{ sql: DOCUMENTS + HISTORY + TABLES + RULE, minimum: 1 }];
+/** Only the newest step contains the rule, which replaces that of all steps before it. */
+const MIGRATIONS: readonly Migration[] = [
+  { sql: DOCUMENTS + HISTORY + TABLES, minimum: 1, checksum: 'cb98397444f296ed' },
+  { sql: TREE + RULE, minimum: 1 },
+];
 
 /** The version of the schema that this build makes. */
 export const NEWEST = MIGRATIONS.length;
@@ -153,6 +160,6 @@ function qualified(schema: string, names: readonly string[]): string {
   return names.map((name) => `${identifier(schema)}.${name}`).join();
 }
 
-function checksumOf({ sql }: Migration): string {
-  return createHash('sha256').update(sql).digest('hex').slice(0, 16);
+function checksumOf({ sql, checksum }: Migration): string {
+  return checksum ?? createHash('sha256').update(sql).digest('hex').slice(0, 16);
 }

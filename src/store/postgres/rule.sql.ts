@@ -1,16 +1,9 @@
 /**
  * The judgement of a record: the rule of {@link ../replicated/rule.ts} in SQL. The claims come in the form of
- * {@link ./judgement.ts}.
+ * {@link ./judgement.ts}. These functions hold no data, so the newest step of the schema replaces them all.
  */
 export const RULE = `
--- What the units of the open segment have changed, and at which position.
-CREATE TABLE changed_aspect (aspect text COLLATE "C" PRIMARY KEY, at bigint NOT NULL);
-CREATE TABLE changed_span (
-  network text COLLATE "C", ip inet, end_ip inet, at bigint NOT NULL, PRIMARY KEY (network, ip, end_ip)
-);
-CREATE INDEX changed_range ON changed_span (network) WHERE ip <> end_ip;
-
-CREATE FUNCTION holds(claim jsonb, decided bigint, claims jsonb) RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION holds(claim jsonb, decided bigint, claims jsonb) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   kind text := claim->>0;
   net text := claim->>1;
@@ -60,7 +53,7 @@ BEGIN
   END CASE;
 END $$;
 
-CREATE FUNCTION apply(event jsonb) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION apply(event jsonb) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE kept jsonb := '{}';
 BEGIN
   INSERT INTO history SELECT (jsonb_populate_record(NULL::history, event || jsonb_build_object('recorded', now()))).*;
@@ -115,14 +108,14 @@ BEGIN
 END $$;
 
 -- Before the first segment, the state is what a migration puts; of one that was interrupted, it begins anew.
-CREATE FUNCTION clear_state() RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION clear_state() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   IF EXISTS (SELECT FROM network) OR EXISTS (SELECT FROM container) OR EXISTS (SELECT FROM account) THEN
     TRUNCATE network, container, reservation, allocation, account;
   END IF;
 END $$;
 
-CREATE FUNCTION add_state(events jsonb) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION add_state(events jsonb) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO network SELECT * FROM jsonb_populate_recordset(NULL::network, events->'network_added');
   INSERT INTO container SELECT * FROM jsonb_populate_recordset(NULL::container, events->'container_added');
@@ -133,7 +126,7 @@ END $$;
 
 -- The same as judge() in one statement, for units that each allocate one address and have neither address nor owner in common:
 -- the outcome of one does not depend on another. Their claims are [same, take, own vm].
-CREATE FUNCTION judge_apart(units jsonb, since bigint, OUT outcome text) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION judge_apart(units jsonb, since bigint, OUT outcome text) LANGUAGE plpgsql AS $$
 BEGIN
   WITH judged AS MATERIALIZED (
     SELECT place, row, value->3->0->>'actor' AS actor, decided >= since
@@ -157,7 +150,7 @@ BEGIN
 END $$;
 
 -- Returns a character for each unit: 1 if it took effect, otherwise 0. Positions are those of units.
-CREATE FUNCTION judge(units jsonb, since bigint, record bigint) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION judge(units jsonb, since bigint, record bigint) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   outcome text := '';
   unit jsonb; claims jsonb; part jsonb; decided bigint; is_admitted boolean;

@@ -1,4 +1,4 @@
-/** The state as tables that people may read. Whatever they contain took effect on every node. */
+/** Step 1 of the schema: the state as tables that people may read. Whatever they contain took effect on every node. */
 export const TABLES = `
 CREATE TYPE span_of_inet AS RANGE (subtype = inet);
 CREATE TYPE span_of_text AS RANGE (subtype = text, collation = "C");
@@ -11,27 +11,10 @@ CREATE TABLE network (
   name text, description text, tags text[],
   strategy text NOT NULL,
   ranges text[], excluded text[],
-  cooldown_seconds bigint, sticky_seconds bigint, cooldown_policy text, status text NOT NULL, unique_mac boolean,
-  max_addresses bigint, max_prefixes bigint, pools jsonb, meta jsonb,
-  created_at timestamptz NOT NULL, created_by text, updated_at timestamptz NOT NULL,
+  cooldown_seconds bigint, sticky_seconds bigint, cooldown_policy text, drain boolean, unique_mac boolean,
+  created_at timestamptz NOT NULL, updated_at timestamptz NOT NULL,
   CONSTRAINT networks_of_a_vrf_do_not_overlap
     EXCLUDE USING gist (span_of_text(vrf, vrf, '[]') WITH &&, (cidr::inet) inet_ops WITH &&)
-);
-
-CREATE TABLE container (
-  id text COLLATE "C" PRIMARY KEY,
-  vrf text COLLATE "C" NOT NULL,
-  cidr cidr NOT NULL,
-  name text, description text, tags text[], status text NOT NULL, meta jsonb,
-  created_at timestamptz NOT NULL, created_by text, updated_at timestamptz NOT NULL,
-  UNIQUE (vrf, cidr)
-);
-
-CREATE TABLE account (
-  key text COLLATE "C" PRIMARY KEY,
-  name text, provider text, external_id text, description text,
-  platform text, tier text, environment text, regions text[],
-  created_at timestamptz NOT NULL, updated_at timestamptz NOT NULL
 );
 
 CREATE TABLE reservation (
@@ -53,7 +36,7 @@ CREATE TABLE allocation (
   id text COLLATE "C" NOT NULL,
   has_own_id boolean NOT NULL, -- otherwise derived from address and time
   hostname text, mac text COLLATE "C", description text, tags text[],
-  expires_at timestamptz, ttl bigint, prefix_length int, missing_since timestamptz, host text, migrating_to text, meta jsonb,
+  expires_at timestamptz, ttl bigint, prefix_length int, missing_since timestamptz, host text, migrating_to text,
   allocated_at timestamptz NOT NULL, updated_at timestamptz NOT NULL,
   PRIMARY KEY (vrf, ip),
   CONSTRAINT addresses_have_no_mask CHECK (ip <= end_ip AND family(ip) = family(end_ip)
@@ -66,26 +49,27 @@ CREATE UNIQUE INDEX allocation_key ON allocation (key, network) WHERE vm_id = ''
 CREATE UNIQUE INDEX allocation_own_id ON allocation (id) WHERE has_own_id;
 CREATE INDEX allocation_mac ON allocation (mac, network) WHERE mac IS NOT NULL;
 
+-- What the units of the open segment have changed, and at which position.
+CREATE TABLE changed_aspect (aspect text COLLATE "C" PRIMARY KEY, at bigint NOT NULL);
+CREATE TABLE changed_span (
+  network text COLLATE "C", ip inet, end_ip inet, at bigint NOT NULL, PRIMARY KEY (network, ip, end_ip)
+);
+CREATE INDEX changed_range ON changed_span (network) WHERE ip <> end_ip;
+
 COMMENT ON TABLE network IS 'Networks with their settings; maintained by ippool';
 COMMENT ON TABLE allocation IS 'Allocated addresses and ranges with their owners; maintained by ippool';
-COMMENT ON COLUMN network.meta IS 'Metadata by name, such as role, site, vlan, account, and labels; NULL: none';
-COMMENT ON COLUMN network.created_by IS 'Who has added it, if it was somebody with a name';
-COMMENT ON COLUMN allocation.meta IS 'Role, purpose, environment, and labels; NULL: none';
-COMMENT ON TABLE container IS 'Blocks that networks are carved from; what lies in them follows from the addresses. Maintained by ippool';
-COMMENT ON COLUMN container.meta IS 'As of a network';
-COMMENT ON TABLE account IS 'What the account of a network stands for; maintained by ippool';
 COMMENT ON TABLE reservation IS 'Reserved addresses; maintained by ippool';
 
 -- The views are an interface: later versions add columns at their end, and change nothing else.
 CREATE VIEW v_address AS
   SELECT a.ip, a.end_ip, n.name AS network_name, n.cidr, a.vrf, a.vm_id, a.nic, a.hostname, a.mac, a.description, a.tags,
-      a.allocated_at, a.updated_at, a.expires_at, a.host, a.id, a.network, a.meta AS metadata, n.meta AS network_metadata
+      a.allocated_at, a.updated_at, a.expires_at, a.host, a.id, a.network
     FROM allocation AS a JOIN network AS n ON n.id = a.network;
 COMMENT ON VIEW v_address IS 'Allocated addresses with their networks';
 
 CREATE VIEW v_network_usage AS
   SELECT n.id AS network, n.name, n.vrf, n.cidr, 2::numeric ^ (CASE family(n.cidr) WHEN 4 THEN 32 ELSE 128 END - masklen(n.cidr)) AS size,
-      u.allocations, u.addresses, n.meta AS metadata, n.created_by
+      u.allocations, u.addresses
     FROM network AS n, LATERAL (
       SELECT count(*) AS allocations, coalesce(sum(CASE WHEN a.prefix_length IS NULL THEN a.end_ip - a.ip + 1
           ELSE 2::numeric ^ (CASE family(a.ip) WHEN 4 THEN 32 ELSE 128 END - a.prefix_length) END), 0) AS addresses
@@ -102,11 +86,7 @@ BEGIN
 END $$;
 CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON network FOR EACH STATEMENT
   WHEN (current_setting('ippool.writes', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION refuse_write();
-CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON container FOR EACH STATEMENT
-  WHEN (current_setting('ippool.writes', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION refuse_write();
 CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON reservation FOR EACH STATEMENT
-  WHEN (current_setting('ippool.writes', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION refuse_write();
-CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON account FOR EACH STATEMENT
   WHEN (current_setting('ippool.writes', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION refuse_write();
 CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON allocation FOR EACH STATEMENT
   WHEN (current_setting('ippool.writes', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION refuse_write();

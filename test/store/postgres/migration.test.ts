@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { Pool } from '../../../src/pool/pool.ts';
+import { familiesOf } from '../../support/families.ts';
+import { missingPostgres } from '../../support/postgres-programs.ts';
+import { Site } from './site.ts';
+
+describe('a database with step 1 of the schema', { skip: missingPostgres() }, () => {
+  let site: Site;
+  const rows = async (text: string) => (await site.postgres.sql(text)).map((row) => Object.values(row).join(' '));
+
+  before(async () => {
+    site = await Site.start();
+    const dump = readFileSync(new URL('fixture-1.sql', import.meta.url), 'utf8');
+    // PostgreSQL 13 has no multiranges, and later versions choose the same names by themselves.
+    await site.postgres.sql(dump.replaceAll(/,\s+multirange_type_name = [\w.]+/g, ''));
+    for (const engine of [site.engine('ippool'), site.engine('fresh')])
+      await engine.open().finally(() => engine.close());
+  });
+  after(() => site.stop());
+
+  it('keeps its networks and addresses, and accepts more', async (t) => {
+    const families = familiesOf(new Pool());
+    const store = site.store(t, { schema: 'ippool', families });
+    await store.open(({ events }) => {
+      for (const event of events) families.apply(event);
+    });
+    const event = {
+      type: 'ip_allocated',
+      network: 'default',
+      vm_id: 'vm3',
+      nic: '',
+      at: 1,
+      actor: 'test',
+      request_id: 'r',
+    } as const;
+    await assert.rejects(store.commit([{ ...event, ip: '10.1.0.7' }]), { code: 'conflict' });
+    await store.commit([{ ...event, ip: '10.1.0.8' }]);
+    assert.deepEqual(
+      await rows(
+        'SELECT ip, vm_id, status FROM ippool.v_address AS a JOIN ippool.network AS n ON n.id = a.network ORDER BY ip',
+      ),
+      ['10.1.0.7 vm1 active', '10.1.0.8 vm3 active', 'fd00:1::7 vm2 deprecated'],
+    );
+  });
+
+  it('accepts a network without a status, as a node of that release writes it', async () => {
+    const times = { created_at: 'now', updated_at: 'now' };
+    const event = {
+      type: 'network_added',
+      id: 'old',
+      vrf: 'default',
+      cidr: '10.9.0.0/24',
+      strategy: 'lowest',
+      drain: true,
+      ...times,
+    };
+    const added = `BEGIN; SET search_path = ippool; SELECT begin_change(NULL, NULL), add_month(now()), apply('${JSON.stringify(event)}')`;
+    assert.deepEqual(await rows(`${added}; SELECT status FROM network WHERE id = 'old'`), ['deprecated']);
+  });
+
+  it('ends up with the columns and functions of a new database', async () => {
+    const shapeOf = (schema: string) =>
+      rows(String.raw`SELECT table_name || '.' || column_name AS name, data_type || is_nullable FROM information_schema.columns
+          WHERE table_schema = '${schema}' AND table_name NOT LIKE 'history\_%'
+        UNION SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = '${schema}'::regnamespace ORDER BY 1, 2`);
+    assert.deepEqual(await shapeOf('ippool'), await shapeOf('fresh'));
+  });
+
+  it('has the checksums that were released: a change of the SQL needs a new step', async () => {
+    assert.deepEqual(await rows('SELECT checksum FROM ippool.schema_info ORDER BY version'), [
+      'cb98397444f296ed',
+      'a0313c69666203e4',
+    ]);
+  });
+});
