@@ -16,10 +16,10 @@ export function unitsText(units: readonly Unit[]): string {
   const ids = new AllocationIds();
   const all = units.map(({ on, claims, changes, events }) => {
     const rows = events.flatMap((event): object[] => {
-      const at = timeOf(event.at);
       // Of other families, the tables have only accounts and the history.
-      if (!isPoolEvent(event)) return [{ type: event.type, at, actor: event.actor, ...accountOf(event) }];
-      return 'network' in event ? [{ ...rowOf(event, ids), at }] : [];
+      if (!isPoolEvent(event))
+        return [{ type: event.type, at: timeOf(event.at), actor: event.actor, ...accountOf(event) }];
+      return 'network' in event ? [rowOf(event, ids)] : [];
     });
     return [on, claims.flatMap((claim) => claimOf(claim, ids)), changes, rows];
   });
@@ -98,19 +98,26 @@ function ownOf(space: string, key: string, ids: AllocationIds): readonly string[
 
 /** An event with the columns of the row that it leads to. */
 function rowOf(event: PoolEvent, ids: AllocationIds): object {
-  return { vrf: DEFAULT_VRF, ...event, ...columnsOf(event, ids) };
+  const at = timeOf(event.at);
+  // Several times faster than a spread that adds members.
+  return Object.assign({ vrf: DEFAULT_VRF }, event, columnsOf(event, ids, at), { at });
 }
 
-function columnsOf(event: PoolEvent, ids: AllocationIds): object {
+/** @param now the time of the event as text */
+function columnsOf(event: PoolEvent, ids: AllocationIds, now: string | undefined): object {
   switch (event.type) {
     case 'ip_allocated': {
-      const allocated_at = timeOf(event.allocated_at ?? event.at);
-      return { ...placeOf(event), id: ids.ofEvent(event), has_own_id: event.id !== undefined, allocated_at };
+      const allocated_at = timeOf(event.allocated_at) ?? now;
+      return Object.assign(placeOf(event, now), {
+        id: ids.ofEvent(event),
+        has_own_id: event.id !== undefined,
+        allocated_at,
+      });
     }
     case 'ip_updated':
     case 'ip_adopted':
     case 'ip_released':
-      return placeOf(event);
+      return placeOf(event, now);
     case 'network_added':
     case 'container_added': {
       const { at, created_at = at, updated_at = at } = event;
@@ -119,13 +126,13 @@ function columnsOf(event: PoolEvent, ids: AllocationIds): object {
     }
     case 'network_updated':
     case 'container_updated':
-      return { id: event.network, status: statusOf(event), updated_at: timeOf(event.at) };
+      return { id: event.network, status: statusOf(event), updated_at: now };
     case 'network_removed':
     case 'container_removed':
       return { id: event.network };
     case 'networks_reshaped': {
-      const { network: id, merged = [], vrf: from = DEFAULT_VRF, to_vrf: vrf = from, at } = event;
-      const times = { created_at: timeOf(at), updated_at: timeOf(at), created_by: creatorOf(event) };
+      const { network: id, merged = [], vrf: from = DEFAULT_VRF, to_vrf: vrf = from } = event;
+      const times = { created_at: now, updated_at: now, created_by: creatorOf(event) };
       const parts = event.parts.map((part) => ({ vrf, ...part, id: part.network, status: statusOf(part), ...times }));
       return { id, before: [id, ...merged], parts };
     }
@@ -139,10 +146,18 @@ function columnsOf(event: PoolEvent, ids: AllocationIds): object {
   }
 }
 
-function placeOf(event: Extract<PoolEvent, Attributes & { readonly ip: string; readonly nic: string; at: number }>) {
-  const { ip, end_ip = ip, at, expires_at, missing_since } = event;
-  const times = { updated_at: timeOf(at), expires_at: timeOf(expires_at), missing_since: timeOf(missing_since) };
-  return { end_ip, ...times, allocated_at: undefined };
+function placeOf(
+  event: Extract<PoolEvent, Attributes & { readonly ip: string; readonly nic: string; at: number }>,
+  updated_at: string | undefined,
+) {
+  const { ip, end_ip = ip, expires_at, missing_since } = event;
+  return {
+    end_ip,
+    updated_at,
+    expires_at: timeOf(expires_at),
+    missing_since: timeOf(missing_since),
+    allocated_at: undefined,
+  };
 }
 
 function timeOf(ms: number | undefined): string | undefined {

@@ -1,9 +1,16 @@
-import { escapeIdentifier, escapeLiteral } from 'pg';
+import { escapeIdentifier } from 'pg';
 
 // Values in the text of a statement: see Session.query.
 
 export const identifier = escapeIdentifier;
-export const literal = escapeLiteral;
+
+/**
+ * An escape string constant, which means the same whatever `standard_conforming_strings` is (PostgreSQL manual, 4.1.2.2).
+ * The `escapeLiteral` of pg appends character by character, which is slow for the 30 KB of a record.
+ */
+export function literal(text: string): string {
+  return ` E'${text.replaceAll(/['\\]/g, '$&$&')}'`;
+}
 
 export function bytes(value: string | Buffer): string {
   return `E'\\\\x${Buffer.from(value).toString('hex')}'::bytea`; // whatever standard_conforming_strings is
