@@ -3,6 +3,7 @@ import type { Options } from '../options.ts';
 import type { Servers } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
+import { measureRequests, type RequestCost } from './requests.ts';
 
 const CONTAINER = '10.0.0.0/8';
 const FIRST = 10 * 2 ** 24;
@@ -18,9 +19,10 @@ export interface PageFigures {
   readonly free: Spread;
   /** Milliseconds that the event loop was blocked at most, while these pages were made. */
   readonly hold: number;
+  readonly requests: readonly RequestCost[];
 }
 
-/** Lists parts of a container that is full of networks at its beginning, over HTTP. */
+/** Lists parts of a container that is full of networks at its beginning, and then carves from it, over HTTP. */
 export async function measurePages(
   servers: Servers,
   { children, rounds, quick }: Options,
@@ -51,7 +53,9 @@ export async function measurePages(
     }
     const hold = await server.longestHold();
     const [free = spreadOf([]), ...tree] = times.map(spreadOf).reverse();
-    return { tree: tree.reverse(), free, hold };
+    progress('carving and allocating over HTTP');
+    const requests = await measureRequests(connection, 'all', quick ? 1 : 4 * rounds);
+    return { tree: tree.reverse(), free, hold, requests };
   } finally {
     connection.close();
     await server.stop();

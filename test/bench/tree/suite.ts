@@ -41,6 +41,12 @@ function tables({ children, carve, pages }: Result): Table[] {
       ],
     },
     {
+      title: `Carving a /30 beside ${count} others: the whole request, with HTTP and the journal`,
+      head: ['', 'CPU µs of the server', '÷ allocation'],
+      rows: pages.requests.map(({ name, cpu, ratio }) => [name, formatSpread(cpu, 0), formatSpread(ratio, 2)]),
+      notes: ['One connection. An allocation is POST /api/v1/allocations.'],
+    },
+    {
       title: `Pages of 1,000 entries of ${count} networks, over HTTP`,
       head: ['', 'CPU ms of the server'],
       rows: [
