@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { fromCondaForge } from './conda.ts';
 import { libraries } from './libraries.ts';
 import { unpacked } from './debian.ts';
 import { missingProgram, missingTools } from './tools.ts';
@@ -11,22 +13,38 @@ const PACKAGES = [
   ...['libgssapi-krb5-2', 'libkrb5-3', 'libk5crypto3', 'libkrb5support0', 'libkeyutils1'],
 ];
 
-/** Set by ../store/postgres/versions.ts: the folder with bin, lib, and share of the version to test with. */
-const OTHER = process.env.POSTGRES_PROGRAMS;
+/** The supported versions besides 15, which Debian 12 has. */
+export const POSTGRES_VERSIONS: Readonly<Record<string, string>> = {
+  13: '13.23',
+  14: '14.23',
+  16: '16.14',
+  17: '17.10',
+  18: '18.6',
+};
 
-/** The newest installed version; otherwise that of Debian, unpacked into a folder that its user can read. */
+/** Downloads the major version that POSTGRES_VERSION names, if it is set. @returns the folder with bin, lib, and share */
+export function requestedPostgres(): string | undefined {
+  const major = process.env.POSTGRES_VERSION;
+  if (major === undefined) return undefined;
+  const version = POSTGRES_VERSIONS[major];
+  if (version === undefined)
+    throw new Error(`PostgreSQL ${major} is not one of ${Object.keys(POSTGRES_VERSIONS).join(', ')}`);
+  return fromCondaForge('postgresql', version);
+}
+
+/** The requested version, the newest installed one, or that of Debian. Downloads are copied to a folder that its user can read. */
 export function postgresPrograms(folder: string): { readonly bin: string; readonly env: NodeJS.ProcessEnv } {
-  if (OTHER !== undefined) {
-    const root = join(folder, 'postgres-programs');
-    cpSync(OTHER, root, { recursive: true, verbatimSymlinks: true });
-    return { bin: join(root, 'bin'), env: { LD_LIBRARY_PATH: join(root, 'lib') } };
+  const root = join(folder, 'postgres-programs');
+  const requested = requestedPostgres();
+  if (requested !== undefined) {
+    execFileSync('cp', ['--archive', requested, root]);
+    return { bin: join(root, 'bin'), env: {} };
   }
   const versions = existsSync(INSTALLED) ? readdirSync(INSTALLED).sort((a, b) => Number(b) - Number(a)) : [];
   for (const version of versions) {
     const bin = join(INSTALLED, version, 'bin');
     if (['initdb', 'postgres', 'psql', 'pgbench'].every((name) => existsSync(join(bin, name)))) return { bin, env: {} };
   }
-  const root = join(folder, 'postgres-programs');
   cpSync(join(unpacked(PACKAGES), 'usr'), join(root, 'usr'), { recursive: true, verbatimSymlinks: true });
   return { bin: join(root, 'usr/lib/postgresql/15/bin'), env: libraries(root) };
 }
@@ -38,7 +56,7 @@ export function postgresPrograms(folder: string): { readonly bin: string; readon
  */
 export function missingPostgres(): string | false {
   const missing = missingTools({ setpriv: 'util-linux', unshare: 'util-linux' });
-  if (missing !== false || OTHER !== undefined || existsSync(INSTALLED)) return missing;
+  if (missing !== false || requestedPostgres() !== undefined || existsSync(INSTALLED)) return missing;
   return missingProgram(
     () => unpacked(PACKAGES),
     'PostgreSQL missing: apt-get install --no-install-recommends postgresql',

@@ -1,5 +1,6 @@
 import { etcdBinary } from '../../support/etcd-binary.ts';
 import { pgBouncerPrograms } from '../../support/pgbouncer.ts';
+import { requestedPostgres } from '../../support/postgres-programs.ts';
 import type { Cluster } from './cluster.ts';
 import { EtcdCluster } from './etcd/cluster.ts';
 import { KILLS } from './etcd/kills.ts';
@@ -35,7 +36,10 @@ export const SUITES = {
   },
   postgres: {
     faults: [...NODES, ...SERVER, ...BOUNCER, ...FAILOVER, ...STATEMENTS, ...OTHERS, ...CLOCK, ...LATE],
-    prepare: pgBouncerPrograms,
+    prepare: () => {
+      pgBouncerPrograms();
+      requestedPostgres();
+    },
     start: (program) => PostgresCluster.start(program),
   },
 } as const satisfies Record<string, Suite>;
