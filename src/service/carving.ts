@@ -147,7 +147,8 @@ export class Carving {
       (name === undefined ? undefined : visibility.findBlock(scope, name, container.vrf));
     if (!found) return undefined;
     const isSame = found.kind === kind && found.cidr.prefixLength === prefixLength && found.vrf === container.vrf;
-    if (isSame && (cidr ? cidr.base === found.cidr.base : contains(container.cidr, found.cidr))) return found;
+    const isInside = found !== container && contains(container.cidr, found.cidr);
+    if (isSame && isInside && (!cidr || cidr.base === found.cidr.base)) return found;
     const wanted = cidr ? formatCidr(cidr) : `a /${prefixLength} in ${container.cidrText}`;
     const field = found.id === id ? 'Idempotency-Key' : 'name';
     const what = `${field} ${field === 'name' ? `${name} ` : ''}is that of ${found.kind} ${found.id} (${found.cidrText}) already`;

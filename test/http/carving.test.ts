@@ -40,6 +40,15 @@ describe('carving', () => {
     assert.equal(body.length, 10);
   });
 
+  it('mistakes neither the container nor a network outside it for a child of the same name', async () => {
+    const { carve } = await startContainer('10.0.0.0/16');
+    assertError(await carve({ kind: 'container', prefix_length: 16, name: 'all' }), 409, 'network_exists', 'name');
+    await carve({ kind: 'container', cidr: '10.0.1.0/24', name: 'inner' });
+    const outside = { cidr: '10.0.2.0/24', name: 'web' };
+    await carve(outside);
+    assertError(await carve(outside, 'inner'), 409, 'network_exists', 'name');
+  });
+
   it('gets the same networks again, by name or by key', async () => {
     const { carve, site, get, remove, post } = await startContainer('10.0.0.0/16');
     const first = await carve({ prefix_length: 24, name: 'web' });
