@@ -74,7 +74,9 @@ it(`carves all or nothing, and the same again for the same name, as a list of bl
     for (const cidr of WHOLE) learn(await site.add(cidr, { kind: 'container', vrf }));
   let wish = wishOf(random, known);
   const seen = { carved: 0, repeated: 0, partly: 0, full: 0, taken: 0, invalid: 0, misnamed: 0 };
-  for (let step = 0; step < 1500; step++) {
+  // Some seeds need longer to reach the rare outcomes.
+  for (let step = 0; step < 1000 || Object.values(seen).some((times) => times < 5); step++) {
+    assert.ok(step < 20_000, JSON.stringify(seen));
     if (random.below(3) === 0) {
       const block = random.pick(known);
       if (known.indexOf(block) < 4) continue;
@@ -150,8 +152,4 @@ it(`carves all or nothing, and the same again for the same name, as a list of bl
   const { body } = await site.get<Network[]>('/networks?tree=true&limit=10000');
   const ids = body.map(({ id }) => id).filter((id) => id !== 'default');
   assert.deepEqual(ids.sort(), known.map(({ id }) => id).sort());
-  assert.ok(
-    Object.values(seen).every((times) => times > 5),
-    JSON.stringify(seen),
-  );
 });
