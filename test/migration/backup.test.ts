@@ -10,20 +10,26 @@ import { missingEtcd } from '../support/etcd-binary.ts';
 import { missingPostgres } from '../support/postgres-programs.ts';
 import { startServer } from '../support/server.ts';
 import { Site } from '../store/postgres/site.ts';
-import { FIXTURE, FIXTURE_SUMMARY, FIXTURE_TOKEN } from '../store/backup/fixture.ts';
+import { FIXTURE, FIXTURE_SUMMARY, FIXTURE_TIME, FIXTURE_TOKEN } from '../store/backup/fixture.ts';
 
 interface Shown {
   readonly position: string;
   readonly history: number;
 }
 
-/** In the process of a command: its clock is a minute ahead. */
-const CLOCK = 'const right = Date.now; Date.now = () => right() + 60_000;';
-const AHEAD = { NODE_OPTIONS: `--import "data:text/javascript,${encodeURIComponent(CLOCK)}"` };
+/** Sets the clock of a process to the day of the fixture, whose leases and history have expired since. */
+const SHIFT_MS = FIXTURE_TIME - Date.now();
+const env = shiftedClock(SHIFT_MS);
+const AHEAD = shiftedClock(SHIFT_MS + 60_000);
+
+function shiftedClock(ms: number) {
+  const script = `const right = Date.now; Date.now = () => right() + ${ms};`;
+  return { NODE_OPTIONS: `--import "data:text/javascript,${encodeURIComponent(script)}"` };
+}
 
 /** Runs a command that must succeed. Returns its JSON: the checksums, and the rest. */
 async function run(...words: string[]) {
-  const { code, stdout, stderr } = await runCli([...words, '--json'], { timeout: 60_000 });
+  const { code, stdout, stderr } = await runCli([...words, '--json'], { env });
   assert.equal(code, 0, stderr);
   const {
     file: _,
@@ -70,7 +76,7 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
       const offline = await run('backup', join(dir, 'offline.gz'), ...place());
       assert.deepEqual([offline.summary, offline.history], [FIXTURE_SUMMARY, 19], 'a backup without a service');
 
-      const server = await startServer({ args: [...place(), ...args] });
+      const server = await startServer({ args: [...place(), ...args], env });
       t.after(() => server.kill('SIGKILL'));
       const client = new Client({ server: server.url, token: FIXTURE_TOKEN });
       const past = await audited(client);
@@ -80,7 +86,7 @@ describe('a restored backup', { skip: missingPostgres() || missingEtcd() }, () =
       assert.equal((await client.history({ ip: '172.16.0.2' })).length, 1);
 
       const at = ['--port', new URL(server.url).port, '--token', FIXTURE_TOKEN];
-      const examined = await runCli(['doctor', ...place(), ...at]);
+      const examined = await runCli(['doctor', ...place(), ...at], { env });
       assert.equal(examined.code, 0, examined.stdout + examined.stderr);
       if (args.length > 0) {
         assert.match(examined.stdout, /^ok +Nodes +a$/m);

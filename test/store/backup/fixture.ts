@@ -6,6 +6,9 @@ import { fileURLToPath } from 'node:url';
  */
 export const FIXTURE = fileURLToPath(new URL('fixture-v1.gz', import.meta.url));
 
+/** A minute after it was written; milliseconds since 1970. */
+export const FIXTURE_TIME = 1_797_861_240_000;
+
 /** The secret of its token `root`, an admin. */
 export const FIXTURE_TOKEN = 'ipp_8JFjCFNMiHOKwSygl004f7vycoKpcvMS4VMe9aAm9K037a07ee5';
 
