@@ -23,8 +23,8 @@ const LONGEST = [
 ];
 /** With a browser. They run with `npm run test:ci` only, so that `npm test` takes less than 10 minutes. */
 const OF_CI = ['test/web/all.ts'];
-/** Of a file: an all.ts takes up to three minutes on a quiet machine. */
-const TIMEOUT_MS = 900_000;
+/** Of a file: only one that hangs should reach it. The longest all.ts has taken over 15 minutes on a slow, busy machine. */
+const TIMEOUT_MS = 1_800_000;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 process.chdir(root);

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { LIMIT_MS } from './limit.ts';
 import { MAIN } from './server.ts';
 
 export interface Finished {
@@ -14,7 +15,7 @@ export function runCli(
     env = {},
     cwd,
     stdin = '',
-    timeout = 20_000, // for a command that serves instead of exiting
+    timeout = LIMIT_MS, // for a command that serves instead of exiting
   }: { env?: Readonly<Record<string, string>>; cwd?: string; stdin?: string; timeout?: number } = {},
 ): Promise<Finished> {
   return new Promise((resolve, reject) => {
