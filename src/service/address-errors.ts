@@ -25,3 +25,15 @@ function whyInvalid(ip: string, network: Network | undefined): string {
     ? `${shown} is not in network ${network.id} (${network.cidrText}): name the network that has it`
     : `${shown} is in no network: correct it, or add its network`;
 }
+
+/** For a release that names an address which the VM no longer has. */
+export function hasOther(vm_id: string, current: string, ip: string): PoolError {
+  const text = `Nothing was released: ${vm_id} now has ${current}, not ${ip}`;
+  return new PoolError('address_mismatch', text, { vm_id, ip: current });
+}
+
+/** For a release that names another address of a range than its first. */
+export function insideRange(vm_id: string, first: string, ip: string): PoolError {
+  const text = `Nothing was released: ${ip} is inside a range: release the range by its first address ${first}`;
+  return new PoolError('address_mismatch', text, { field: 'ip', ip: first, vm_id });
+}

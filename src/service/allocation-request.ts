@@ -1,4 +1,4 @@
-import { type AllocationSpec, decideAllocate, leaseOf, macFor, refuseTooMany } from '../pool/decide/allocate.ts';
+import { type AllocationSpec, decideAllocate, leaseOf, macFor } from '../pool/decide/allocate.ts';
 import { type HostReport, isOnHost } from '../pool/decide/host.ts';
 export type { HostReport };
 import { PoolError } from '../errors.ts';
@@ -9,7 +9,7 @@ import type { Network } from '../pool/network.ts';
 import { strategyIn } from '../pool/network-pools.ts';
 import { type Pool } from '../pool/pool.ts';
 import { allocationOf } from '../pool/event-records.ts';
-import { isSameVm, storedOwner } from '../pool/spelling.ts';
+import { storedOwner } from '../pool/spelling.ts';
 import { strategyNamed } from '../pool/strategy.ts';
 import { leaseWithin } from '../pool/decide/lease.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
@@ -82,44 +82,6 @@ function refuseOtherHost({ network, request, host }: RequestPart): void {
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
-/**
- * One for each request.
- *
- * @param field of the body that says how many there are; the error names it if there are more than a network can ever have
- * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
- */
-export function partsOf(
-  visibility: Visibility,
-  scope: Scope,
-  requests: readonly AllocationRequest[],
-  field: string,
-): RequestPart[] {
-  const parts = requests.map((request, index) => {
-    try {
-      return partOf(visibility, scope, request, index);
-    } catch (error) {
-      throw requests.length === 1 ? error : withIndex(error, index);
-    }
-  });
-  if (parts.length > 1) refuseImpossible(parts, field);
-  return parts;
-}
-
-/** Refuses parts that a network can never have together, because each needs an address of its own. */
-function refuseImpossible(parts: readonly RequestPart[], field: string): void {
-  const counts = new Map<Network, number>();
-  for (const { network, request } of parts) {
-    counts.set(network, (counts.get(network) ?? 0) + (request.prefixLength === undefined ? (request.count ?? 1) : 0));
-  }
-  for (const [network, count] of counts) refuseTooMany(network, count, field);
-}
-
-/** Adds the index of a request to its error. */
-export function withIndex(error: unknown, index: number): unknown {
-  if (!(error instanceof PoolError)) return error;
-  return new PoolError(error.code, error.message, { ...error.details, index }, error.cause);
-}
-
 /** The lease of an allocation, if it is not the requested one; seconds. */
 export function limitedTtl(
   { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
@@ -172,7 +134,10 @@ function decideRequest(
 }
 
 /** The allocation without a VM that a request claims, or that it names by its id; or one that floats to its VM. */
-function claimedBy(network: Network, { claim, attributes, id, ip, owner }: AllocationRequest): Allocation | undefined {
+export function claimedBy(
+  network: Network,
+  { claim, attributes, id, ip, owner }: AllocationRequest,
+): Allocation | undefined {
   const { floating } = attributes;
   const isPossible =
     owner.vm_id === '' ? id !== undefined && owner.key === undefined : claim === true || floating === true;
@@ -211,40 +176,4 @@ function decideClaim(
 export function allocationAfter(allocation: Allocation, event: PoolEvent | undefined): Allocation {
   if (event?.type === 'ip_updated') return allocation.with(event);
   return event?.type === 'ip_adopted' ? allocation.with(event, event) : allocation;
-}
-
-/** The owners of all parts. @throws PoolError `invalid_request` if one of them, a named address, or a unique MAC occurs twice */
-export function subjectsOf(parts: readonly RequestPart[]): Subject[] {
-  const subjects = new Set<Subject>();
-  const named = new Set<string>();
-  const vms = new Map<string, string>();
-  for (const { subject, index, network, request } of parts) {
-    const offset = request.ip === undefined ? undefined : network.offsetOf(request.ip);
-    const address = offset === undefined ? undefined : `${network.id} ${offset}`;
-    if (subject !== undefined && subjects.has(subject)) throw twice('vm_id', 'for the same owner and network', index);
-    if (address !== undefined && named.has(address)) throw twice('ip', 'for the same address', index);
-    if (subject !== undefined) subjects.add(subject);
-    const { owner, attributes } = request;
-    if (network.settings.unique_mac && attributes.mac && attributes.mac !== 'auto' && owner.vm_id !== '') {
-      const mac = `${network.id} ${attributes.mac}`;
-      const vm = vms.get(mac) ?? owner.vm_id;
-      if (!isSameVm(vm, owner.vm_id)) throw twice('mac', 'for another VM with the same MAC', index);
-      vms.set(mac, vm);
-    }
-    const claimed = claimedBy(network, request);
-    const claim = claimed && ownerSubject(network, claimed, claimed.offset);
-    if (claim !== undefined) subjects.add(claim);
-    if (address !== undefined) named.add(address);
-  }
-  return [...subjects];
-}
-
-function twice(field: string, what: string, index: number): PoolError {
-  return new PoolError('invalid_request', `Request ${index} is ${what} as an earlier one`, { field, index });
-}
-
-/** Whether all requests are for one NIC in different networks: then its addresses share a MAC. */
-export function isDual(parts: readonly RequestPart[]): boolean {
-  const owners = new Set(parts.map(({ request: { owner } }) => `${owner.vm_id}\0${owner.nic}`));
-  return owners.size === 1 && new Set(parts.map(({ network }) => network)).size === parts.length;
 }

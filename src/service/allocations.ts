@@ -3,7 +3,6 @@ import { decideAdopt } from '../pool/decide/adopt.ts';
 import { decideHostRelease } from '../pool/decide/host.ts';
 import { decideRenew } from '../pool/decide/lease.ts';
 import { type AttributesSpec, decideUpdate } from '../pool/decide/update.ts';
-import { PoolError } from '../errors.ts';
 import type { Origin, Owner, PoolEvent } from '../pool/events.ts';
 import type { Pool } from '../pool/pool.ts';
 import { storedOwner } from '../pool/spelling.ts';
@@ -12,22 +11,19 @@ import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
-import { notFound, notReleasable } from './address-errors.ts';
+import { hasOther, insideRange, notFound, notReleasable } from './address-errors.ts';
 import { ownerSubject } from './inflight.ts';
 import {
   allocationAfter,
   type AllocationRequest,
   decidePart,
   type AllocationResult,
-  isDual,
   type RequestPart,
   partOf,
-  partsOf,
-  subjectsOf,
-  withIndex,
   type NetworkReference,
 } from './allocation-request.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
+import { isDual, partsOf, subjectsOf, withIndex } from './request-parts.ts';
 
 export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';
 export { invalidAddress, notFound } from './address-errors.ts';
@@ -126,13 +122,8 @@ export class Allocations {
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
       const allocation = this.#visibility.ofOwner(scope, network, owner);
       if (!allocation) throw notFound({ network: network.id, vm_id: owner.vm_id });
-      const current = network.ipAt(allocation.offset);
-      if (ip !== undefined && network.offsetOf(ip) !== allocation.offset) {
-        throw new PoolError('address_mismatch', `Nothing was released: ${owner.vm_id} now has ${current}, not ${ip}`, {
-          vm_id: owner.vm_id,
-          ip: current,
-        });
-      }
+      if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
+        throw hasOther(owner.vm_id, network.ipAt(allocation.offset), ip);
       return { network, allocation };
     };
     return this.#release(scope, find, host, affected);
@@ -151,11 +142,7 @@ export class Allocations {
       if (!network || offset === undefined) throw notReleasable(ip, network);
       const allocation = visibility.visible(scope, network.byOffset(offset));
       if (!allocation) throw notFound({ network: network.id, ip });
-      if (allocation.offset !== offset) {
-        const first = network.ipAt(allocation.offset);
-        const text = `Nothing was released: ${ip} is inside a range: release the range by its first address ${first}`;
-        throw new PoolError('address_mismatch', text, { field: 'ip', ip: first, vm_id: allocation.vm_id });
-      }
+      if (allocation.offset !== offset) throw insideRange(allocation.vm_id, network.ipAt(allocation.offset), ip);
       return { network, allocation };
     });
   }

@@ -3,10 +3,11 @@ import type { PoolEvent } from '../pool/events.ts';
 import type { MetadataFilter } from '../pool/metadata-index.ts';
 import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
-import { type AllocationRequest, type AllocationResult, decidePart, partOf, subjectsOf } from './allocation-request.ts';
+import { type AllocationRequest, type AllocationResult, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationsOptions } from './allocations.ts';
 import type { Outcomes } from './outcomes.ts';
 import { refuseFull } from './quotas.ts';
+import { subjectsOf } from './request-parts.ts';
 import type { Scope } from './scope.ts';
 
 /** Which networks an address may come from: those that have all of this. */
