@@ -23,6 +23,8 @@ export type ErrorCode =
   | 'webhook_not_found'
   | 'plan_not_found'
   | 'plan_outdated'
+  | 'renumbering_not_found'
+  | 'renumbering_conflict'
   | 'webhook_exists'
   | 'route_not_found'
   | 'method_not_allowed'

@@ -29,6 +29,9 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   plan_set: (plan, { name }) => `Made plan ${plan}${text(': ', name)}`,
   plan_applied: (plan) => `Applied plan ${plan}`,
   plan_discarded: (plan) => `Discarded plan ${plan}`,
+  renumbering_set: (id, { target, status }) =>
+    `Renumbering of network ${id}${text(' into ', target)}${text(': ', status)}`,
+  renumbering_removed: (id) => `Deleted the renumbering of network ${id}`,
   webhook_added: (url) => `Added webhook ${url}`,
   webhook_removed: (url) => `Removed webhook ${url}`,
   node_joined: (name) => `Node ${name} joined`,

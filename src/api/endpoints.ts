@@ -13,6 +13,7 @@ import { NETWORK_OPERATIONS } from './operations/networks.ts';
 import type { Operation, Operations } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { PLAN_OPERATIONS } from './operations/plans.ts';
+import { RENUMBERING_OPERATIONS } from './operations/renumberings.ts';
 import { RESHAPING_OPERATIONS } from './operations/reshaping.ts';
 import { RESERVATION_OPERATIONS } from './operations/reservations.ts';
 import { SEARCH_OPERATIONS } from './operations/search.ts';
@@ -32,6 +33,7 @@ export const NODE_ENDPOINTS = {
   ...CONTAINER_OPERATIONS,
   ...RESHAPING_OPERATIONS,
   ...PLAN_OPERATIONS,
+  ...RENUMBERING_OPERATIONS,
   ...ACCOUNT_OPERATIONS,
   ...SEARCH_OPERATIONS,
   ...RESERVATION_OPERATIONS,

@@ -35,6 +35,8 @@ export const EVENT_TYPES = [
   'plan_set',
   'plan_applied',
   'plan_discarded',
+  'renumbering_set',
+  'renumbering_removed',
   'webhook_added',
   'webhook_removed',
   'node_joined',

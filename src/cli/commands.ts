@@ -23,6 +23,7 @@ import { man } from './commands/man.ts';
 import { migrate, migrateStatus } from './commands/migrate.ts';
 import { networkAdd, networkList, networkShow, networkUpdate } from './commands/network.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
+import { RENUMBER_COMMANDS } from './commands/renumber.ts';
 import { recommendationDismiss, recommendationList } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
@@ -78,6 +79,7 @@ export const COMMANDS: readonly Command[] = [
   planApply,
   planRebase,
   planDiscard,
+  ...RENUMBER_COMMANDS,
   networkSplit,
   networkMerge,
   networkResize,

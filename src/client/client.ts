@@ -14,6 +14,7 @@ import type { AuditFilter, HistoryQuery, ImportResult, ImportRequest, SummaryQue
 import { watchEvents, type WatchOptions } from './events.ts';
 import { ClusterClient } from './cluster.ts';
 import { PlansClient } from './plans.ts';
+import { RenumberingsClient } from './renumberings.ts';
 import { WebhooksClient } from './webhooks.ts';
 import { JobsClient } from './jobs.ts';
 import { RecommendationsClient } from './recommendations.ts';
@@ -40,6 +41,7 @@ export type { NetworkMap } from '../api/map.ts';
 export type * from '../api/networks.ts';
 export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/reshaping.ts';
 export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/plans.ts';
+export type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/renumberings.ts';
 export type * from '../api/reservations.ts';
 export type { Summary } from '../api/summary.ts';
 export type { UseOfGroup } from '../api/usage.ts';
@@ -68,6 +70,7 @@ export class Client {
   readonly networks: NetworksClient;
   readonly allocations: AllocationsClient;
   readonly plans: PlansClient;
+  readonly renumberings: RenumberingsClient;
   readonly accounts: AccountsClient;
   readonly tokens: TokensClient;
   readonly webhooks: WebhooksClient;
@@ -85,6 +88,7 @@ export class Client {
     this.networks = new NetworksClient(transport);
     this.allocations = new AllocationsClient(transport);
     this.plans = new PlansClient(transport);
+    this.renumberings = new RenumberingsClient(transport);
     this.accounts = new AccountsClient(transport);
     this.tokens = new TokensClient(transport);
     this.jobs = new JobsClient(transport);

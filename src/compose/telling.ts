@@ -26,10 +26,12 @@ interface TellingOptions {
 const LOOK_MS = 5000;
 /** How often a node looks whether a background job is due; milliseconds. */
 const JOB_MS = 10_000;
+/** How often a node checks whether a renumbering can advance; milliseconds. */
+const RENUMBER_MS = 1000;
 
 /** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
 export function telling({ cases, site, store, cluster, config, log, now }: TellingOptions) {
-  const { webhooks, events, changes, jobs } = cases;
+  const { webhooks, events, changes, jobs, renumberingJob } = cases;
   const clusterLog = cluster && new ClusterLog({ site, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
   const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
@@ -41,6 +43,11 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
     if (store.health().writable)
       void jobs.runDue().catch((err: unknown) => log.debug({ err }, 'the background jobs wait for the store'));
   };
+  const renumber = () => {
+    // Any node could, but they would only conflict with each other.
+    if (isTurn()) void renumberingJob.run().catch((err: unknown) => log.warn({ err }, 'a renumbering will be retried'));
+  };
+  let renumberTimer: NodeJS.Timeout | undefined;
   let timer: NodeJS.Timeout | undefined;
   let jobTimer: NodeJS.Timeout | undefined;
   return {
@@ -50,6 +57,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       deliveries.start();
       work();
       jobTimer = setInterval(work, JOB_MS).unref();
+      renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
       if (!clusterLog) return;
       look();
       timer = setInterval(look, LOOK_MS).unref();
@@ -58,6 +66,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
     close: async () => {
       clearInterval(timer);
       clearInterval(jobTimer);
+      clearInterval(renumberTimer);
+      await renumberingJob.close();
       await deliveries.close();
       sender.close();
     },

@@ -35,6 +35,7 @@ import { networkHandlers } from './routes/networks.ts';
 import { openApiHandlers } from './routes/openapi.ts';
 import { reservationHandlers } from './routes/reservations.ts';
 import { planHandlers } from './routes/plans.ts';
+import { renumberingHandlers } from './routes/renumberings.ts';
 import { reshapingHandlers } from './routes/reshaping.ts';
 import { searchHandlers } from './routes/search.ts';
 import { sessionRouter } from './routes/session.ts';
@@ -122,6 +123,7 @@ function nodeHandlers({
     ...containerHandlers(useCases, templates),
     ...reshapingHandlers(useCases),
     ...planHandlers(useCases, templates),
+    ...renumberingHandlers(useCases),
     ...accountHandlers(useCases),
     ...searchHandlers(useCases),
     ...reservationHandlers(useCases),

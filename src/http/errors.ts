@@ -43,6 +43,8 @@ export const STATUS = {
   webhook_not_found: 404,
   plan_not_found: 404,
   plan_outdated: 409,
+  renumbering_not_found: 404,
+  renumbering_conflict: 409,
   webhook_exists: 409,
   quota_exceeded: 409,
   quorum_at_risk: 409,

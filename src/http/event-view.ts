@@ -65,6 +65,8 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   plan_set: ['plan', 'name', 'description', 'inside', 'strategy'],
   plan_applied: ['plan'],
   plan_discarded: ['plan'],
+  renumbering_set: ['source', 'target', 'status', 'moved', 'problem', 'release_at'],
+  renumbering_removed: ['source'],
   webhook_added: ['webhook', 'types'],
   webhook_removed: ['webhook'],
   node_joined: ['name'],
@@ -73,7 +75,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   member_removed: ['name', 'address'],
   leader_changed: ['name'],
 };
-const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until']);
+const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until', 'release_at']);
 /** Their allocation has an id in the API, which may follow from the time at which it began. */
 const WITH_ID: ReadonlySet<string> = new Set(['ip_allocated', 'ip_adopted', 'ip_released']);
 /** Without one, they are active. */

@@ -1,6 +1,7 @@
 import type { Origin } from '../pool/events.ts';
 import type { Draft } from './draft.ts';
 import type { PlanStrategy } from './place.ts';
+import type { RenumberingEvent } from './renumbering/events.ts';
 
 /** Where a plan is, and what it adds. */
 export interface Planned extends Draft {
@@ -35,4 +36,4 @@ export interface PlanDiscarded extends Origin {
 }
 
 /** Every type of this family that was ever written stays readable. */
-export type PlanEvent = PlanSet | PlanApplied | PlanDiscarded;
+export type PlanEvent = PlanSet | PlanApplied | PlanDiscarded | RenumberingEvent;

@@ -7,9 +7,13 @@ const KINDS: Readonly<Record<PlanEvent['type'], string | undefined>> = {
   plan_set: 'plans',
   plan_applied: undefined,
   plan_discarded: undefined,
+  renumbering_set: 'renumberings',
+  renumbering_removed: undefined,
 };
 /** The aspect of the state that every change of a plan changes. */
 const PLANS = 'plans';
+/** The same for renumberings, whose many commits must not hold up a plan. */
+const RENUMBERINGS = 'renumberings';
 
 /** Whether an event belongs to this family. */
 export function isPlanEvent(event: { readonly type: string }): event is PlanEvent {
@@ -28,7 +32,8 @@ export class PlanFamily {
 
   /** A plan is applied once, and its networks in the same commit have claims of their own. */
   requirementsOf(events: readonly PlanEvent[]): Requirements {
-    return events.length === 0 ? { claims: [], changes: [] } : { claims: [['same', PLANS]], changes: [PLANS] };
+    const changes = [...new Set(events.map((event) => ('source' in event ? RENUMBERINGS : PLANS)))];
+    return { claims: changes.map((aspect) => ['same', aspect]), changes };
   }
 
   /** It has no networks, no spaces, and no counters. */
@@ -58,7 +63,7 @@ export class PlanFamily {
     const { plans } = this;
     return {
       empty: () => new PlanFamily(),
-      isEmpty: () => plans.all.size === 0,
+      isEmpty: () => plans.all.size === 0 && plans.renumberings.all.size === 0,
       kindOf: ({ type }: PlanEvent) => KINDS[type],
       afterReplay: (event: PlanEvent) => event,
       afterMove: (event: PlanEvent) => event,

@@ -1,4 +1,5 @@
 import type { PlanApplied, PlanEvent, PlanSet } from './events.ts';
+import { RenumberingTable } from './renumbering/table.ts';
 
 /** A plan that is kept. */
 export interface SavedPlan {
@@ -12,8 +13,9 @@ export interface SavedPlan {
 /** How many plans are kept of a VRF, so that no tenant takes the room of another. The oldest ones that are applied are forgotten first. */
 export const MOST_PLANS = 100;
 
-/** The plans that are kept. */
+/** The plans that are kept, and the renumberings. */
 export class PlanTable {
+  readonly renumberings = new RenumberingTable();
   readonly #plans = new Map<string, SavedPlan>();
 
   /** By id, oldest first. */
@@ -22,6 +24,10 @@ export class PlanTable {
   }
 
   apply(event: PlanEvent): void {
+    if ('source' in event) {
+      this.renumberings.apply(event);
+      return;
+    }
     const known = this.#plans.get(event.plan);
     if (event.type === 'plan_set') {
       this.#plans.set(event.plan, { set: event, created_at: known?.created_at ?? event.at, applied: undefined });
@@ -36,6 +42,7 @@ export class PlanTable {
       yield set;
       if (applied) yield applied;
     }
+    yield* this.renumberings.all.values();
   }
 
   /** The plans of a VRF, oldest first. */

@@ -14,6 +14,8 @@ interface Subject {
   readonly recommendation?: string;
   /** The id of a plan. */
   readonly plan?: string;
+  /** The id of a network that is renumbered. */
+  readonly source?: string;
   /** Of a webhook. */
   readonly url?: string;
 }
@@ -28,11 +30,12 @@ export function resourceOf({
   account,
   recommendation,
   plan,
+  source,
   name,
   url,
 }: Subject): string {
   if (ip !== undefined) return end_ip === undefined || end_ip === '' ? ip : `${ip}-${end_ip}`;
-  return range ?? cidr ?? network ?? account ?? recommendation ?? plan ?? name ?? hostOf(url);
+  return range ?? cidr ?? network ?? account ?? recommendation ?? plan ?? source ?? name ?? hostOf(url);
 }
 
 /** The path of a webhook is often a secret, by which its receiver knows the sender. */

@@ -181,7 +181,14 @@ export interface IpAdopted extends Origin, Owner, Attributes, Place, Identity {
   readonly allocated_at: number;
 }
 
-export const RELEASE_REASONS = ['released', 'expired', 'reconciled', 'network_removed', 'adopted'] as const;
+export const RELEASE_REASONS = [
+  'released',
+  'expired',
+  'reconciled',
+  'network_removed',
+  'adopted',
+  'renumbered',
+] as const;
 export type ReleaseReason = (typeof RELEASE_REASONS)[number];
 
 /** Includes the attributes, so that the history can show them without the earlier events. */

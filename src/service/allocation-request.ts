@@ -14,10 +14,10 @@ import { strategyNamed } from '../pool/strategy.ts';
 import { leaseWithin } from '../pool/decide/lease.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
 import type { Decision } from './decision.ts';
+import type { Forwarding } from './forwarding.ts';
 import { ownerSubject, type Subject } from './inflight.ts';
 import { AllocationIds, type LocatedAllocation } from './located-allocation.ts';
 import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
 
 export interface AllocationResult extends LocatedAllocation {
   /** The lease, if the pool does not permit the requested one; seconds. */
@@ -52,16 +52,18 @@ export interface RequestPart {
   readonly subject: Subject | undefined;
   /** See {@link Scope.host}. */
   readonly host: string | undefined;
+  /** Whether the request names a network that is renumbered into this one. */
+  readonly isForwarded: boolean;
 }
 
 /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
-export function partOf(visibility: Visibility, scope: Scope, request: AllocationRequest, index: number): RequestPart {
-  const network = visibility.resolveNetwork(scope, request.network, request.vrf);
+export function partOf(forwarding: Forwarding, scope: Scope, request: AllocationRequest, index: number): RequestPart {
+  const { network, isForwarded } = forwarding.resolve(scope, request);
   const owner = storedOwner(network, request.owner);
   const { host } = scope;
   const own =
     owner === request.owner && host === undefined ? request : { ...request, owner, report: reportOf(request, host) };
-  return { network, request: own, index, subject: ownerSubject(network, owner), host };
+  return { network, request: own, index, subject: ownerSubject(network, owner), host, isForwarded };
 }
 
 /** A caller that is limited to a host allocates for that one, or hands a VM over to another one. @throws PoolError `forbidden` */

@@ -10,6 +10,7 @@ import { type Affected, affectedBy, type Decision } from './decision.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
+import type { Forwarding } from './forwarding.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { hasOther, insideRange, notFound, notReleasable } from './address-errors.ts';
 import { ownerSubject } from './inflight.ts';
@@ -32,6 +33,7 @@ export interface AllocationsOptions {
   readonly pool: Pool;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
+  readonly forwarding: Forwarding;
   /** Uniform in [0, 1). */
   readonly random: () => number;
 }
@@ -41,12 +43,14 @@ export class Allocations {
   readonly #pool: Pool;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #forwarding: Forwarding;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, random }: AllocationsOptions) {
+  constructor({ pool, transactions, visibility, forwarding, random }: AllocationsOptions) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#transactions = transactions;
+    this.#forwarding = forwarding;
     this.#random = random;
   }
 
@@ -57,7 +61,7 @@ export class Allocations {
    */
   async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
     const affected = () => {
-      const part = partOf(this.#visibility, scope, request, 0);
+      const part = partOf(this.#forwarding, scope, request, 0);
       return { networks: [part.network], owners: subjectsOf([part]), part };
     };
     return this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
@@ -77,26 +81,28 @@ export class Allocations {
     field = 'count',
   ): Promise<AllocationResult[]> {
     const affected = () => {
-      const parts = partsOf(this.#visibility, scope, requests, field);
-      return { networks: [...new Set(parts.map(({ network }) => network))], owners: subjectsOf(parts), parts };
+      const all = partsOf(this.#forwarding, scope, requests, field);
+      const parts = [...new Set(all)];
+      return { networks: [...new Set(parts.map(({ network }) => network))], owners: subjectsOf(parts), parts, all };
     };
-    return this.#transactions.commit(scope, affected, (origin, hold, { parts }) => {
+    return this.#transactions.commit(scope, affected, (origin, hold, { parts, all }) => {
       let mac: string | undefined;
       const isOneNic = parts.length > 1 && isDual(parts);
       const events: PoolEvent[] = [];
-      const result = parts.map((part) => {
+      const results = new Map<RequestPart, AllocationResult>();
+      for (const part of parts) {
         const decision = this.#decide(part, mac, origin, parts.length);
         if (parts.length > 1) hold(decision.events);
         if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
         events.push(...decision.events);
-        return decision.result;
-      });
-      return { events, result };
+        results.set(part, decision.result);
+      }
+      return { events, result: all.flatMap((part) => results.get(part) ?? []) };
     });
   }
 
   /**
-   * Releases an owner's allocation.
+   * Releases an owner's allocation, together with the new one that a renumbering has made for it.
    *
    * @param ip release only if this is still the owner's address, so that a late retry cannot free a newer allocation
    * @param host release only if the VM runs on no other host; see {@link decideHostRelease}
@@ -104,29 +110,26 @@ export class Allocations {
    */
   release(
     scope: Scope,
-    {
-      network: text,
-      vrf,
-      owner,
-      ip,
-      host,
-    }: NetworkReference & { owner: Owner; ip?: string | undefined; host?: string | undefined },
+    { ip, host, ...request }: NetworkReference & { owner: Owner; ip?: string | undefined; host?: string | undefined },
   ): Promise<LocatedAllocation> {
+    const { owner } = request;
     const affected = (): Affected => {
       // Does not require an allocation, so that the release waits for one that is under way.
-      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const { network } = this.#forwarding.resolve(scope, request);
       const subject = ownerSubject(network, storedOwner(network, owner));
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
     const find = () => {
-      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const { network } = this.#forwarding.resolve(scope, request);
       const allocation = this.#visibility.ofOwner(scope, network, owner);
       if (!allocation) throw notFound({ network: network.id, vm_id: owner.vm_id });
       if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
         throw hasOther(owner.vm_id, network.ipAt(allocation.offset), ip);
       return { network, allocation };
     };
-    return this.#release(scope, find, host, affected);
+    return this.#release(scope, find, host, affected, (old, origin) =>
+      this.#forwarding.decideReleaseNew(scope, old, origin),
+    );
   }
 
   /** Releases an address of any owner. @throws PoolError `invalid_address`, `ambiguous_vrf`, and as {@link release} */
@@ -206,10 +209,12 @@ export class Allocations {
     find: () => LocatedAllocation,
     host = scope.host,
     affected = affectedBy(find),
+    decideMore?: (released: LocatedAllocation, origin: Origin) => PoolEvent[],
   ): Promise<LocatedAllocation> {
     const { located, refusal } = await this.#transactions.commit(scope, affected, (origin) => {
       const located = find();
       const { events, refusal } = decideHostRelease(located.network, located.allocation, host, origin);
+      if (decideMore && !refusal) events.push(...decideMore(located, origin));
       return { events, result: { located, refusal } };
     });
     if (refusal) throw refusal;

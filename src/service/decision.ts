@@ -14,9 +14,14 @@ export interface Affected {
 export interface Decision<T> {
   /** Empty: nothing has to change. */
   readonly events: readonly PoolEvent[];
-  /** Of other families, in the same commit; only with events, and from a decision that is alone. */
+  /** Of other families, in the same commit; only from a decision that is alone. */
   readonly also?: readonly DomainEvent[];
   readonly result: T;
+}
+
+/** Whether a decision has anything to commit. */
+export function hasEvents({ events, also }: Decision<unknown>): boolean {
+  return events.length > 0 || (also !== undefined && also.length > 0);
 }
 
 /**

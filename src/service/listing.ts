@@ -10,7 +10,8 @@ import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
 import { PoolError } from '../errors.ts';
 import type { NetworkReference } from './allocation-request.ts';
-import { invalidAddress, notFound } from './allocations.ts';
+import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
+import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
 import type { Scope } from './scope.ts';
@@ -42,8 +43,10 @@ const SLICE = 250;
 export class Listing {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #forwarding: Forwarding;
 
-  constructor({ transactions, visibility }: { readonly transactions: Transactions; readonly visibility: Visibility }) {
+  constructor({ transactions, visibility, forwarding }: Omit<AllocationsOptions, 'pool' | 'random'>) {
+    this.#forwarding = forwarding;
     this.#visibility = visibility;
     this.#transactions = transactions;
   }
@@ -59,7 +62,7 @@ export class Listing {
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
   ): Promise<LocatedAllocation> {
     await this.#transactions.latest();
-    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
     const allocation = this.#visibility.ofOwner(scope, network, owner);
     if (!allocation || this.#isOver(allocation)) throw notFound({ network: network.id, vm_id: owner.vm_id });
     return { network, allocation };

@@ -82,7 +82,7 @@ export class Plans {
       () => '',
       (origin) => {
         const { set, applied } = this.#require(scope, id);
-        if (applied) return { events: [], result: undefined };
+        if (applied || set.blocks.length === 0) return { events: [], result: undefined };
         visibility.requireVrf(scope, set.vrf);
         const events = decideApply(pool, set, origin);
         return { events, also: [{ type: 'plan_applied', plan: id, ...origin }], result: undefined };

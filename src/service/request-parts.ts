@@ -3,33 +3,36 @@ import { refuseTooMany } from '../pool/decide/allocate.ts';
 import type { Network } from '../pool/network.ts';
 import { isSameVm } from '../pool/spelling.ts';
 import { type AllocationRequest, claimedBy, partOf, type RequestPart } from './allocation-request.ts';
+import type { Forwarding } from './forwarding.ts';
 import { ownerSubject, type Subject } from './inflight.ts';
 import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
 
 // Several requests for addresses that succeed or fail together.
 
 /**
- * One for each request.
+ * One for each request. Two requests share a part if a renumbering forwards one to the network that the other names.
  *
  * @param field of the body that says how many there are; the error names it if there are more than a network can ever have
  * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
  */
 export function partsOf(
-  visibility: Visibility,
+  forwarding: Forwarding,
   scope: Scope,
   requests: readonly AllocationRequest[],
   field: string,
 ): RequestPart[] {
   const parts = requests.map((request, index) => {
     try {
-      return partOf(visibility, scope, request, index);
+      return partOf(forwarding, scope, request, index);
     } catch (error) {
       throw requests.length === 1 ? error : withIndex(error, index);
     }
   });
-  if (parts.length > 1) refuseImpossible(parts, field);
-  return parts;
+  if (parts.length === 1) return parts;
+  refuseImpossible(parts, field);
+  if (!parts.some(({ isForwarded }) => isForwarded)) return parts;
+  const direct = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
+  return parts.map((part) => (part.isForwarded ? (direct.get(part.subject) ?? part) : part));
 }
 
 /** Refuses parts that a network can never have together, because each needs an address of its own. */

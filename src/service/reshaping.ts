@@ -2,6 +2,8 @@ import type { TokenTable } from '../access/token-table.ts';
 import { PoolError } from '../errors.ts';
 import { BITS } from '../net/address.ts';
 import { type Cidr, contains } from '../net/cidr.ts';
+import { refuseRenumbering } from '../plan/renumbering/decide.ts';
+import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import { decideMerge, type MergeSpec } from '../pool/decide/merge.ts';
 import { decideMove } from '../pool/decide/move.ts';
 import { decideUpdateNetwork, type Gateway } from '../pool/decide/network.ts';
@@ -39,6 +41,7 @@ export interface ReshapingOptions {
   readonly pool: Pool;
   readonly tokens: TokenTable;
   readonly quotas: Quotas;
+  readonly renumberings: RenumberingTable;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   /** Of parts without a gateway; undefined: none. */
@@ -127,7 +130,11 @@ export class Reshaping {
         const network = find();
         const events = decideIf(precondition?.(network), () => decide(network, origin));
         const result = reshapedBy(pool, network, events[0]);
-        if (events[0]?.type === 'networks_reshaped') this.#refuseLimited([network.id, ...(events[0].merged ?? [])]);
+        if (events[0]?.type === 'networks_reshaped') {
+          const ids = [network.id, ...(events[0].merged ?? [])];
+          this.#refuseLimited(ids);
+          refuseRenumbering(this.#options.renumberings, ids);
+        }
         return { events: isDryRun ? [] : events, result };
       },
     );

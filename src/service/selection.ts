@@ -36,10 +36,10 @@ export class Selection {
    * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
    */
   async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
-    const { pool, transactions, visibility, random } = this.#options;
+    const { pool, transactions, forwarding, random } = this.#options;
     const affected = () => {
       const networks = this.#matching(scope, selector, request);
-      const parts = networks.map(({ id }, index) => partOf(visibility, scope, { ...request, network: id }, index));
+      const parts = networks.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
       return { networks, owners: [...new Set(parts.flatMap((part) => subjectsOf([part])))], parts };
     };
     try {

@@ -7,7 +7,7 @@ import type { Store } from '../store/store.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
-import type { Affected, Decide, DecideAlone, Decision } from './decision.ts';
+import { type Affected, type Decide, type DecideAlone, type Decision, hasEvents } from './decision.ts';
 import { Expiry } from './expiry.ts';
 import { ALL, InFlight } from './inflight.ts';
 import type { Quotas } from './quotas.ts';
@@ -133,7 +133,7 @@ export class Transactions {
         this.#pool.advance(origin.at);
         const decision = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, decision.events));
-        if (events.length > 0) await this.#commit(events, decision.also);
+        if (hasEvents(decision)) await this.#commit(events, decision.also);
         return { decision, committed: undefined };
       } finally {
         for (const letGo of holds) letGo();
@@ -184,7 +184,7 @@ export class Transactions {
           if (result.conflict && attempt++ >= ATTEMPTS) throw result.conflict;
           continue;
         }
-        if (result.decision.events.length > 0 || isExact) {
+        if (hasEvents(result.decision) || isExact) {
           await result.committed;
           return result.decision.result;
         }

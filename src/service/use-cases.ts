@@ -8,7 +8,7 @@ import { AddressCounts } from './address-counts.ts';
 import type { Allocations } from './allocations.ts';
 import { Backups } from './backups.ts';
 import { Bulk } from './bulk.ts';
-import { Transactions } from './transactions.ts';
+import { MirroredTransactions } from './mirrored-transactions.ts';
 import { HistoryService } from './history.ts';
 import type { Clock } from './clock.ts';
 import { ClockCorrection } from './clock-correction.ts';
@@ -21,6 +21,7 @@ import { DeletedNetworks } from './deleted-networks.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
 import type { Feed } from './feed.ts';
+import { Forwarding } from './forwarding.ts';
 import { Imports } from './imports.ts';
 import { Jobs, type Schedule } from './jobs.ts';
 import { Listing } from './listing.ts';
@@ -30,6 +31,8 @@ import { Plans } from './plans.ts';
 import { Quotas } from './quotas.ts';
 import { Reclaim } from './reclaim.ts';
 import { Recommendations } from './recommendations.ts';
+import { RenumberingJob } from './renumbering-job.ts';
+import { Renumberings } from './renumberings.ts';
 import { Reports } from './reports.ts';
 import { Reservations } from './reservations.ts';
 import { Reshaping } from './reshaping.ts';
@@ -56,6 +59,7 @@ export interface UseCases {
   readonly deleted: DeletedNetworks;
   readonly carving: Carving;
   readonly plans: Plans;
+  readonly renumberings: Renumberings;
   readonly reshaping: Reshaping;
   readonly selection: Selection;
   readonly waiting: Waiting;
@@ -86,6 +90,7 @@ export interface Upkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
+  readonly renumberingJob: RenumberingJob;
 }
 
 export interface UseCasesOptions {
@@ -141,19 +146,17 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
   } = options;
   const visibility = new Visibility(pool, tokens.tenants);
   const quotas = new Quotas(pool, tokens);
-  const transactions = new Transactions({
-    pool,
-    visibility,
-    quotas,
-    store,
-    clock,
-    atOnce,
-    timeoutMs,
-  });
-  const allocations = new CountedAllocations({ pool, transactions, visibility, random });
+  const { renumberings } = plans;
+  const transactions = new MirroredTransactions(
+    { pool, visibility, quotas, store, clock, atOnce, timeoutMs },
+    renumberings,
+  );
+  const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
+  const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, quotas };
+  const allocations = new CountedAllocations(allocating);
   const events = new Events({ feed, history: store.history, transactions, visibility });
   const changes = new SerialChanges(store, transactions);
-  const listing = new Listing({ transactions, visibility });
+  const listing = new Listing(allocating);
   const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
   const networks = new Networks({ pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs });
   const checks = new Checks({ transactions, visibility, tenants: tokens.tenants, settings, random });
@@ -164,15 +167,17 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     listing,
     finding: new Finding({ pool, transactions, visibility }),
     vms: new VmAddresses({ transactions, visibility }),
-    bulk: new Bulk({ pool, transactions, visibility, random, allocations, atOnce }),
+    bulk: new Bulk({ ...allocating, allocations, atOnce }),
     networks,
     containers,
     deleted: new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce }),
-    selection: new Selection({ pool, transactions, visibility, random }, allocations.outcomes),
+    selection: new Selection(allocating, allocations.outcomes),
     waiting: new Waiting({ feed, visibility }),
     carving: new Carving({ pool, transactions, visibility, random, defaultGateway }),
     plans: new Plans({ pool, plans, changes, transactions, visibility, random, defaultGateway }),
-    reshaping: new Reshaping({ pool, tokens, quotas, transactions, visibility, defaultGateway }),
+    renumberings: new Renumberings(renumbering),
+    renumberingJob: new RenumberingJob(renumbering),
+    reshaping: new Reshaping({ pool, tokens, quotas, renumberings, transactions, visibility, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage: new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants }),

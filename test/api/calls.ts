@@ -11,7 +11,7 @@ const allocationIdOf = (ip: string, allocated_at: number) =>
 // A call for every status of every operation. Responses that all operations share are tested in responses.test.ts.
 
 /** Operation, status, where (the path of the operation with {@link NAMES}, and what is added), body. */
-export type Call = readonly [operation: string, status: number, where?: string, body?: object];
+export type Call = readonly [operation: string, status: number, where?: string, body?: object | undefined];
 
 const id = allocationIdOf('10.0.0.2', NOW);
 
@@ -41,6 +41,16 @@ const blockOf = (network: string, cidr: string) => ({
   added: { type: 'network_added', network, cidr, excluded: [], strategy: 'lowest' } as const,
 });
 
+const renumbered = {
+  type: 'renumbering_set',
+  vrf: 'default',
+  target: 'new',
+  created_at: NOW,
+  moved: 0,
+  was_active: true,
+  ...origin,
+} as const;
+
 /** vm-1 has the only address of `default`, 10.0.0.2; `vms` has a few; `closed` is drained; `twin` is in two VRFs. */
 export const STATE: readonly (PoolEvent | AccessEvent | SiteEvent | PlanEvent)[] = [
   { type: 'token_added', token: 'token-1', name: 'anna', role: 'admin', digest: 'a', ...origin },
@@ -60,6 +70,13 @@ export const STATE: readonly (PoolEvent | AccessEvent | SiteEvent | PlanEvent)[]
     ...{ type: 'network_removed', network: 'net-6', cidr: '10.6.0.0/24', ...origin },
     kept: { until: NOW + 1e9, events: [{ ...added, network: 'net-6', cidr: '10.6.0.0/24', name: 'deleted' }] },
   },
+  { ...added, network: 'old', cidr: '10.200.0.0/29', drain: true },
+  { ...added, network: 'new', cidr: '10.200.1.0/29' },
+  { type: 'ip_allocated', network: 'old', ip: '10.200.0.2', vm_id: 'vm-20', nic: '', ...origin },
+  { type: 'ip_allocated', network: 'old', ip: '10.200.0.3', vm_id: 'vm-21', nic: '', ...origin },
+  { type: 'ip_allocated', network: 'new', ip: '10.200.1.2', vm_id: 'vm-20', nic: '', ...origin },
+  { ...renumbered, source: 'old', status: 'running' },
+  { ...renumbered, source: 'net-8', status: 'completed' },
   { ...added, network: 'net-4', vrf: 'blue', cidr: '10.9.0.0/29', name: 'twin' },
   {
     ...{ ...planned, plan: 'plan-1', container: 'net-9', blocks: [blockOf('net-20', '10.112.0.0/24')] },
@@ -91,6 +108,17 @@ const TOKENS = '/api/v1/tokens';
 const TENANTS = '/api/v1/tenants';
 const ALLOCATIONS = '/api/v1/allocations';
 const ALLOCATION = `${ALLOCATIONS}/{id}`;
+
+/** Operation, a network for which it succeeds, body. */
+const OF_RENUMBERINGS: readonly (readonly [string, string, object?])[] = [
+  [`get ${NETWORK}/renumbering`, 'old'],
+  [`get ${NETWORK}/renumbering/addresses`, 'old'],
+  [`post ${NETWORK}/renumbering`, 'old', { to: 'new' }],
+  [`patch ${NETWORK}/renumbering`, 'old', { status: 'paused' }],
+  [`post ${NETWORK}/renumbering/confirm`, 'old', { vm_ids: ['vm-20'] }],
+  [`post ${NETWORK}/renumbering/abort`, 'old'],
+  [`delete ${NETWORK}/renumbering`, 'net-8'],
+];
 
 /** Calls of a single node. */
 export const ALONE: readonly Call[] = [
@@ -166,6 +194,12 @@ export const RUNNING: readonly Call[] = [
   [`get ${NETWORK}/children`, 409, 'twin'],
   ['post /api/v1/plans', 200, '', { container: 'site', requirements: [{ min_hosts: 5 }, { prefix_length: 9 }] }],
   ['post /api/v1/plans', 201, '?save=true', { container: 'site', requirements: [{ min_hosts: 5 }] }],
+  ['get /api/v1/renumberings', 200],
+  ...OF_RENUMBERINGS.flatMap(([operation, network, body]): Call[] => [
+    [operation, operation.startsWith('delete') ? 204 : 200, network, body],
+    [operation, 404, 'nowhere', body],
+    [operation, 409, 'twin', body],
+  ]),
   ['get /api/v1/plans', 200],
   [`get ${PLAN}`, 200],
   [`get ${PLAN}`, 404, 'none'],
@@ -384,6 +418,8 @@ export const FULL: readonly Call[] = [
   [`post ${PLAN}/apply`, 507],
   [`post ${PLAN}/rebase`, 507],
   [`delete ${PLAN}`, 507],
+  [`post ${NETWORK}/renumbering`, 507, 'closed', { to: 'vms' }],
+  ...OF_RENUMBERINGS.slice(3).map(([operation, network, body]): Call => [operation, 507, network, body]),
   [`post ${RESERVATIONS}`, 507, 'vms', { range: '10.1.0.3', reason: 'mine' }],
   [`delete ${RESERVATIONS}/{reservation}`, 507],
   [`post ${ALLOCATIONS}`, 507, '', { network: 'vms' }],

@@ -94,6 +94,13 @@ const CHANGES: Readonly<Record<string, object>> = {
   resize: { cidr: '10.0.0.0/28' },
   move: { vrf: 'red' },
 };
+/** Where lists have entries. */
+const LISTED: Readonly<Record<string, string>> = {
+  history: '?vm_id=vm-4',
+  children: 'site',
+  blocks: 'site',
+  addresses: 'old',
+};
 async function refusedWith(code: ErrorCode, name: string) {
   const { api } = await start(undefined, () => {
     throw new PoolError(code, 'refused');
@@ -159,7 +166,7 @@ describe('every response', () => {
       // A backup has no other form.
       assert.equal('application/x-ndjson' in (described?.content ?? {}), isList || name.endsWith('/backup'), name);
       if (!isList) continue;
-      const where = name.endsWith('/history') ? '?vm_id=vm-4' : /\/(?:children|blocks)$/.test(name) ? 'site' : '';
+      const where = LISTED[name.split('/').at(-1) ?? ''];
       const answer = await ask(api, name, where).set('Accept', 'application/x-ndjson').buffer();
       assert.equal(answer.get('Content-Type'), 'application/x-ndjson; charset=utf-8', name);
       assert.ok(assertLinesDescribed(document, described, answer).length > 0, name);

@@ -3,6 +3,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { AllocationRequest, NetworkAllocation } from '../../src/api/allocations.ts';
 import { Client } from '../../src/client/client.ts';
 import { ApiError } from '../../src/client/errors.ts';
+import { fillForRenumbering, untilRenumbering } from '../support/renumbering.ts';
 import { startServer } from '../support/server.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 
@@ -46,6 +47,18 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       return found;
     };
     const times = <T>(count: number, make: (n: number) => T) => Array.from({ length: count }, (_, n) => make(n));
+
+    it('renumber a network, whichever of them is asked', async (t) => {
+      const [a, b, c] = await nodes(t);
+      await fillForRenumbering(a, 120);
+      await b.renumberings.start('default', { to: 'new' });
+      await untilRenumbering(c, ({ both }) => both === 120);
+      await Promise.all([a, b, c].map((client, n) => client.renumberings.confirm('default', [`vm-${n}`])));
+      await a.renumberings.abort('default');
+      assert.equal((await untilRenumbering(b, ({ status }) => status === 'aborted')).moved, 3);
+      assert.deepEqual([(await listed(b, 'default')).length, (await listed(b, 'new')).length], [117, 3]);
+      assert.match(await allocate(c, { network: 'default', vm_id: 'vm-0' }), /^10\.2\./);
+    });
 
     it('give a pool no more than its quota', async (t) => {
       const all = await nodes(t);

@@ -135,6 +135,17 @@ export const SCOPED_REQUESTS: Table = {
   'DELETE /api/v1/plans/{plan}': one('/plans/plan-1'),
   'POST /api/v1/plans/{plan}/apply': one('/plans/plan-1/apply'),
   'POST /api/v1/plans/{plan}/rebase': one('/plans/plan-1/rebase'),
+  'GET /api/v1/renumberings': one('/renumberings'),
+  'GET /api/v1/networks/{network}/renumbering': inNetworks('/renumbering'),
+  'POST /api/v1/networks/{network}/renumbering': (targets) => [
+    ...inNetworks('/renumbering', { to: 'default' })(targets),
+    ...targets.networks.map((to) => ({ at: '/networks/default/renumbering', body: { to } })),
+  ],
+  'PATCH /api/v1/networks/{network}/renumbering': inNetworks('/renumbering', { status: 'paused' }),
+  'DELETE /api/v1/networks/{network}/renumbering': inNetworks('/renumbering'),
+  'GET /api/v1/networks/{network}/renumbering/addresses': inNetworks('/renumbering/addresses'),
+  'POST /api/v1/networks/{network}/renumbering/confirm': inNetworks('/renumbering/confirm', { vm_ids: ['vm-1'] }),
+  'POST /api/v1/networks/{network}/renumbering/abort': inNetworks('/renumbering/abort'),
   'GET /api/v1/search': ({ networks, addresses, vms, macs }) =>
     [...networks, ...addresses, ...vms, ...macs, 'host-web', 'a'.repeat(2), 'vm', '10.0.0.0/8'].flatMap((q) => [
       at('/search', { q }),

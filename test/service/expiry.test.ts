@@ -5,6 +5,8 @@ import { parseRange } from '../../src/net/range.ts';
 import { PoolError } from '../../src/errors.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { Allocations } from '../../src/service/allocations.ts';
+import { Forwarding } from '../../src/service/forwarding.ts';
+import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { Quotas } from '../../src/service/quotas.ts';
 import { Transactions } from '../../src/service/transactions.ts';
 import { Clock } from '../../src/service/clock.ts';
@@ -93,6 +95,7 @@ describe('expired leases', () => {
       pool,
       transactions: changes,
       visibility: new Visibility(pool),
+      forwarding: new Forwarding(new RenumberingTable(), new Visibility(pool)),
       random: () => 0,
     });
     const requests = ['a', 'b', 'c'].map((vm) => requestOf(vm, { ttl: 10 }));

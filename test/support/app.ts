@@ -19,7 +19,7 @@ import type { Cluster } from '../../src/service/cluster.ts';
 import { Clock } from '../../src/service/clock.ts';
 import type { Feed } from '../../src/service/feed.ts';
 import { Health } from '../../src/service/health.ts';
-import { type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
+import { type Upkeep, type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import type { Families } from '../../src/store/families.ts';
 import type { Store } from '../../src/store/store.ts';
@@ -38,6 +38,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly pool?: Pool;
   /** If somebody else has to know them. */
   readonly tokens?: TokenTable;
+  readonly plans?: PlanTable;
   readonly random?: () => number;
   /** Milliseconds. By default only the store limits how long a change takes. */
   readonly timeoutMs?: number;
@@ -69,7 +70,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-export interface TestApp extends UseCases {
+export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */
@@ -95,6 +96,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     store = new MemoryStore(),
     pool = new Pool(),
     tokens = new TokenTable(),
+    plans = new PlanTable(),
     allowedHosts = [],
     allowedOrigins = [],
     logRequests = false,
@@ -116,7 +118,6 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const clock = { now: NOW, elapsed: 0 };
   const now = () => clock.now;
   const site = new Site();
-  const plans = new PlanTable();
   const families = familiesOf(pool, tokens, site, plans);
   const feed = feedOf(store);
   await store.open((batch) => {

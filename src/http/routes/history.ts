@@ -116,6 +116,7 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
     'cooling_until',
     'sticky_until',
     'missing_since',
+    'release_at',
   ] as const) {
     const value = (details as Record<string, unknown>)[name];
     if (typeof value === 'number') (details as Record<string, unknown>)[name] = time(value);

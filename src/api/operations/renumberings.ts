@@ -1,0 +1,70 @@
+import {
+  ConfirmRequest,
+  RenumberedAddress,
+  RenumberedAddressList,
+  Renumbering,
+  RenumberingChange,
+  RenumberingList,
+  RenumberingRequest,
+} from '../renumberings.ts';
+import { NETWORK_PATH } from './networks.ts';
+import { ACTOR, CHANGE, type Operations, VRF_QUERY } from './operation.ts';
+
+const READS = { parameters: [NETWORK_PATH, VRF_QUERY], errors: [400, 404, 409, 503] } as const;
+const CHANGES = { parameters: [NETWORK_PATH, VRF_QUERY, ACTOR], errors: [400, 404, 409, ...CHANGE] } as const;
+const WITH_BODY = { ...CHANGES, errors: [400, 404, 409, 413, 415, ...CHANGE] } as const;
+
+/** The move of all VMs of a network into another one. */
+export const RENUMBERING_OPERATIONS = {
+  '/api/v1/renumberings': {
+    get: {
+      summary: 'List the renumberings',
+      responses: { 200: RenumberingList },
+      lines: Renumbering,
+      errors: [400, 503],
+    },
+  },
+  '/api/v1/networks/{network}/renumbering': {
+    get: { summary: 'Show the progress of the renumbering of a network', ...READS, responses: { 200: Renumbering } },
+    post: {
+      summary: 'Start to move the VMs of a network into another one',
+      ...WITH_BODY,
+      body: RenumberingRequest,
+      responses: { 200: Renumbering },
+    },
+    patch: {
+      summary: 'Pause or resume a renumbering, or change its date',
+      ...WITH_BODY,
+      body: RenumberingChange,
+      responses: { 200: Renumbering },
+    },
+    delete: {
+      summary: 'Forget a renumbering that has ended, and stop forwarding requests',
+      ...CHANGES,
+      responses: { 204: null },
+    },
+  },
+  '/api/v1/networks/{network}/renumbering/addresses': {
+    get: {
+      summary: 'List the old addresses that are left, each with its new one',
+      ...READS,
+      responses: { 200: RenumberedAddressList },
+      lines: RenumberedAddress,
+    },
+  },
+  '/api/v1/networks/{network}/renumbering/confirm': {
+    post: {
+      summary: 'Release the old addresses of VMs that use their new ones',
+      ...WITH_BODY,
+      body: ConfirmRequest,
+      responses: { 200: Renumbering },
+    },
+  },
+  '/api/v1/networks/{network}/renumbering/abort': {
+    post: {
+      summary: 'Release the new addresses of VMs that still have their old ones',
+      ...CHANGES,
+      responses: { 200: Renumbering },
+    },
+  },
+} as const satisfies Operations;

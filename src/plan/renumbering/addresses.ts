@@ -1,0 +1,100 @@
+import { type Allocation, identityOf, ownerOf } from '../../pool/allocation.ts';
+import { decideAllocate } from '../../pool/decide/allocate.ts';
+import { decideRelease, placeOf } from '../../pool/decide/release.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import type { IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import { strategyIn } from '../../pool/network-pools.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import { strategyNamed } from '../../pool/strategy.ts';
+
+/** Of an old address: its VM is `waiting` for a new one, or holds `both`; a `manual` one is left to the operator. */
+export type Stage = 'waiting' | 'both' | 'manual';
+
+/** The attributes that decide when, and by whom, an address is released. */
+const SHARED = ['host', 'migrating_to', 'expires_at', 'ttl'] as const;
+
+/** Only the owner links an old address to its new one, so it has to be a VM, and to stay the same. */
+function isMovable({ vm_id, attributes }: Allocation): boolean {
+  return vm_id !== '' && !attributes.floating;
+}
+
+/** The allocation that the same NIC has in the other network of a renumbering. */
+export function findTwin(other: Network | undefined, allocation: Allocation): Allocation | undefined {
+  const twin = isMovable(allocation) ? other?.byOwner(storedOwner(other, ownerOf(allocation))) : undefined;
+  return twin && isMovable(twin) ? twin : undefined;
+}
+
+/** How far an old address has got. @param target undefined: it was deleted */
+export function stageOf(target: Network | undefined, old: Allocation): Stage {
+  if (!isMovable(old)) return 'manual';
+  const other = target?.byOwner(storedOwner(target, ownerOf(old)));
+  if (!other) return 'waiting';
+  return isMovable(other) ? 'both' : 'manual';
+}
+
+/**
+ * Gives a waiting VM its new address: of the same size, with the same attributes, and from the pool of the same name, if any.
+ *
+ * @throws PoolError as {@link decideAllocate}
+ */
+export function decideNewAddress(
+  pool: Pool,
+  old: LocatedAllocation,
+  target: Network,
+  random: () => number,
+  origin: Origin,
+): PoolEvent[] {
+  const { attributes, offset, size } = old.allocation;
+  const name = old.network.pools?.at(offset)?.settings.name;
+  const spec = {
+    owner: storedOwner(target, ownerOf(old.allocation)),
+    attributes,
+    pool: name !== undefined && target.pools?.named(name) ? name : undefined,
+    ...(attributes.prefix_length === undefined ? { count: Number(size) } : { prefixLength: attributes.prefix_length }),
+  };
+  const strategy = strategyNamed(strategyIn(target, spec.pool), random);
+  return [...decideAllocate(pool, target, spec, strategy, origin), touch(old, origin)];
+}
+
+/** Releases an address if its VM has one in the other network; otherwise, there is no event. */
+export function decideReleaseTwin(
+  { network, allocation }: LocatedAllocation,
+  other: Network,
+  origin: Origin,
+): PoolEvent[] {
+  const twin = findTwin(other, allocation);
+  if (!twin) return [];
+  return [
+    ...decideRelease(network, allocation, 'renumbered', origin),
+    touch({ network: other, allocation: twin }, origin),
+  ];
+}
+
+/** Repeats a renewal or a migration for the VM's other address, which would otherwise expire or stay with the previous host. */
+export function decideMirror(network: Network, event: IpUpdated, other: Network, origin: Origin): PoolEvent[] {
+  const before = network.byOwner(event);
+  const twin = before && findTwin(other, before);
+  if (!twin) return [];
+  const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
+  return decideUpdate(other, twin, Object.fromEntries(changed.map((name) => [name, event[name] ?? null])), origin);
+}
+
+/**
+ * An update that changes nothing. Its claim makes the commit conflict with a release of this address on another node, after which
+ * a destroyed VM would have an address, or a running one none.
+ */
+function touch({ network, allocation }: LocatedAllocation, origin: Origin): IpUpdated {
+  return {
+    type: 'ip_updated',
+    network: network.id,
+    ...network.vrfField,
+    ...placeOf(network, allocation),
+    ...identityOf(allocation),
+    ...ownerOf(allocation),
+    ...allocation.attributes,
+    ...origin,
+  };
+}

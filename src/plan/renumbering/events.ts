@@ -1,0 +1,47 @@
+import type { Origin } from '../../pool/events.ts';
+
+/**
+ *     running ⇄ paused ─► completed      when the source is empty
+ *        └────────┴─► aborting ─► aborted
+ */
+type RenumberingStatus = 'running' | 'paused' | 'aborting' | 'aborted' | 'completed';
+
+/**
+ * The move of all VMs of a network into another one. It has no list of VMs and no cursor: the allocations of the two networks
+ * say how far each VM has got, so any node can continue at any time.
+ */
+export interface Renumbering {
+  /** The id of the old network, which has at most one renumbering. */
+  readonly source: string;
+  /** The id of the new network. */
+  readonly target: string;
+  readonly vrf: string;
+  readonly status: RenumberingStatus;
+  /** Milliseconds since 1970. */
+  readonly created_at: number;
+  /** When old addresses are released without a confirmation; milliseconds since 1970. Absent: never. */
+  readonly release_at?: number | undefined;
+  /** How many old addresses it has released. */
+  readonly moved: number;
+  /** Why some VMs have no new address. */
+  readonly problem?: string | undefined;
+  /** Whether it has deprecated the source, so that an abort has to undo that. */
+  readonly was_active: boolean;
+}
+
+/** A renumbering as it is from now on. Each of its commits ends with this event, so they take effect one at a time. */
+export interface RenumberingSet extends Origin, Renumbering {
+  readonly type: 'renumbering_set';
+}
+
+interface RenumberingRemoved extends Origin {
+  readonly type: 'renumbering_removed';
+  readonly source: string;
+}
+
+export type RenumberingEvent = RenumberingSet | RenumberingRemoved;
+
+/** Whether VMs may hold two addresses because of a renumbering. */
+export function isUnderWay({ status }: Renumbering): boolean {
+  return status !== 'aborted' && status !== 'completed';
+}

@@ -1,0 +1,28 @@
+import { isUnderWay, type RenumberingEvent, type RenumberingSet } from './events.ts';
+
+/** All renumberings. Those that have ended stay, because requests for their old networks are still forwarded. */
+export class RenumberingTable {
+  readonly #bySource = new Map<string, RenumberingSet>();
+  readonly #partners = new Map<string, string>();
+
+  /** By the id of the old network, oldest first. */
+  get all(): ReadonlyMap<string, RenumberingSet> {
+    return this.#bySource;
+  }
+
+  /** For both networks of each renumbering that is under way, the other one; ids. */
+  get partners(): ReadonlyMap<string, string> {
+    return this.#partners;
+  }
+
+  apply(event: RenumberingEvent): void {
+    const before = this.#bySource.get(event.source);
+    if (before && isUnderWay(before)) for (const id of [before.source, before.target]) this.#partners.delete(id);
+    if (event.type === 'renumbering_removed') {
+      this.#bySource.delete(event.source);
+      return;
+    }
+    this.#bySource.set(event.source, event);
+    if (isUnderWay(event)) this.#partners.set(event.source, event.target).set(event.target, event.source);
+  }
+}

@@ -1,0 +1,66 @@
+import { decideMirror } from '../plan/renumbering/addresses.ts';
+import type { RenumberingTable } from '../plan/renumbering/table.ts';
+import type { Origin, PoolEvent } from '../pool/events.ts';
+import type { Network } from '../pool/network.ts';
+import type { Pool } from '../pool/pool.ts';
+import type { Affected, Decide } from './decision.ts';
+import type { Scope } from './scope.ts';
+import { Transactions, type TransactionsOptions } from './transactions.ts';
+
+/** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
+export class MirroredTransactions extends Transactions {
+  readonly #pool: Pool;
+  readonly #partners: RenumberingTable['partners'];
+
+  constructor(options: TransactionsOptions, { partners }: RenumberingTable) {
+    super(options);
+    this.#pool = options.pool;
+    this.#partners = partners;
+  }
+
+  override commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
+    let own: A;
+    return super.commit(
+      scope,
+      () => this.#withPartners((own = affected())),
+      (origin, hold) => {
+        const decision = decide(origin, hold, own);
+        return this.#partners.size === 0 ? decision : { ...decision, events: this.#mirrored(decision.events, origin) };
+      },
+    );
+  }
+
+  /** Adds the same owners in the other network, so that changes of a VM's two addresses wait for each other. */
+  #withPartners(affected: Affected): Affected {
+    if (this.#partners.size === 0) return affected;
+    const [networks, owners] = [new Set(affected.networks), new Set(affected.owners)];
+    for (const { id } of new Set(affected.networks)) {
+      const partner = this.#partnerOf(id);
+      if (!partner) continue;
+      networks.add(partner);
+      for (const owner of affected.owners)
+        if (owner.startsWith(`${id}\0`)) owners.add(partner.id + owner.slice(id.length));
+    }
+    return { networks: [...networks], owners: [...owners] };
+  }
+
+  #mirrored(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    const mirrors = events.flatMap((event) => {
+      if (event.type !== 'ip_updated') return [];
+      const partner = this.#partnerOf(event.network);
+      return partner ? decideMirror(this.#pool.network(event.network), event, partner, origin) : [];
+    });
+    if (mirrors.length === 0) return events;
+    const changed = new Set(events.map(addressOf)); // a request may name both networks itself
+    return [...events, ...mirrors.filter((event) => !changed.has(addressOf(event)))];
+  }
+
+  #partnerOf(network: string): Network | undefined {
+    const id = this.#partners.get(network);
+    return id === undefined ? undefined : this.#pool.find(id);
+  }
+}
+
+function addressOf(event: PoolEvent): string {
+  return 'ip' in event ? `${event.network} ${event.ip}` : '';
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { DualAllocation } from '../../src/api/schema.ts';
+import { assertError } from '../support/error-response.ts';
+import { PATH, startRenumberable as start } from '../support/renumbering.ts';
+
+describe('a hook that names a renumbered network', () => {
+  it('gets the old address until the VM has moved, and the new one until the renumbering is deleted', async () => {
+    const { begin, hook, confirm, get, post, remove, ipsOf } = await start();
+    await begin();
+    assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.1.0.2', '10.2.0.4']);
+    await confirm('vm-1', 'vm-2');
+    assert.equal(await hook('vm-1'), '10.2.0.2');
+    assert.equal((await get('/ip/vm-1')).body.gateway, '10.2.0.1');
+    await remove('/ip/release/vm-1');
+    assert.deepEqual(await ipsOf('vm-1'), []);
+    await remove(PATH);
+    assertError(await post('/ip/allocate', { vm_id: 'vm-2' }), 409, 'network_draining');
+  });
+
+  it('may name the new network as well', async () => {
+    const { begin, post, confirm } = await start();
+    const both = async (vm_id: string) => {
+      const { body } = await post<DualAllocation>('/ip/allocate', { vm_id, networks: ['default', 'new'] });
+      return body.addresses.map(({ ip }) => ip);
+    };
+    await begin();
+    await confirm('vm-2');
+    assert.deepEqual(await both('vm-1'), ['10.1.0.2', '10.2.0.2']);
+    assert.deepEqual(await both('vm-2'), ['10.2.0.3', '10.2.0.3']);
+    assert.deepEqual(await both('vm-3'), ['10.2.0.4', '10.2.0.4']);
+  });
+
+  it('releases both addresses of a VM, but only one by address', async () => {
+    const { begin, remove, ips } = await start();
+    await begin();
+    assertError(await remove('/ip/release/vm-2?host=hv-9'), 409, 'host_mismatch');
+    await remove('/ip/release/vm-1');
+    await remove('/ip/release-by-ip/10.1.0.3');
+    assert.deepEqual(await ips(''), ['10.2.0.3']);
+  });
+
+  it('renews and migrates both addresses', async () => {
+    const { give, begin, post, pass, remove, ipsOf } = await start();
+    const { id } = await give({ network: 'default', vm_id: 'vm-3', host: 'hv-1', ttl: 60 });
+    await begin();
+    await post(`/allocations/${id}/renew`, { ttl: 600 });
+    pass(100_000);
+    assert.equal((await ipsOf('vm-3')).length, 2);
+    await post('/ip/allocate', { vm_id: 'vm-3', host: 'hv-2', migrating: false });
+    assert.equal((await remove('/ip/release/vm-3?network=*&host=hv-2')).status, 200);
+  });
+
+  it('follows the VM through later renumberings, also back again', async () => {
+    const { add, begin, confirm, post, patch, work, hook } = await start();
+    const move = async (from: string, to: string) => {
+      await post(`/networks/${from}/renumbering`, { to });
+      await work();
+      await post(`/networks/${from}/renumbering/confirm`, { vm_ids: ['vm-1', 'vm-2'] });
+    };
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await add('10.3.0.0/24', { name: 'third' });
+    await move('new', 'third');
+    assert.match(await hook('vm-1'), /^10\.3\./);
+    await patch('/networks/default', { status: 'active' });
+    await move('third', 'default');
+    assert.match(await hook('vm-1'), /^10\.1\./);
+  });
+});

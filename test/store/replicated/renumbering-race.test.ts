@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { PlanTable } from '../../../src/plan/plan-table.ts';
+import { Pool } from '../../../src/pool/pool.ts';
+import { createTestApp } from '../../support/app.ts';
+import { familiesOf } from '../../support/families.ts';
+import { rejects, requestOf, SCOPE } from '../../support/service.ts';
+import { MemoryEngine, Shelf } from './memory-engine.ts';
+import { logStore } from './node.ts';
+
+const OLD = { network: 'default' };
+const VM = { owner: { vm_id: 'vm-0', nic: '' } };
+
+/** Two nodes, and a renumbering of some VMs that has just started. */
+async function start(t: TestContext, count = 2) {
+  const shelf = new Shelf();
+  const open = async (node: string) => {
+    const [pool, plans, engine] = [new Pool(), new PlanTable(), new MemoryEngine(shelf)];
+    const store = logStore(t, engine, { node, families: familiesOf(pool, undefined, undefined, plans) });
+    const app = await createTestApp({ store, pool, plans, timeoutMs: 60_000 });
+    /** Lets something happen between this node's next decision and its commit. */
+    const overtake = (change: () => Promise<unknown>) => {
+      const append = engine.append.bind(engine);
+      engine.append = async (...args) => {
+        engine.append = append;
+        await change();
+        return append(...args);
+      };
+    };
+    return { ...app, store, overtake };
+  };
+  const [a, b] = [await open('n1'), await open('n2')];
+  await a.networks.add(SCOPE, { cidr: parseCidr('10.2.0.0/24')! }, 'new');
+  await a.allocations.allocateAll(
+    SCOPE,
+    Array.from({ length: count }, (_, nth) => requestOf(`vm-${nth}`)),
+  );
+  await a.renumberings.start(SCOPE, OLD, 'new');
+  await b.store.barrier();
+  const networksOfVm = () => a.vms.of(SCOPE, 'vm-0').map(({ network }) => network.id);
+  return { a, b, networksOfVm };
+}
+
+describe('a renumbering on two nodes', () => {
+  it('gives each VM one new address when both do the work', async (t) => {
+    const { a, b } = await start(t, 250);
+    await Promise.all([a.renumberingJob.run(), b.renumberingJob.run()]);
+    assert.equal((await b.renumberings.get(SCOPE, OLD)).stages.both, 250);
+    assert.equal(b.pool.network('new').count, 250);
+  });
+
+  it('gives nothing to a VM that was destroyed just before', async (t) => {
+    const { a, b, networksOfVm } = await start(t);
+    a.overtake(() => b.allocations.release(SCOPE, { ...OLD, ...VM }));
+    await a.renumberingJob.run();
+    assert.deepEqual(networksOfVm(), []);
+  });
+
+  it('leaves nothing to a VM that is destroyed just after', async (t) => {
+    const { a, b, networksOfVm } = await start(t);
+    a.overtake(() => b.renumberingJob.run());
+    await a.allocations.release(SCOPE, { ...OLD, ...VM });
+    assert.deepEqual(networksOfVm(), []);
+  });
+
+  it('does not release the last address of a VM', async (t) => {
+    const { a, b, networksOfVm } = await start(t);
+    await a.renumberingJob.run();
+    a.overtake(() => b.allocations.release(SCOPE, { network: 'new', ...VM }));
+    await rejects(a.renumberings.confirm(SCOPE, OLD, ['vm-0']), 'renumbering_conflict');
+    assert.deepEqual(networksOfVm(), ['default']);
+  });
+
+  it('does nothing after a pause', async (t) => {
+    const { a, b, networksOfVm } = await start(t);
+    a.overtake(() => b.renumberings.update(SCOPE, OLD, { status: 'paused' }));
+    await a.renumberingJob.run();
+    assert.deepEqual(networksOfVm(), ['default']);
+  });
+});
