@@ -22,6 +22,8 @@ export interface PlanSet extends Origin, Planned {
   readonly description?: string;
   /** What was requested, in the form of the API, so that the plan can be made again. */
   readonly request: object;
+  /** Only in the snapshot of a plan that was made again: when it was first made; milliseconds since 1970. */
+  readonly created_at?: number;
 }
 
 /** Its networks are added by the other events of the same commit. */

@@ -30,7 +30,8 @@ export class PlanTable {
     }
     const known = this.#plans.get(event.plan);
     if (event.type === 'plan_set') {
-      this.#plans.set(event.plan, { set: event, created_at: known?.created_at ?? event.at, applied: undefined });
+      const { created_at = known?.created_at ?? event.at, ...set } = event;
+      this.#plans.set(event.plan, { set, created_at, applied: undefined });
       this.#forgetOne(event.vrf);
     } else if (event.type === 'plan_discarded') this.#plans.delete(event.plan);
     else if (known) this.#plans.set(event.plan, { ...known, applied: event });
@@ -38,8 +39,8 @@ export class PlanTable {
 
   /** The shortest history that leads here. */
   *snapshot(): Generator<PlanEvent> {
-    for (const { set, applied } of [...this.#plans.values()]) {
-      yield set;
+    for (const { set, created_at, applied } of [...this.#plans.values()]) {
+      yield created_at === set.at ? set : { ...set, created_at };
       if (applied) yield applied;
     }
     yield* this.renumberings.all.values();

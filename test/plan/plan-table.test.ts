@@ -16,6 +16,7 @@ describe('the plans that are kept', () => {
     const family = new PlanFamily();
     for (const event of [setOf('a'), setOf('b'), appliedOf('a'), setOf('c')]) family.apply(event);
     family.apply({ type: 'plan_discarded', plan: 'c', ...ORIGIN });
+    family.apply({ ...setOf('b'), at: 2 }); // rebased
     const again = family.offline.empty();
     for (const event of JSON.parse(JSON.stringify(family.snapshot())) as PlanEvent[]) again.apply(event);
     assert.deepEqual(again.plans.all, family.plans.all);
