@@ -1,4 +1,5 @@
 import type { TenantTable } from '../access/tenant-table.ts';
+import { contains } from '../net/cidr.ts';
 import { AllocationCheck } from '../plan/check/allocations.ts';
 import { checkContainers } from '../plan/check/containers.ts';
 import { type Finding, SEVERITIES, type Severity } from '../plan/check/finding.ts';
@@ -76,8 +77,7 @@ export class Checks {
     const pace = new Pace(this.#turns, isAbandoned);
     await pace.pause();
     transactions.local();
-    const blocks: Block[] =
-      network === undefined ? visibility.blocks(scope, vrf) : [visibility.resolveBlock(scope, network, vrf)];
+    const blocks = network === undefined ? visibility.blocks(scope, vrf) : this.#blocksAt(scope, network, vrf);
     const networks = blocks.filter((block) => block.kind === 'network');
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map(blocks.map((block) => [block.id, tenants.nameOf(block)]));
@@ -102,6 +102,14 @@ export class Checks {
     }
     const allocations = await this.#checkAllocations(networks, found, byId, pace);
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
+  }
+
+  /** A network, or a container with everything in it: alone, it would look empty. */
+  #blocksAt(scope: Scope, text: string, vrf: string | undefined): Block[] {
+    const { visibility } = this.#options;
+    const block = visibility.resolveBlock(scope, text, vrf);
+    if (block.kind === 'network') return [block];
+    return visibility.blocks(scope, block.vrf).filter(({ cidr }) => contains(block.cidr, cidr));
   }
 
   /** @returns how many there are */

@@ -100,6 +100,13 @@ describe('GET /check', () => {
     assert.match(findings.find(({ rule }) => rule === 'fragmentation')?.problem ?? '', /\(88 %\).* \/20,.* \/17$/);
   });
 
+  it('judges one container by what is in it', async () => {
+    const site = await startSite();
+    await CAUSES.fragmentation(site);
+    const { findings, networks } = await check(site, '?network=scattered');
+    assert.deepEqual([findings.map(({ rule }) => rule), networks], [['fragmentation'], 8]);
+  });
+
   it('has rules that are off, for all or for a tenant', async () => {
     const switches = new RuleSwitches(['naming=off', 'acme/naming=on', 'globex/empty_container=off']);
     const site = await start({ checks: { switches, names: /^vm/u } });

@@ -10,7 +10,7 @@ export const CHECK_OPERATIONS = {
       summary: 'Find what is wrong with networks and allocations, and what helps',
       parameters: [
         query('severity', 'the least; default: info', oneOf('error', 'warning', 'info')),
-        query('network', 'only this network or container: its id, name, or CIDR', NAME),
+        query('network', 'only this network, or this container and its content: its id, name, or CIDR', NAME),
         VRF_QUERY,
       ],
       responses: { 200: CheckReport },
