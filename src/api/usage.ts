@@ -27,6 +27,13 @@ export const UseOfGroup = Type.Object({
   name: Type.Union([Type.String(), Type.Null()], { description: 'null: the networks that have none' }),
   networks: Type.Integer(),
   ...use,
+  steps: Type.Array(
+    Type.Object({
+      ...StepOfUse.properties,
+      created: Type.Integer({ description: 'networks that were created in it' }),
+    }),
+    { description: 'oldest first, as far as the history goes back' },
+  ),
 });
 export type UseOfGroup = Static<typeof UseOfGroup>;
 export const UseOfGroups = Type.Array(UseOfGroup);

@@ -140,6 +140,8 @@ export interface ReservationRemoved extends Origin, InNetwork {
 interface Place extends InNetwork {
   readonly ip: string;
   readonly end_ip?: string;
+  /** The pool that it was allocated or released in. Only the use over time reads it. */
+  readonly pool?: string;
 }
 
 /** The id of an allocation, in all its events. */
@@ -181,15 +183,7 @@ export interface IpAdopted extends Origin, Owner, Attributes, Place, Identity {
   readonly allocated_at: number;
 }
 
-export const RELEASE_REASONS = [
-  'released',
-  'expired',
-  'reconciled',
-  'network_removed',
-  'adopted',
-  'renumbered',
-] as const;
-export type ReleaseReason = (typeof RELEASE_REASONS)[number];
+export type ReleaseReason = 'released' | 'expired' | 'reconciled' | 'network_removed' | 'adopted' | 'renumbered';
 
 /** Includes the attributes, so that the history can show them without the earlier events. */
 export interface IpReleased extends Origin, Owner, Attributes, Place, Identity {

@@ -140,6 +140,12 @@ export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, o
   return pools ? pools.regionAt(offset).cursor : cursor;
 }
 
+/** The pool of an offset as events name it; undefined: it is in none. */
+export function poolField({ pools }: Pick<Network, 'pools'>, offset: bigint): { readonly pool: string } | undefined {
+  const pool = pools?.at(offset);
+  return pool && { pool: pool.settings.name };
+}
+
 /** How long a released address cools and is sticky; seconds. */
 export function coolingAt({ pools, settings }: Pick<Network, 'pools' | 'settings'>, offset: bigint) {
   const { cooldown_seconds = 0, sticky_seconds = 0 } = settings;

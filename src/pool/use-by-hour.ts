@@ -1,5 +1,5 @@
 import { parseRange } from '../net/range.ts';
-import type { PoolEvent } from './events.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from './events.ts';
 
 /**
  * What changed in a network within an hour, in addresses. How many were allocated at any time follows from the present: see
@@ -19,6 +19,11 @@ export interface HourOfUse {
 export type StoredUse = Readonly<Record<string, readonly number[]>>;
 
 const HOUR_MS = 60 * 60 * 1000;
+
+/** What a pool is counted under, as a network is under its id. */
+export function poolKey(network: string, pool: string): string {
+  return `${network}/${pool}`;
+}
 
 /** The hour of a time. @param at milliseconds since 1970 */
 export function hourOf(at: number): number {
@@ -42,20 +47,11 @@ export class UseByHour {
   add(event: { readonly type: string; readonly at?: number }): void {
     const change = event as PoolEvent;
     if (event.at !== undefined) this.first = Math.min(this.first, hourOf(event.at));
-    if (change.type === 'ip_allocated') {
-      const hour = this.#at(change.network, change.at);
-      const size = sizeOf(change);
-      hour.allocated += size;
-      if (change.was_cooling_until !== undefined) {
-        hour.cooling -= size;
-        this.#at(change.network, change.was_cooling_until).cooling += size;
-      }
-    } else if (change.type === 'ip_released') {
-      const size = sizeOf(change);
-      this.#at(change.network, change.at).released += size;
-      this.#cool(change, change.at, size);
+    if (change.type === 'ip_allocated' || change.type === 'ip_released') {
+      this.#count(change.network, change);
+      if (change.pool !== undefined) this.#count(poolKey(change.network, change.pool), change);
     } else if (change.type === 'ip_remembered' && change.at !== undefined) {
-      this.#cool(change, change.at, sizeOf(change));
+      this.#cool(change.network, change, change.at, sizeOf(change));
     } else if (change.type === 'networks_reshaped') {
       for (const { network, moved = 0 } of change.parts) {
         if (moved > 0) this.#at(network, change.at).allocated += moved;
@@ -84,11 +80,21 @@ export class UseByHour {
     return stored;
   }
 
-  #cool(
-    { network, cooling_until = 0 }: { readonly network: string; readonly cooling_until?: number },
-    at: number,
-    size: number,
-  ): void {
+  #count(key: string, event: IpAllocated | IpReleased): void {
+    const hour = this.#at(key, event.at);
+    const size = sizeOf(event);
+    if (event.type === 'ip_released') {
+      hour.released += size;
+      this.#cool(key, event, event.at, size);
+      return;
+    }
+    hour.allocated += size;
+    if (event.was_cooling_until === undefined) return;
+    hour.cooling -= size;
+    this.#at(key, event.was_cooling_until).cooling += size;
+  }
+
+  #cool(network: string, { cooling_until = 0 }: { readonly cooling_until?: number }, at: number, size: number): void {
     if (cooling_until <= at) return;
     this.#at(network, at).cooling += size;
     this.#at(network, cooling_until).cooling -= size;

@@ -12,13 +12,18 @@ export interface PoolStats {
 
 /** The pools of a network in their order. */
 export function poolStatsOf(network: Network): PoolStats[] {
-  return (network.pools?.all ?? []).map((pool) => ({
+  return (network.pools?.all ?? []).map((pool) => statsOfPool(network, pool));
+}
+
+/** How full one pool is. */
+export function statsOfPool(network: Network, pool: NetworkPool): PoolStats {
+  return {
     name: pool.settings.name,
     total: pool.last - pool.first + 1n,
     allocated: pool.allocated,
     available: freeIn(network, pool),
     cooling: coolingIn(network, pool),
-  }));
+  };
 }
 
 function freeIn({ freeSpace: { free } }: Network, { first, last }: NetworkPool): bigint {

@@ -1,18 +1,11 @@
 import type { TenantTable } from '../access/tenant-table.ts';
 import { PoolError } from '../errors.ts';
-import {
-  addUse,
-  type Hours,
-  type Present,
-  type Step,
-  stepOf,
-  type UseOfStep,
-  useInSteps,
-} from '../plan/use-over-time.ts';
+import { addUse, type Hours, type Step, stepOf, type UseOfStep, useInSteps } from '../plan/use-over-time.ts';
 import { type Forecast, forecast } from '../plan/forecast.ts';
 import type { Metadata } from '../pool/metadata.ts';
 import type { Network } from '../pool/network.ts';
 import { hourOf } from '../pool/use-by-hour.ts';
+import { type Counted, poolsOf, wholeOf } from './counted.ts';
 import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
@@ -45,6 +38,8 @@ export interface GroupOfUse extends Use {
   /** Undefined: of those that have no tenant, account, … */
   readonly name: string | undefined;
   networks: number;
+  /** How many of them were created in a step, by its beginning. */
+  readonly created: Map<number, number>;
 }
 
 export interface NetworkForecast {
@@ -59,7 +54,7 @@ export interface NetworkForecast {
 
 const FIELDS = ['account', 'environment', 'region', 'site', 'role'] as const satisfies readonly (keyof Metadata)[];
 /** By what networks are counted together. `label:team` is for the values of the label `team`. */
-export const GROUPINGS = ['network', 'vrf', 'tenant', ...FIELDS] as const;
+export const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', ...FIELDS] as const;
 export type Grouping = (typeof GROUPINGS)[number] | `label:${string}`;
 
 export interface UsageOptions extends HoursOfUseOptions {
@@ -73,6 +68,8 @@ const DAYS_OF_FORECAST = 182;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Of one response: about 10 MB of JSON. */
 const MOST_STEPS = 100_000;
+/** Steps that are added up between two turns of the event loop. */
+const SLICE = 10_000;
 
 /** A period in hours since 1970. */
 interface Span extends Hours {
@@ -92,9 +89,11 @@ export class Usage {
   /** @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` */
   async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<Use & { network: Network }> {
     const network = await this.#options.transactions.resolveNetwork(scope, text, vrf);
-    const [use] = await this.#of(scope, [network], this.#spanOf(period));
-    if (!use) throw new PoolError('internal', 'A network without its use');
-    return { ...use, network };
+    const span = this.#spanOf(period);
+    const [useOf] = await this.#read(scope, wholeOf(network), span);
+    if (!useOf) throw new PoolError('internal', 'A network without its use');
+    const { capacity, steps } = useOf();
+    return { step: span.step, capacity, steps, network };
   }
 
   /**
@@ -113,7 +112,7 @@ export class Usage {
     const { transactions, visibility } = this.#options;
     const span = this.#spanOf({ from: transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS, step: 'day' });
     const networks = visibility.networks(scope);
-    for (const [index, useOf] of (await this.#read(scope, networks, span)).entries()) {
+    for (const [index, useOf] of (await this.#read(scope, networks.flatMap(wholeOf), span)).entries()) {
       const network = networks[index];
       if (network) yield this.#forecastOf(network, useOf());
       await new Promise(setImmediate);
@@ -133,8 +132,9 @@ export class Usage {
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
-    const networks = this.#options.visibility.networks(scope);
-    const names = networks.map(this.#nameIn(grouping));
+    const subjects = this.#options.visibility.networks(scope).flatMap(grouping === 'pool' ? poolsOf : wholeOf);
+    const nameOf = this.#nameIn(grouping);
+    const names = subjects.map(({ key, network }) => (grouping === 'pool' ? key : nameOf(network)));
     const span = this.#spanOf(period);
     const count = new Set(names).size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
     if (count > MOST_STEPS) {
@@ -142,40 +142,48 @@ export class Usage {
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();
-    for (const [index, use] of (await this.#of(scope, networks, span)).entries()) {
-      const name = names[index];
-      const group = groups.get(name);
-      if (!group) groups.set(name, { name, networks: 1, ...use });
-      else {
-        group.networks++;
-        group.capacity += use.capacity;
-        addUse(group.steps, use.steps);
-      }
+    let work = 0;
+    for (const [index, useOf] of (await this.#read(scope, subjects, span)).entries()) {
+      const [name, { capacity, steps, createdIn }] = [names[index], useOf()];
+      const group: GroupOfUse = groups.get(name) ?? {
+        name,
+        networks: 0,
+        step: span.step,
+        capacity: 0,
+        steps: [],
+        created: new Map(),
+      };
+      groups.set(name, group);
+      group.networks++;
+      group.capacity += capacity;
+      addUse(group.steps, steps);
+      if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
+      if ((work += steps.length) < SLICE) continue;
+      work = 0;
+      await new Promise(setImmediate);
     }
     const sizeOf = ({ steps }: Use) => steps.at(-1)?.allocated ?? 0;
     return [...groups.values()].sort((a, b) => sizeOf(b) - sizeOf(a));
   }
 
-  async #of(scope: Scope, networks: readonly Network[], span: Span): Promise<Use[]> {
-    return (await this.#read(scope, networks, span)).map((useOf) => useOf());
-  }
-
-  /** Reads the history once, and leaves the calculation for each network to the caller. */
-  async #read(scope: Scope, networks: readonly Network[], span: Span): Promise<(() => Use)[]> {
-    const ids = networks.map(({ id }) => id);
-    const { first: oldest = span.now, changes, state } = await this.#hours.read(ids, () => networks.map(presentOf));
-    return networks.map((network, index) => () => {
+  /** Reads the history once, and leaves the calculation for each subject to the caller. */
+  async #read(scope: Scope, subjects: readonly Counted[], span: Span) {
+    const keys = subjects.map(({ key }) => key);
+    const read = await this.#hours.read(keys, () => subjects.map(({ present }) => present()));
+    const { first: oldest = span.now, changes, state } = read;
+    return subjects.map(({ key, network }, index) => () => {
       const { capacity = 0, ...present } = state[index] ?? { allocated: 0, cooling: 0 };
       const since = this.#options.visibility.seesSince(scope, network);
       // What others allocated in the hour in which a tenant got the network is not counted.
       const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
       const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
-      const steps = useInSteps(present, changes.get(network.id) ?? new Map(), span.step, {
+      const steps = useInSteps(present, changes.get(key) ?? new Map(), span.step, {
         ...span,
         first,
         countedFrom,
       });
-      return { step: span.step, capacity, steps };
+      const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
+      return { capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
     });
   }
 
@@ -203,9 +211,4 @@ export class Usage {
     const key = grouping.slice('label:'.length);
     return ({ settings: { meta: { labels = {} } = {} } }) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
   }
-}
-
-function presentOf({ allocated, available, cooldown }: Network): Present & { readonly capacity: number } {
-  const cooling = Number(cooldown.cooling);
-  return { allocated: Number(allocated), cooling, capacity: Number(allocated + available) + cooling };
 }

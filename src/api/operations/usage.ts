@@ -5,7 +5,7 @@ import { NETWORK_PATH } from './networks.ts';
 import { type Operations, VRF_QUERY } from './operation.ts';
 import { oneOf, type ParameterType, query, TIME } from './parameter.ts';
 
-const GROUPINGS = ['network', 'vrf', 'tenant', 'account', 'environment', 'region', 'site', 'role'] as const;
+const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', 'account', 'environment', 'region', 'site', 'role'] as const;
 
 /** What the networks of a group have in common. */
 const GROUPING: ParameterType<(typeof GROUPINGS)[number] | `label:${string}`> = {

@@ -24,7 +24,11 @@ export function usageHandlers({ usage }: UseCases): Handlers<typeof USAGE_OPERAT
       const groups = await usage.by(scopeOf(ctx), by, period);
       await respondAll(
         ctx,
-        groups.map(({ name = null, steps, ...group }) => ({ name, ...group, steps: steps.map(viewOf) })),
+        groups.map(({ name = null, steps, created, ...group }) => ({
+          name,
+          ...group,
+          steps: steps.map((step) => ({ ...viewOf(step), created: created.get(step.at) ?? 0 })),
+        })),
       );
     },
   };

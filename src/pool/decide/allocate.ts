@@ -7,7 +7,7 @@ import { PoolError } from '../../errors.ts';
 import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
 import { refuseInactive } from '../network-status.ts';
-import type { NetworkPool } from '../network-pools.ts';
+import { type NetworkPool, poolField } from '../network-pools.ts';
 import type { Pool } from '../pool.ts';
 import type { Strategy } from '../strategy.ts';
 import { hostChange, type HostReport } from './host.ts';
@@ -90,6 +90,7 @@ export function decideAllocate(
   Object.assign(
     event,
     network.vrfField,
+    poolField(network, place.offset),
     place.last === place.offset ? undefined : { end_ip: network.ipAt(place.last) },
     key === undefined ? undefined : { key },
     merge(leaseWithin(network, place.offset, lease, origin.at), attributes),

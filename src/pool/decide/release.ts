@@ -1,7 +1,7 @@
 import { type Allocation, identityOf, ownerOf } from '../allocation.ts';
 import type { Origin, PoolEvent, ReleaseReason } from '../events.ts';
 import type { Network } from '../network.ts';
-import { coolingAt } from '../network-pools.ts';
+import { coolingAt, poolField } from '../network-pools.ts';
 
 /** Releases an allocation. Its addresses then cool and are sticky as the settings of the network say. */
 export function decideRelease(
@@ -21,6 +21,7 @@ export function decideRelease(
       network: network.id,
       ...network.vrfField,
       ...placeOf(network, allocation),
+      ...poolField(network, allocation.offset),
       ...identityOf(allocation),
       ...ownerOf(allocation),
       ...allocation.attributes,

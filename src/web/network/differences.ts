@@ -11,7 +11,7 @@ export interface Difference {
 const OTHERS: ReadonlySet<string> = new Set([
   ...['network', 'vrf', 'created_at', 'updated_at', 'restored'],
   // of an allocation
-  ...['ip', 'requested', 'selected', 'ttl', 'from', 'allocated_at', 'was_cooling_until'],
+  ...['ip', 'requested', 'selected', 'ttl', 'from', 'allocated_at', 'was_cooling_until', 'pool'],
 ]);
 /** An update has these only if it changes them. */
 const IF_CHANGED: ReadonlySet<string> = new Set(['cidr', 'gateway']);
