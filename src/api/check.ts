@@ -55,6 +55,15 @@ export const Recommendation = Type.Object({
   reasons: Type.Array(Type.String()),
   objects: Type.Array(Subject),
   command: Type.String({ description: 'the command that does it, or shows what it would do' }),
+  plan: Type.Array(
+    Type.Object({
+      description: Type.String(),
+      method: Type.Union([Type.Literal('POST'), Type.Literal('DELETE')]),
+      path: Type.String(),
+      body: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
+    }),
+    { description: 'the requests that carry it out, in order; empty: it takes a decision first' },
+  ),
 });
 export type Recommendation = Static<typeof Recommendation>;
 export const RecommendationList = Type.Array(Recommendation);

@@ -24,7 +24,7 @@ import { migrate, migrateStatus } from './commands/migrate.ts';
 import { networkAdd, networkList, networkShow, networkUpdate } from './commands/network.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
 import { RENUMBER_COMMANDS } from './commands/renumber.ts';
-import { recommendationDismiss, recommendationList } from './commands/recommendation.ts';
+import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
 import { poolAdd, poolDelete, poolList, poolUpdate } from './commands/pool.ts';
@@ -99,6 +99,7 @@ export const COMMANDS: readonly Command[] = [
   report,
   check,
   recommendationList,
+  recommendationPlan,
   recommendationDismiss,
   serve,
   server,

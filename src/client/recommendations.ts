@@ -16,6 +16,11 @@ export class RecommendationsClient {
     return this.#transport.json('GET', PATH);
   }
 
+  /** Sends the requests of a recommendation's plan in order, and stops at the first that is refused. */
+  async apply({ plan }: Pick<Recommendation, 'plan'>): Promise<void> {
+    for (const { method, path, body } of plan) await this.#transport.json(method, path, body && { body });
+  }
+
   /** Silences a recommendation until what it depends on changes. */
   async dismiss(id: string, reason: string): Promise<void> {
     await this.#transport.json('POST', `${PATH}/${encodeURIComponent(id)}/dismiss`, { body: { reason } });

@@ -19,6 +19,10 @@ export interface Recommendation {
   readonly command: string;
   /** What it depends on. A dismissal ends when this changes. */
   readonly facts: string;
+  /** The id of the network or container that its finding is about. */
+  readonly subject?: string;
+  /** The CIDR of the network that it resizes or adds. */
+  readonly block?: string | undefined;
 }
 
 /** What follows from the findings of a check, and how much it matters. docs/health.md has the scores, too. */
@@ -38,17 +42,30 @@ const GROWN_MS = 90 * DAY_MS;
 
 /** @returns undefined for a finding that has nothing to do with the use of addresses */
 export function recommendationOf({
+  id,
   rule,
   objects,
   problem,
   remedy,
   command,
   facts,
+  block,
 }: Finding): Recommendation | undefined {
   const [kind, score] = OF_RULES[rule] ?? [];
   const [first] = objects;
   if (!kind || score === undefined || !first) return undefined;
-  return { id: `${kind}:${first.id}`, kind, score, reasons: [problem, remedy], objects, command, facts };
+  const subject = id.slice(rule.length + 1);
+  return {
+    id: `${kind}:${first.id}`,
+    kind,
+    score,
+    reasons: [problem, remedy],
+    objects,
+    command,
+    facts,
+    block,
+    subject,
+  };
 }
 
 /** A further network for one that is nearly full. @param block what is free in its container */
@@ -62,6 +79,7 @@ export function furtherNetwork(network: Network, container: Subject, block: stri
     objects: [subjectOf(network), container],
     command: `ippool network carve ${container.id} --length ${cidr.prefixLength}`,
     facts: container.id,
+    block,
   };
 }
 

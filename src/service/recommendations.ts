@@ -1,7 +1,10 @@
 import { PoolError } from '../errors.ts';
 import { subjectOf } from '../plan/check/finding.ts';
 import { consolidations, furtherNetwork, type Recommendation, recommendationOf } from '../plan/recommend.ts';
+import type { RenumberingTable } from '../plan/renumbering/table.ts';
+import { type PlanStep, stepsOf } from '../plan/steps.ts';
 import { formatCidr } from '../net/cidr.ts';
+import type { Container } from '../pool/container.ts';
 import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
 import type { Pool } from '../pool/pool.ts';
@@ -18,6 +21,7 @@ export { type Recommendation };
 export interface RecommendationsOptions {
   readonly pool: Pool;
   readonly site: Site;
+  readonly renumberings: RenumberingTable;
   readonly checks: Checks;
   readonly changes: SerialChanges;
   readonly transactions: Transactions;
@@ -36,7 +40,28 @@ export class Recommendations {
   }
 
   /** What nobody has dismissed, the highest score first. @param isAbandoned whether nobody waits for the result any more */
-  async list(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
+  async list(scope: Scope, isAbandoned = () => false): Promise<(Recommendation & { plan: PlanStep[] })[]> {
+    const planned = [];
+    for (const each of await this.#open(scope, isAbandoned)) {
+      if (isAbandoned()) break;
+      planned.push({ ...each, plan: await this.#planOf(scope, each) });
+    }
+    return planned;
+  }
+
+  async #planOf(scope: Scope, recommendation: Recommendation): Promise<PlanStep[]> {
+    const { pool, renumberings, transactions, visibility } = this.#options;
+    const [first] = recommendation.objects;
+    // Whether a step is possible depends on the neighbors, so only those who see the whole VRF learn it.
+    if (!first || !visibility.canSee(scope, { id: '', vrf: first.vrf })) return [];
+    if (renumberings.all.has(first.id)) return []; // hooks may still name it
+    await new Promise(setImmediate);
+    const container = pool.tree.find(first.id);
+    if (container) await this.#findFree(container);
+    return stepsOf(pool, recommendation, { at: transactions.now(), actor: scope.actor, request_id: scope.requestId });
+  }
+
+  async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
     const { dismissals } = this.#options.site;
     const all = await this.#all(scope, isAbandoned);
     return all.filter(({ id, facts }) => dismissals.get(id)?.facts !== facts).sort((a, b) => b.score - a.score);
@@ -48,7 +73,7 @@ export class Recommendations {
    * @throws PoolError `recommendation_not_found`
    */
   async dismiss(scope: Scope, id: string, reason: string): Promise<void> {
-    const found = (await this.list(scope)).find((each) => each.id === id);
+    const found = (await this.#open(scope)).find((each) => each.id === id);
     if (!found) {
       const shown = id.slice(0, 128);
       const text = `There is no recommendation ${shown}: see ippool recommendation list`;
@@ -77,12 +102,16 @@ export class Recommendations {
     return found;
   }
 
+  async #findFree(container: Container): Promise<void> {
+    const steps = this.#options.pool.tree.findFree(container);
+    for (let step = 1; !steps.next().done; step++) if (step % SLICE === 0) await new Promise(setImmediate);
+  }
+
   async #further(network: Network): Promise<Recommendation[]> {
     const { tree } = this.#options.pool;
     const container = tree.parent(network);
     if (!container) return [];
-    const steps = tree.findFree(container);
-    for (let step = 1; !steps.next().done; step++) if (step % SLICE === 0) await new Promise(setImmediate);
+    await this.#findFree(container);
     const block = tree.free(container).choose(network.cidr.prefixLength, 'best', () => 0);
     return block ? [furtherNetwork(network, subjectOf(container), formatCidr(block))] : [];
   }

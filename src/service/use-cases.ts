@@ -183,7 +183,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     usage: new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
     checks,
-    recommendations: new Recommendations({ pool, site, checks, changes, transactions, visibility }),
+    recommendations: new Recommendations({ pool, site, renumberings, checks, changes, transactions, visibility }),
     verification,
     reports,
     jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),

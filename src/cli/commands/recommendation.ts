@@ -1,5 +1,7 @@
 import type { Recommendation } from '../../client/client.ts';
+import { PoolError } from '../../errors.ts';
 import type { Command } from '../command.ts';
+import { EXIT_REFUSED } from '../exit.ts';
 import { missing } from '../input.ts';
 import type { Listed } from '../table.ts';
 import { viewFlags } from '../view.ts';
@@ -24,6 +26,37 @@ export const recommendationList: Command = {
   missingFolder: 'empty',
   run: async ({ out, client }) => {
     await out.list(await (await client()).recommendations.list(), RECOMMENDATIONS);
+    return 0;
+  },
+};
+
+export const recommendationPlan: Command = {
+  words: 'recommendation plan',
+  group: 'Networks',
+  operand: '<id>',
+  help: 'Show the steps that carry out a recommendation',
+  flags: [{ name: 'apply', kind: 'switch', help: 'Take these steps' }],
+  examples: ['recommendation plan resize:default --apply'],
+  run: async ({ input, out, client }) => {
+    const { operand: id = '' } = input;
+    const { recommendations } = await client();
+    const found = (await recommendations.list()).find((each) => each.id === id);
+    if (!found)
+      throw new PoolError(
+        'recommendation_not_found',
+        `There is no recommendation ${id}: see ippool recommendation list`,
+      );
+    if (found.plan.length === 0) {
+      await out.value(found, `${id} has no plan. Start with: ${found.command}`);
+      return EXIT_REFUSED;
+    }
+    if (input.on('apply')) await recommendations.apply(found);
+    const steps = found.plan.map(({ description }, nth) => [`Step ${nth + 1}`, description] as const);
+    await out.value(
+      found,
+      input.on('apply') ? `Recommendation ${id} applied successfully` : 'Nothing was changed. With --apply',
+      steps,
+    );
     return 0;
   },
 };

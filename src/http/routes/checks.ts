@@ -10,14 +10,14 @@ export function checkHandlers({ checks, recommendations, verification }: UseCase
   return {
     'GET /api/v1/check': async (ctx, { query }) => {
       const { findings, ...counts } = await checks.run(scopeOf(ctx), query, () => ctx.res.destroyed);
-      respondJson(ctx, 200, { findings: findings.map(({ facts: _, ...finding }) => finding), ...counts });
+      respondJson(ctx, 200, { findings: findings.map(({ facts: _, block: __, ...finding }) => finding), ...counts });
     },
 
     'GET /api/v1/recommendations': async (ctx) => {
       const found = await recommendations.list(scopeOf(ctx), () => ctx.res.destroyed);
       await respondAll(
         ctx,
-        found.map(({ facts: _, ...recommendation }) => recommendation),
+        found.map(({ facts: _, block: __, subject: ___, ...recommendation }) => recommendation),
       );
     },
 

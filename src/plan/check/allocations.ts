@@ -118,7 +118,7 @@ export class AllocationCheck {
     const smaller = formatCidr({ ...cidr, prefixLength, base: ((addresses[0] ?? cidr.base) >> host) << host });
     const problem = `${cidrText} has ${allocated} of ${capacityOf(network)} addresses allocated, all of them in ${smaller}`;
     const remedy = ['Let it shrink', `ippool network resize ${network.id} --cidr ${smaller} --dry-run`] as const;
-    return findingOf('oversized', [subjectOf(network)], problem, remedy);
+    return findingOf('oversized', [subjectOf(network)], problem, remedy, { block: smaller });
   }
 }
 

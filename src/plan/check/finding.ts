@@ -48,6 +48,8 @@ export interface Finding {
   readonly command: string;
   /** What it depends on, without numbers that change all the time. */
   readonly facts: string;
+  /** The CIDR that a network of the wrong size should have. */
+  readonly block?: string | undefined;
 }
 
 /** Of one finding: the first ones show what is wrong. */
@@ -64,11 +66,15 @@ export function findingOf(
   objects: readonly [Subject, ...Subject[]],
   problem: string,
   [remedy, command]: Remedy,
-  { key = objects[0].id, facts = command }: { readonly key?: string; readonly facts?: string } = {},
+  {
+    key = objects[0].id,
+    facts = command,
+    block,
+  }: { readonly key?: string } & Partial<Pick<Finding, 'facts' | 'block'>> = {},
 ): Finding {
   const severity = RULE_SEVERITIES[rule];
   const some = objects.slice(0, MOST_SUBJECTS);
-  return { id: `${rule}:${key}`, rule, severity, objects: some, problem, remedy, command, facts };
+  return { id: `${rule}:${key}`, rule, severity, objects: some, problem, remedy, command, facts, block };
 }
 
 export function subjectOf({ kind, id, vrf, cidrText: at }: Block): Subject {

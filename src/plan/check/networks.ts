@@ -97,7 +97,7 @@ function checkFill(network: Network): Finding | undefined {
     [subjectOf(network)],
     `${cidrText} has ${allocated} of ${capacity} addresses allocated`,
     ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`],
-    { facts: `${cidrText} ${allocated === capacity ? 'full' : 'nearly full'}` },
+    { facts: `${cidrText} ${allocated === capacity ? 'full' : 'nearly full'}`, block: larger },
   );
 }
 

@@ -1,0 +1,50 @@
+import { type Cidr, lastAddress, sizeOf } from '../net/cidr.ts';
+import type { Container } from '../pool/container.ts';
+import type { Network } from '../pool/network.ts';
+import type { Pool } from '../pool/pool.ts';
+
+/** A network, and the free block that would replace it. */
+interface Move {
+  readonly network: Network;
+  readonly to: Cidr;
+}
+
+/** Free blocks that are tried, and networks that one plan moves. */
+const MOST = 16;
+
+/**
+ * Finds the moves with the fewest allocations that double a largest free block of a container, by emptying the other half.
+ *
+ * @returns none if each such half has a container or an inactive network, or if there is no room for its networks
+ */
+export function findMoves({ tree }: Pool, container: Container): Move[] {
+  const free = tree.free(container);
+  const movesFor = (block: Cidr): Move[] => {
+    const half = { ...block, base: block.base ^ sizeOf(block) };
+    const networks: Network[] = [];
+    for (const child of tree.children(container, half.base)) {
+      if (child.cidr.base > lastAddress(half)) break;
+      if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MOST) return [];
+    }
+    const cleared = [block];
+    for (const gap of free.from(half.base)) {
+      if (gap.base > lastAddress(half)) break;
+      cleared.push(gap);
+    }
+    for (const each of cleared) free.delete(each);
+    const moves = networks.flatMap((network) => {
+      const to = free.choose(network.cidr.prefixLength, 'best', () => 0);
+      if (to) free.delete(to);
+      return to ? [{ network, to }] : [];
+    });
+    for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // these are the pool's own free blocks
+    return moves.length === networks.length ? moves : [];
+  };
+  const blocks = free.largest(MOST);
+  const largest = blocks.filter(
+    ({ prefixLength }) => prefixLength === blocks[0]?.prefixLength && prefixLength > container.cidr.prefixLength,
+  );
+  const costOf = (moves: readonly Move[]) => moves.reduce((sum, { network }) => sum + network.count + 1, 0);
+  const possible = largest.map(movesFor).filter((moves) => moves.length > 0);
+  return possible.sort((a, b) => costOf(a) - costOf(b))[0] ?? [];
+}

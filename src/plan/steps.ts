@@ -1,0 +1,85 @@
+import { PoolError } from '../errors.ts';
+import { formatCidr, parseCidr } from '../net/cidr.ts';
+import { decideMerge } from '../pool/decide/merge.ts';
+import { decideUpdateNetwork } from '../pool/decide/network.ts';
+import type { Origin } from '../pool/events.ts';
+import type { Network } from '../pool/network.ts';
+import type { Pool } from '../pool/pool.ts';
+import { findMoves } from './defragment.ts';
+import type { Recommendation } from './recommend.ts';
+
+/** A step of a recommendation. It is an ordinary request, so the usual access rules, checks, and audit log apply to it. */
+export interface PlanStep {
+  readonly description: string;
+  readonly method: 'POST' | 'DELETE';
+  readonly path: string;
+  readonly body?: object;
+}
+
+/** The steps that carry out a recommendation; none if they would be refused now, or if a person has to decide something first. */
+export function stepsOf(pool: Pool, recommendation: Recommendation, origin: Origin): PlanStep[] {
+  try {
+    return decideSteps(pool, recommendation, origin);
+  } catch (error) {
+    if (error instanceof PoolError) return [];
+    throw error;
+  }
+}
+
+function decideSteps(
+  pool: Pool,
+  { kind, objects, subject = '', block = '' }: Recommendation,
+  origin: Origin,
+): PlanStep[] {
+  const [first, second] = objects;
+  if (!first) return [];
+  const { id, at } = first;
+  switch (kind) {
+    case 'resize':
+      decideUpdateNetwork(pool, pool.network(id), { cidr: parseCidr(block) }, origin);
+      return [post(`Resize ${at} to ${block}`, id, 'resize', { cidr: block })];
+    case 'allocate':
+      return second ? [carve(second.id, block, pool.network(id))] : [];
+    case 'consolidate': {
+      const network = pool.network(id);
+      const prefixLength = network.cidr.prefixLength - 1;
+      decideMerge(pool, network, { prefixLength }, origin);
+      return [post(`Merge ${at} with its neighbor`, id, 'merge', { prefix_length: prefixLength })];
+    }
+    case 'defragment':
+      return findMoves(pool, pool.tree.container(id)).flatMap(({ network, to: cidr }) => {
+        const to = formatCidr(cidr);
+        return [
+          carve(id, to, network),
+          post(`Renumber ${network.cidrText} into ${to}`, network.id, 'renumbering', { to }),
+        ];
+      });
+    case 'reclaim': {
+      if (first.kind !== 'reservation')
+        return pool.find(id)?.count ? [] : [remove(`the ${first.kind} ${at}`, pathOf(id))];
+      return objects.map((each) =>
+        remove(`the reservation ${each.at}`, `${pathOf(subject)}/reservations/${encodeURIComponent(each.id)}`),
+      );
+    }
+  }
+}
+
+/** Adds a network that selectors and guests treat like another one. */
+function carve(container: string, cidr: string, like: Network): PlanStep {
+  const { site, role, environment, region, account, labels, vlan, dns_servers, domain, mtu } = like.settings.meta ?? {};
+  const meta = { site, role, environment, region, account, labels, vlan, dns_servers, domain, mtu };
+  const gateway = like.gateway === undefined ? 'none' : 'first';
+  return post(`Add the network ${cidr}`, container, 'children', { cidr, gateway, ...meta });
+}
+
+function post(description: string, network: string, action: string, body: object): PlanStep {
+  return { description, method: 'POST', path: `${pathOf(network)}/${action}`, body };
+}
+
+function remove(what: string, path: string): PlanStep {
+  return { description: `Delete ${what}`, method: 'DELETE', path };
+}
+
+function pathOf(network: string): string {
+  return `/api/v1/networks/${encodeURIComponent(network)}`;
+}
