@@ -57,7 +57,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   bulk       many allocations in one request
   tree       carving beside 100,000 networks against allocating, and pages of the tree
   console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost
-  plan       room for 10,000 networks in a /8 and in an IPv6 /32
+  plan       room for 10,000 networks, a plan applied under load, a year of use, errors of forecasts
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
   churn      etcd's database while a tenth of many VMs is replaced, within an hour

@@ -228,6 +228,13 @@ describe('bench', { concurrency: true }, () => {
     for (const table of TREE) assertTable(stdout, table);
   });
 
+  it('plans, applies under load, and reads a year', async () => {
+    const { code, stdout, stderr } = await bench('plan', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const [, added, withoutRoom, , , failed] = rowsOf(stdout, 'Applying a plan')[0] ?? [];
+    assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
+  });
+
   it('names an invalid argument', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);
