@@ -4,6 +4,7 @@ import { PoolError } from '../errors.ts';
 import { browserHeaders } from './browser.ts';
 import { Connections, MOST_CONNECTIONS } from './connections.ts';
 import { errorBody } from './errors.ts';
+import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from './request-id.ts';
 import { plainSocket, requireCertificate, type SecureOptions, secureServer } from './secure.ts';
 import { refusal } from './send.ts';
@@ -81,7 +82,7 @@ function serverOf(
   const server = secure ?? createServer(options);
   const isPublic = tls?.certificate.current.ca === undefined;
   const admitted = !secure || isPublic ? handler : requireCertificate(secure, handler, refusal(ids));
-  const respond = (request: IncomingMessage, response: ServerResponse) => void admitted(request, response);
+  const respond = oneAtATime(admitted);
   server.on('request', respond);
   server.on('checkExpectation', respond);
   server.on('connect', (_request, socket: Socket) => refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxy()));

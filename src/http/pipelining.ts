@@ -1,0 +1,30 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+
+type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
+
+/** Requests that may wait on one connection. Node keeps reading them as long as no response is buffered. */
+export const MOST_PIPELINED = 256;
+
+/**
+ * Serves the requests of a connection one at a time (RFC 9112, section 9.3.2). Node would start pipelined requests at once, but
+ * if the client disconnects, it never emits `close` on responses that still wait for the connection. Whatever they hold, such as
+ * a share of the load or an event stream, would never be released.
+ */
+export function oneAtATime(handler: Handler): (request: IncomingMessage, response: ServerResponse) => void {
+  const waiting = new WeakMap<Socket, { count: number }>();
+  return (request, response) => {
+    if (response.socket) {
+      handler(request, response);
+      return;
+    }
+    const { socket } = request;
+    const queue = waiting.get(socket) ?? { count: 0 };
+    waiting.set(socket, queue);
+    if (++queue.count > MOST_PIPELINED) socket.destroy();
+    response.once('socket', () => {
+      queue.count--;
+      if (!socket.destroyed) handler(request, response);
+    });
+  };
+}
