@@ -193,7 +193,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     log,
     ignoredNames: new IgnoredNames(log),
     limits: limited?.limits,
-    load: limited && LOAD_BOUNDS,
+    load: limited && { ...LOAD_BOUNDS, callerOf: (request) => limited.limits.senderOf(request, time()) },
     logRequests: config.logLevel === 'trace',
     revisions: cluster,
     // Whoever has the data folder needs no token.

@@ -26,6 +26,11 @@ const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 /** NetBox's clients send `Token`. */
 const AUTHORIZATION = /^(?:Bearer|Token) +(\S+)$/i;
 
+/** The secret in the header `Authorization`; undefined: there is none. */
+export function bearerOf({ headers }: IncomingMessage): string | undefined {
+  return AUTHORIZATION.exec(headers.authorization ?? '')?.[1];
+}
+
 /** Trusts the actor that the client names, and lets every caller do everything. */
 export const anonymous = ({ headers }: IncomingMessage, requestId: string): Scope => {
   const actor = headers['x-actor'];
@@ -52,7 +57,7 @@ export interface TokenOptions {
 export function byToken({ tokens, now, people, store }: TokenOptions): Identify {
   return (request, requestId, operation) => {
     if (tokens.isEmpty && !people) return anonymous(request, requestId);
-    const sent = AUTHORIZATION.exec(request.headers.authorization ?? '')?.[1];
+    const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
       const { actor, role, networks, tenant, host } = caller;
       if (isPermitted(caller, operation)) return { actor, requestId, role, networks, tenant, host };

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PoolError } from '../../errors.ts';
 import { PROBE } from '../origin.ts';
 import type { Refuse } from '../send.ts';
+import { CallerQueue } from './caller-queue.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
@@ -12,6 +13,8 @@ export interface LoadBounds {
   readonly queued: number;
   /** The longest time in the queue; milliseconds. Most clients give up later. */
   readonly waitMs: number;
+  /** Whose share a request counts against. Absent: one caller may take everything. */
+  readonly callerOf?: (request: IncomingMessage) => string;
 }
 
 export const LOAD_BOUNDS: LoadBounds = { active: 1024, queued: 4096, waitMs: 4_000 };
@@ -19,7 +22,7 @@ export const LOAD_BOUNDS: LoadBounds = { active: 1024, queued: 4096, waitMs: 4_0
 /** Emitted by a response that goes on without an end. It no longer counts: it waits most of the time, and would keep others out. */
 export const ENDLESS = 'endless';
 
-/** A request counts once for each of these bytes of its body. With 8 MiB, 7 of them fit into 1,024. */
+/** A request counts once for each of these bytes of its body. With 8 MiB, 8 of them fit into 1,024. */
 const BODY_UNIT = 64 * 1024;
 const MOST_UNITS = 128;
 
@@ -30,6 +33,7 @@ type Rank = typeof OTHER | typeof ALLOCATE | typeof RELEASE;
 interface Waiting {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
+  readonly caller: string;
   readonly weight: number;
   readonly timeout: NodeJS.Timeout;
 }
@@ -37,19 +41,33 @@ interface Waiting {
 /**
  * Bounds the requests in flight, so that load does not become memory. The others wait, and what does not fit is refused with
  * 503: first reads and bulk requests, then allocations, and releases last. Probes always pass.
+ *
+ * A caller gets at most half of the room that the others leave, so that its slow requests cannot keep them out.
  */
 export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS): Handler {
-  const queues: readonly [Set<Waiting>, Set<Waiting>, Set<Waiting>] = [new Set(), new Set(), new Set()];
+  const queues = [new CallerQueue<Waiting>(), new CallerQueue<Waiting>(), new CallerQueue<Waiting>()] as const;
+  const activeOf = new Map<string, number>();
   let active = 0;
   let queued = 0;
 
-  const serve = (request: IncomingMessage, response: ServerResponse, weight: number) => {
+  const count = (caller: string, weight: number) => {
     active += weight;
+    const own = (activeOf.get(caller) ?? 0) + weight;
+    if (own === 0) activeOf.delete(caller);
+    else activeOf.set(caller, own);
+  };
+  const fits = (caller: string, weight: number): boolean => {
+    const free = bounds.active - active - weight;
+    const own = bounds.callerOf && activeOf.get(caller);
+    return free >= (own === undefined ? 0 : own + weight);
+  };
+  const serve = (request: IncomingMessage, response: ServerResponse, caller: string, weight: number) => {
+    count(caller, weight);
     let counted = weight;
     const leave = () => {
-      active -= counted;
+      count(caller, -counted);
       counted = 0;
-      serveWaiting();
+      if (queued > 0) serveWaiting();
     };
     response.once('close', leave).once(ENDLESS, leave);
     return handler(request, response);
@@ -65,18 +83,19 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
   };
   const serveWaiting = () => {
     for (const rank of [RELEASE, ALLOCATE, OTHER]) {
-      for (const waiting of queues[rank]) {
-        if (active + waiting.weight > bounds.active) return;
+      for (const waiting of queues[rank].heads()) {
+        if (active >= bounds.active) return;
+        if (!fits(waiting.caller, waiting.weight)) continue;
         remove(rank, waiting);
-        void serve(waiting.request, waiting.response, waiting.weight);
+        void serve(waiting.request, waiting.response, waiting.caller, waiting.weight);
       }
     }
   };
-  /** Makes room for a request by shedding one of the lowest rank below its own, which has waited longest. */
+  /** Makes room for a request by shedding one of the lowest rank below its own. */
   const hasRoom = (rank: Rank): boolean => {
     if (queued < bounds.queued) return true;
     for (const lower of [OTHER, ALLOCATE] as const) {
-      const [first] = lower < rank ? queues[lower] : [];
+      const [first] = lower < rank ? queues[lower].heads() : [];
       if (!first) continue;
       shed(lower, first);
       return true;
@@ -87,14 +106,19 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
   return (request, response) => {
     if (PROBE.test(request.url ?? '')) return handler(request, response);
     const weight = Math.min(weightOf(request), bounds.active);
-    if (queued === 0 && active + weight <= bounds.active) return serve(request, response, weight);
+    const caller = bounds.callerOf?.(request) ?? '';
+    const isNext = queued === 0 || !queues.slice(rankOf(request)).some((queue) => queue.has(caller));
+    if (isNext && fits(caller, weight)) return serve(request, response, caller, weight);
     const rank = rankOf(request);
     if (!hasRoom(rank)) {
       refuse(request, response, overloaded());
       return undefined;
     }
-    const timeout = setTimeout(() => shed(rank, waiting), bounds.waitMs);
-    const waiting: Waiting = { request, response, weight, timeout };
+    const timeout = setTimeout(() => {
+      shed(rank, waiting);
+      serveWaiting(); // smaller requests may have waited behind it
+    }, bounds.waitMs);
+    const waiting: Waiting = { request, response, caller, weight, timeout };
     queues[rank].add(waiting);
     queued++;
     response.once('close', () => remove(rank, waiting)); // the client has gone
@@ -112,6 +136,7 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
 }
 
 function weightOf({ headers }: IncomingMessage): number {
+  if (headers['content-encoding'] !== undefined) return MOST_UNITS; // 8 KiB may inflate to 8 MiB
   const length = headers['content-length'];
   if (length === undefined) return headers['transfer-encoding'] === undefined ? 1 : MOST_UNITS;
   return Math.min(MOST_UNITS, 1 + Math.floor(Number(length) / BODY_UNIT));

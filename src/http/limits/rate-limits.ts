@@ -4,6 +4,8 @@ import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Range } from '../../net/range.ts';
 import type { Scope } from '../../service/scope.ts';
+import { bearerOf } from '../access.ts';
+import { digestOf } from '../secret.ts';
 import { CLASS_OF, type LimitClass } from './classes.ts';
 import { clientAddress } from './client-address.ts';
 import { type Count, type Counter, OWN, OWN_SECONDS } from './counter.ts';
@@ -15,7 +17,7 @@ export interface RateLimitOptions {
   /** Whose `X-Forwarded-For` is true. */
   readonly proxies: readonly Range[];
   /** Who has a limit of its own. */
-  readonly tokens: Pick<TokenTable, 'requestQuotasOf'>;
+  readonly tokens: Pick<TokenTable, 'requestQuotasOf' | 'find'>;
 }
 
 /** Never refused by a limit of a caller's own: an address that cannot be released is lost. */
@@ -67,9 +69,22 @@ export class RateLimits {
    * Whose requests count together: those of a tenant, so that more tokens give it no larger share, otherwise those of a token.
    * Without one, those of the same address, because an actor is then only a claim.
    */
-  callerOf(request: IncomingMessage, { role, actor, tenant }: Scope): string {
+  callerOf(request: IncomingMessage, { role, actor, tenant }: Omit<Scope, 'requestId'>): string {
     if (tenant !== undefined) return `tenant:${tenant}`;
     return role === undefined ? clientAddress(request, this.#proxies) : `token:${actor}`;
+  }
+
+  /**
+   * As {@link callerOf}, before a request is identified. People count by their address here: to verify their token is work that
+   * the bounds on the load have to admit first.
+   *
+   * @param now milliseconds since 1970
+   */
+  senderOf(request: IncomingMessage, now: number): string {
+    const secret = bearerOf(request);
+    const token = secret === undefined ? undefined : this.#tokens.find(digestOf(secret), now);
+    if (!token) return clientAddress(request, this.#proxies);
+    return this.callerOf(request, { actor: token.name, role: token.role, tenant: token.tenant });
   }
 
   /** Only wrong tokens count here, so that they never delay a right one from the same address. */

@@ -115,4 +115,30 @@ describe('bounds on the load', () => {
     await finish();
     assert.equal(outcomes.at(-1), 'served 200');
   });
+
+  it('count a compressed body as the largest that it may become', async (t) => {
+    const { send, active } = await start(t, { active: 3, queued: 9, waitMs: 60_000 });
+    await send('compressed', ALLOCATE, { body: 'x', headers: { 'Content-Encoding': 'gzip' } });
+    await send('small', ALLOCATE, { body: 'x' });
+    assert.equal(active.length, 1);
+  });
+
+  const callerOf = ({ headers }: IncomingMessage) => headers.from ?? '';
+
+  it('leave room for others when one caller has filled the queue', async (t) => {
+    const { send, active } = await start(t, { active: 4, queued: 2, waitMs: 60_000, callerOf });
+    for (let sent = 0; sent < 6; sent++) await send('red', RELEASE, { headers: { From: 'red' } });
+    await send('blue', READ, { headers: { From: 'blue' } });
+    assert.deepEqual(
+      active.map(({ req }) => callerOf(req)),
+      ['red', 'red', 'blue'],
+    );
+  });
+
+  it('serve waiting callers in turn', async (t) => {
+    const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000, callerOf });
+    for (const From of ['red', 'red', 'red', 'blue']) await send(From, READ, { headers: { From } });
+    for (let at = 0; at < 4; at++) await finish();
+    assert.deepEqual(outcomes, ['red 200', 'red 200', 'blue 200', 'red 200']);
+  });
 });

@@ -1,0 +1,28 @@
+/** A queue in which callers take turns, and the items of each caller keep their order. */
+export class CallerQueue<Item extends { readonly caller: string }> {
+  readonly #byCaller = new Map<string, Set<Item>>();
+
+  /** Whether a caller has an item in the queue. */
+  has(caller: string): boolean {
+    return this.#byCaller.has(caller);
+  }
+
+  /** Adds an item behind the others of its caller. */
+  add(item: Item): void {
+    this.#byCaller.set(item.caller, (this.#byCaller.get(item.caller) ?? new Set<Item>()).add(item));
+  }
+
+  /** Removes an item, and moves its caller behind the others. @returns whether it was in the queue */
+  delete(item: Item): boolean {
+    const items = this.#byCaller.get(item.caller);
+    if (!items?.delete(item)) return false;
+    this.#byCaller.delete(item.caller);
+    if (items.size > 0) this.#byCaller.set(item.caller, items);
+    return true;
+  }
+
+  /** The oldest item of each caller. If one is deleted during the iteration, its caller gets another turn. */
+  *heads(): Generator<Item, void, void> {
+    for (const [first] of this.#byCaller.values()) if (first) yield first;
+  }
+}
