@@ -166,7 +166,9 @@ export class Containers {
     let around: Container[] | undefined;
     for (const block of blocks) {
       if (visibility.canSee(scope, block)) {
-        around = (around ?? this.#around(scope, block)).filter(({ cidr }) => contains(cidr, block.cidr));
+        around = (around ?? this.#around(scope, block)).filter(
+          ({ vrf, cidr }) => vrf === block.vrf && contains(cidr, block.cidr),
+        );
         slice.push({ block, parent: around.at(-1), depth: around.length });
         if (block.kind === 'container') around.push(block);
       }
