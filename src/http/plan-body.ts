@@ -1,5 +1,5 @@
 import { cidrField, invalid } from '../api/fields.ts';
-import { PLAN_LIMIT } from '../api/limits.ts';
+import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../api/limits.ts';
 import type { PlanRequest, Requirement } from '../api/plans.ts';
 import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../service/plans.ts';
 import type { PlanSpec } from '../service/plan-draft.ts';
@@ -22,10 +22,17 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
   if (levels.reduceRight((sum, { values }) => values.length * (sum + 1), count) > PLAN_LIMIT)
     throw invalid('requirements', `with count and blueprint, there are more than ${PLAN_LIMIT}: make several plans`);
   const refs = new Refs();
+  let bytes = 0;
   const wanted = requirements.flatMap((requirement) => {
     const one = wantedOf(requirement, refs.of(requirement), templates);
+    bytes += Buffer.byteLength(JSON.stringify(requirement)) * (requirement.count ?? 1);
     return typeof requirement.count === 'number' ? times(one, requirement.count) : [one];
   });
+  // Every copy is stored in full, so a body of 10 KB could otherwise become a record of 100 MB.
+  if (levels.reduce((sum, { values }) => sum * values.length, bytes) > BULK_BODY_LIMIT) {
+    const size = `${BULK_BODY_LIMIT / 2 ** 20} MiB`;
+    throw invalid('requirements', `with count and blueprint, they are larger than ${size}: make several plans`);
+  }
   return {
     name: body.name ?? undefined,
     ...(body.description ? { description: body.description } : {}),

@@ -45,4 +45,14 @@ describe('a body that grows', () => {
     }
     await api.get('/readyz').expect(200);
   });
+
+  it('by the count or the blueprint of a plan is refused before it is multiplied', async () => {
+    const { post } = await startSite();
+    const labels = Object.fromEntries(Array.from({ length: 32 }, (_, n) => [`key-${n}`, 'x'.repeat(255)]));
+    const plan = (count: number, more: object = {}) =>
+      post('/plans', { container: '10.0.0.0/8', requirements: [{ prefix_length: 28, count, labels }], ...more });
+    assert.equal((await plan(10)).status, 200);
+    assertError(await plan(1200), 400, 'invalid_request', 'requirements');
+    assertError(await plan(600, { blueprint: [{ region: ['eu', 'us'] }] }), 400, 'invalid_request', 'requirements');
+  });
 });
