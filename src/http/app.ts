@@ -114,6 +114,7 @@ function nodeHandlers({
   version,
   metrics,
   limits,
+  identify = anonymous,
   templates = new Templates(),
 }: AppOptions): Handlers<typeof NODE_ENDPOINTS> {
   const callerIds = new CallerIds(useCases);
@@ -138,7 +139,7 @@ function nodeHandlers({
     ...backupHandlers(useCases.backups, version),
     ...tokenHandlers(useCases),
     ...webhookHandlers(useCases, deliveries),
-    ...healthHandlers(health, ignoredNames, version),
+    ...healthHandlers(health, ignoredNames, version, identify),
     ...metricsHandlers(metrics),
     ...openApiHandlers(version),
   };

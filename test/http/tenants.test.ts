@@ -209,6 +209,16 @@ describe('a tenant', () => {
     assert.equal((await send('root', 'post', '/ip/allocate', { vm_id: 'shared' })).status, 201, 'others have no quota');
   });
 
+  it('does not publish the unknown names of its requests in the health report', async () => {
+    const { send } = await start();
+    await send('red', 'post', '/ip/allocate', { vm_id: 'a', 'project-zeus': true });
+    assert.match((await send('root', 'get', '/health')).text, /project-zeus/);
+    for (const caller of ['blue', 'nobody']) {
+      const { status, text } = await send(caller, 'get', '/health');
+      assert.deepEqual([status, text.includes('zeus')], [200, false], caller);
+    }
+  });
+
   it('has no admin, and cannot be deleted while it has a token', async () => {
     const { send } = await start();
     assert.equal((await send('root', 'post', '/tokens', { name: 'x', role: 'admin', tenant: 'red' })).status, 400);

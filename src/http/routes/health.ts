@@ -3,6 +3,8 @@ import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HealthReport, Liveness, Readiness } from '../../api/schema.ts';
 import type { Health } from '../../service/health.ts';
+import { isLimited } from '../../service/scope.ts';
+import type { Identify } from '../access.ts';
 import type { IgnoredNames } from '../ignored-names.ts';
 import { respondJson } from '../respond.ts';
 
@@ -18,7 +20,20 @@ export const HEALTH_PATHS: ReadonlySet<string> = new Set([
 type HealthEndpoints = Pick<typeof SERVICE_OPERATIONS, '/livez' | '/readyz' | '/healthz' | '/api/v1/health'>;
 
 /** The handlers for probes and load balancers, which read only the status code. The bodies are for people. */
-export function healthHandlers(health: Health, ignoredNames: IgnoredNames, version: string): Handlers<HealthEndpoints> {
+export function healthHandlers(
+  health: Health,
+  ignoredNames: IgnoredNames,
+  version: string,
+  identify: Identify,
+): Handlers<HealthEndpoints> {
+  /** The ignored names come from the requests of all tenants. */
+  const seesEverything = async (ctx: Context) => {
+    try {
+      return !isLimited(await identify(ctx.req, ctx.state.requestId as string, 'GET /api/v1/health'));
+    } catch {
+      return false; // the rest of the report needs no token
+    }
+  };
   const respondReadiness = (ctx: Context) => {
     if (!health.ready) ctx.set('Retry-After', '1');
     const { checks, progress } = health;
@@ -35,7 +50,8 @@ export function healthHandlers(health: Health, ignoredNames: IgnoredNames, versi
 
     'GET /healthz': respondReadiness,
 
-    'GET /api/v1/health': (ctx) => {
+    'GET /api/v1/health': async (ctx) => {
+      const hasNames = !ignoredNames.isEmpty && (await seesEverything(ctx));
       const { status, reason } = health.summary;
       if (status === 'draining') ctx.set('Retry-After', '1');
       // Others probe it for liveness: while the process works, a restart would not help.
@@ -46,7 +62,7 @@ export function healthHandlers(health: Health, ignoredNames: IgnoredNames, versi
         cluster_mode: health.isCluster,
         version,
         uptime_seconds: health.uptime,
-        ...(ignoredNames.isEmpty ? {} : { ignored_names: ignoredNames.counts }),
+        ...(hasNames && { ignored_names: ignoredNames.counts }),
       } satisfies HealthReport);
     },
   };
