@@ -65,6 +65,10 @@ describe('a webhook', () => {
     assert.equal(received.length, 3);
   });
 
+  it('does not reach the host of a VM in Azure, whose address looks public', () => {
+    assert.match(new Targets([]).refusal('hook.test', '168.63.129.16') ?? '', /--webhook-allow/);
+  });
+
   it('follows no redirect', async (t) => {
     const inward = await startReceiver(t);
     const { port } = await startReceiver(t, (_, response) => response.writeHead(307, { Location: inward.url }).end());
