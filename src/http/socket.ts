@@ -1,5 +1,5 @@
-import { existsSync, lstatSync, rmSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import { existsSync, lstatSync } from 'node:fs';
+import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { PoolError } from '../errors.ts';
@@ -53,7 +53,10 @@ async function removeStale(path: string, cause: unknown): Promise<void> {
   if (await hasListener(path)) {
     throw failed(path, 'another process listens there: stop it, or choose another --socket', cause);
   }
-  rmSync(path, { force: true });
+  await unlink(path).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+    throw failed(path, 'this user may not replace the stale socket: delete it, or choose another --socket', error);
+  });
 }
 
 function bind(server: Server, path: string): Promise<void> {

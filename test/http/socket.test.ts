@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -81,6 +81,22 @@ describe('http.listenOnSocket', () => {
     const { server } = await start('c');
     t.after(() => server.close());
     assert.equal(await allocate(path, { Host: 'a' }), 201);
+  });
+
+  it('refuses the stale file of another user, and keeps it', { skip: process.getuid?.() !== 0 }, (t) => {
+    const shared = mkdtempSync('/tmp/ippool-socket-'); // another user may not be able to enter TMPDIR
+    t.after(() => rmSync(shared, { recursive: true }));
+    chmodSync(shared, 0o1777);
+    const path = join(shared, 'a');
+    leaveStale(path);
+    chmodSync(path, 0o777);
+    const script = `import { createServer } from 'node:net';
+import { bindSocket } from '${new URL('../../src/http/socket.ts', import.meta.url).href}';
+process.setuid(65534);
+await bindSocket(createServer().unref(), process.argv[1]).catch(({ code, message }) => console.log(code, message));`;
+    const { stdout } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, path]);
+    assert.match(String(stdout), /^listen_failed .*may not replace the stale socket/);
+    assert.equal(statSync(path).uid, 0);
   });
 
   it('lets only one of two servers replace a stale file', async (t) => {
