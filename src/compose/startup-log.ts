@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
@@ -10,6 +11,8 @@ import { type Clock, FIRST_SET } from '../service/clock.ts';
 import type { DefaultNetwork } from './default-network.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
+/** Not the group: Kubernetes shares a volume with its pod that way. */
+const WORLD_WRITABLE = 0o002;
 
 /**
  * Warns when the clock of this machine was never set, or is more than an hour behind the newest record: lease times would run
@@ -61,6 +64,9 @@ export function logReady(
     : `no network of its own, ${count === 1 ? '1 other' : `${count} others`}`;
   const shared = sharedPlace(config);
   const data = config.memory || shared ? null : resolve(config.data);
+  if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
+    log.warn(`every user of this machine can change the data in ${data}, tokens included. Run: chmod o-w ${data}`);
+  }
   const elsewhere = shared ? `stored in ${shared.place} by node ${config.nodeId}` : 'stored in memory only';
   const place = data === null ? elsewhere : `stored in ${data}`;
   log.info({ url, ...facts, networks: count, data, version: packageVersion() }, `ready on ${url}: ${what}, ${place}`);

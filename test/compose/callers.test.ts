@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -44,5 +44,15 @@ describe('a service without a token that others can reach', () => {
     const url = new URL('/api/v1/networks', server.url.replace('0.0.0.0', '127.0.0.1'));
     assert.equal((await fetch(url)).status, 401);
     assert.equal((await fetch(url, { headers: { Authorization: `Bearer ${secret}` } })).status, 200);
+  });
+});
+
+describe('a data folder that every user can change', () => {
+  it('is named in a warning at the start', async (t) => {
+    const data = mkdtempSync(join(dir, 'open-'));
+    chmodSync(data, 0o777);
+    const server = await startServer({ args: ['--data', data] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.ok(server.stdout().includes(`chmod o-w ${data}`), server.stdout());
   });
 });
