@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { LIMIT_MS } from '../support/limit.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
+import { exposedNode } from './shared-exposure.ts';
 
 /** Repeats something until it is true: a busy machine takes its time. */
 async function until(isTrue: () => Promise<boolean>): Promise<void> {
@@ -22,12 +25,13 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
   describe(`access to two nodes with --${name}`, { skip }, () => {
     let provider: OidcSite;
     let stop: () => unknown = () => undefined;
+    let flags: (place: number) => string[];
     const servers = new Map<Node, Server>();
     const secrets = new Map<string, string>();
 
     before(async () => {
       const [database, oidc] = await Promise.all([start(), startProvider('http://127.0.0.1:1/login/callback')]);
-      stop = database.stop;
+      ({ flags, stop } = database);
       provider = oidc;
       const signIn = [
         '--oidc-issuer',
@@ -37,7 +41,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         '--oidc-client-id',
         oidc.clientId,
       ];
-      const more = ['--public-url', 'http://127.0.0.1:1', '--network', '10.1.0.0/16', ...signIn];
+      const more = ['--public-url', 'http://127.0.0.1:1', '--network', '10.1.0.0/16', '--limits', 'shared', ...signIn];
       const env = { IPPOOL_OIDC_CLIENT_SECRET: oidc.clientSecret };
       const startNode = async (node: Node) => {
         servers.set(node, await startServer({ args: [...database.flags(200), '--node-id', node, ...more], env }));
@@ -77,6 +81,8 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       secrets.set(token, body.secret ?? '');
     }
 
+    exposedNode(() => flags(201));
+
     it('shows a tenant nothing of another one', async () => {
       const ids: string[] = [];
       for (const tenant of ['red', 'blue']) {
@@ -96,6 +102,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
           'export',
           'history?vm_id=vm-of-red',
           'search?q=10.',
+          ...['summary', 'usage?by=vrf', 'check', 'verify', 'recommendations', 'report'],
         ]) {
           const { status, text } = await send(node, 'blue', 'GET', path);
           assert.equal(status, 200, text);
@@ -159,6 +166,23 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       await rotate(0);
       await until(async () => (await statuses())[1] !== 200);
       assert.deepEqual(await statuses(), [200, 401]);
+    });
+
+    it('limits the requests of a token that the other node has created', async () => {
+      await create('a', 'limited', 'viewer', { requests: 1 });
+      assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 200);
+      assert.equal((await send('b', 'limited', 'GET', 'networks')).status, 429);
+    });
+
+    it('serves a tenant while another one never finishes its requests', async (t) => {
+      const headers = { ...headersOf('red'), Expect: '100-continue' };
+      const url = new URL('/api/v1/import', servers.get('b')?.url);
+      const slow = Array.from({ length: 8 }, () =>
+        request(url, { method: 'POST', headers }).on('error', () => undefined),
+      );
+      t.after(() => slow.map((each) => each.destroy()));
+      await Promise.all(slow.map((each) => once(each, 'continue')));
+      assert.equal((await send('b', 'blue', 'GET', 'networks')).status, 200);
     });
 
     it('ends an open stream of a token that is revoked on the other node', async () => {
