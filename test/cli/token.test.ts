@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { crc32 } from 'node:zlib';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
 
@@ -15,6 +16,7 @@ describe('ippool token', () => {
     const on = async (...args: string[]) => runCli(['token', ...args, '--db', db]);
     const secret = (await on('create', 'root', '--role', 'admin', '-q')).stdout.trim();
     assert.match(secret, /^ipp_[\w-]{43}[0-9a-f]{8}$/);
+    assert.equal(Number.parseInt(secret.slice(-8), 16), crc32(secret.slice(0, -8)));
     const again = (await on('create', 'again', '--role', 'admin', '-q')).stdout.trim();
     await runCli(['tenant', 'set', 'acme', '--vrf', 'blue', '--db', db]);
     const tenant = (await on('create', 'acme-1', '--role', 'viewer', '--tenant', 'acme', '-q')).stdout.trim();

@@ -97,6 +97,27 @@ describe('people who sign in with a browser', () => {
     assert.equal((await new Browser().open(attacker.url)).status, 401);
   });
 
+  for (const member of ['state', 'nonce', 'verifier']) {
+    it(`are not signed in by a code that was issued for another ${member}`, async () => {
+      const browser = new Browser();
+      browser.avoids = '/login/callback?';
+      await signIn('alice', undefined, browser);
+      const cookies = browser.cookiesOf(server.url);
+      for (const [name, value] of cookies) {
+        const attempt = JSON.parse(Buffer.from(value, 'base64url').toString()) as object;
+        cookies.set(name, Buffer.from(JSON.stringify({ ...attempt, [member]: 'x'.repeat(43) })).toString('base64url'));
+      }
+      assert.equal((await browser.open(browser.url)).status, 401);
+    });
+  }
+
+  it('have a cookie that scripts cannot read, and other sites cannot set', async () => {
+    const browser = new Browser();
+    browser.avoids = '/login/session';
+    const [cookie = ''] = (await signIn('alice', undefined, browser)).response.headers.getSetCookie();
+    assert.match(cookie, /^__Host-ippool=[^;]+; Path=\/; Secure; HttpOnly; SameSite=Lax; Max-Age=\d+$/);
+  });
+
   it('are not needed for a call with an access token', async () => {
     const token = await provider.accessToken({ groups: ['alice'] });
     const options = { headers: { Authorization: `Bearer ${token}` } };

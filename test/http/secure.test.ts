@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, type ConnectionOptions, TLSSocket } from 'node:tls';
+import tls, { connect, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { ServerTls } from '../../src/config/server-tls.ts';
 import { listen } from '../../src/http/server.ts';
 import { createTestApp } from '../support/app.ts';
@@ -105,7 +105,10 @@ describe('http.secure', () => {
     }
   });
 
-  it('refuses TLS 1.0 and 1.1', async (t) => {
+  it('refuses TLS 1.0 and 1.1, also with node --tls-min-v1.0', async (t) => {
+    const before = tls.DEFAULT_MIN_VERSION;
+    t.after(() => (tls.DEFAULT_MIN_VERSION = before));
+    tls.DEFAULT_MIN_VERSION = 'TLSv1';
     const { port } = await start(t);
     for (const version of ['TLSv1', 'TLSv1.1'] as const) {
       const old = { minVersion: version, maxVersion: version, ciphers: 'DEFAULT:@SECLEVEL=0' };

@@ -111,4 +111,15 @@ describe('people who sign in with OpenID Connect', () => {
     const token = await site.accessToken({ roles: ['viewer'] });
     assert.equal((await (await peopleOf(`${site.issuer}/`)).byAccessToken(token)).role, 'viewer');
   });
+
+  it('are refused with a token that never expires, or is not valid yet, beyond the tolerance for clocks', async () => {
+    const people = await peopleOf();
+    const seconds = Math.floor(now / 1000);
+    const use = async (times: object) =>
+      people.byAccessToken(await site.sign({ aud: site.audience, roles: 'viewer', ...times }));
+    for (const times of [{ exp: undefined }, { nbf: seconds + 60 }, { exp: seconds - 60 }])
+      await assert.rejects(use(times), refused, JSON.stringify(times));
+    await use({ nbf: seconds + 10 });
+    await use({ exp: seconds - 10 });
+  });
 });

@@ -81,6 +81,15 @@ describe('the OpenID Connect provider', () => {
     }
   });
 
+  it('cannot name keys with another protocol than its own', async () => {
+    const { token, key } = await signed('planted');
+    const jwks_uri = `data:application/json,${JSON.stringify({ keys: [key] })}`;
+    site.replace((_, response) => {
+      response.setHeader('Content-Type', 'application/json').end(JSON.stringify({ issuer: site.issuer, jwks_uri }));
+    });
+    await assert.rejects(verify(providerOf(), token), { code: 'login_unavailable' });
+  });
+
   it('may be down while people work', async () => {
     const provider = providerOf();
     const token = await site.accessToken({});

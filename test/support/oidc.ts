@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import Provider from 'oidc-provider';
 
 const AUDIENCE = 'https://ippool.test';
@@ -14,7 +14,7 @@ export interface OidcSite {
   /** An access token for a client whose claims are as given. */
   readonly accessToken: (claims: object, audience?: string) => Promise<string>;
   /** Signs any claims with the key of the provider. */
-  readonly sign: (claims: JWTPayload) => Promise<string>;
+  readonly sign: (claims: Readonly<Record<string, unknown>>) => Promise<string>;
   /** Paths of the requests so far. */
   readonly requests: string[];
   /** Answers instead of the provider, from now on. */
@@ -87,9 +87,8 @@ export async function startProvider(
       return access_token;
     },
     sign: (claims) =>
-      new SignJWT({ iss: issuer, sub: 'somebody', ...claims })
+      new SignJWT({ iss: issuer, sub: 'somebody', exp: Math.floor(Date.now() / 1000) + 3600, ...claims })
         .setProtectedHeader({ alg: 'RS256', kid: 'first' })
-        .setExpirationTime('1h')
         .sign(privateKey),
     requests,
     replace: (listener) => (answer = listener),
