@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { SignJWT } from 'jose';
+import { errors, SignJWT } from 'jose';
 import { SignOuts } from '../../src/access/sign-outs.ts';
 import { type Audiences, People } from '../../src/oidc/people.ts';
 import { Provider } from '../../src/oidc/provider.ts';
@@ -103,6 +103,11 @@ describe('people who sign in with OpenID Connect', () => {
     };
     for (const [what, text] of Object.entries(forged)) {
       await assert.rejects((await peopleOf()).byAccessToken(text), refused, what);
+    }
+    // The key set of jose would refuse these too, with another code. The list of algorithms must not rely on that.
+    for (const text of [forged['without a signature'], forged['signed with the public key as a secret']]) {
+      const isNotAllowed = ({ cause }: Error) => cause instanceof errors.JOSEAlgNotAllowed;
+      await assert.rejects((await peopleOf()).byAccessToken(text), isNotAllowed);
     }
     await (await peopleOf()).byAccessToken(token);
   });
