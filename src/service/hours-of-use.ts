@@ -1,7 +1,7 @@
 import { Mutex } from 'async-mutex';
 import { hourOf, type HourOfUse, storedHours, UseByHour } from '../pool/use-by-hour.ts';
 import { PoolError } from '../errors.ts';
-import type { History } from '../store/history.ts';
+import type { History, Within } from '../store/history.ts';
 
 /** What changed in networks by hour, as far as the history goes back. */
 export interface Hours<State> {
@@ -19,6 +19,15 @@ export interface HoursOfUseOptions {
   readonly position: () => string;
 }
 
+/** The counts of the commits that follow the parts. */
+interface Recent {
+  readonly use: UseByHour;
+  until: string;
+}
+
+/** How many selections of networks keep their recent counts. */
+const MOST_SELECTIONS = 256;
+
 /**
  * Reads what changed by hour from the history, when somebody asks:
  *
@@ -33,19 +42,24 @@ export interface HoursOfUseOptions {
 export class HoursOfUse {
   readonly #options: HoursOfUseOptions;
   readonly #mutex = new Mutex();
-  /** What follows the parts. */
-  #recent = { use: new UseByHour(), after: '', until: '' };
+  /** The position at which the parts end. */
+  #after = '';
+  /** By the networks that were read. */
+  readonly #recent = new Map<string, Recent>();
 
   constructor(options: HoursOfUseOptions) {
     this.#options = options;
   }
 
-  /** @param state reads the current state: the changes are those that have led to it */
-  read<State>(networks: readonly string[], state: () => State): Promise<Hours<State>> {
-    return this.#mutex.runExclusive(() => this.#read(networks, state));
+  /**
+   * @param state reads the current state: the changes are those that have led to it
+   * @param within only these commits are read, so that the duration does not tell a tenant how much others change
+   */
+  read<State>(networks: readonly string[], state: () => State, within?: Within): Promise<Hours<State>> {
+    return this.#mutex.runExclusive(() => this.#read(networks, state, within));
   }
 
-  async #read<State>(networks: readonly string[], stateOf: () => State): Promise<Hours<State>> {
+  async #read<State>(networks: readonly string[], stateOf: () => State, within?: Within): Promise<Hours<State>> {
     const { history, position } = this.#options;
     const changes = new Map(networks.map((id) => [id, new Map<number, HourOfUse>()]));
     let [first, after] = [Infinity, ''];
@@ -54,24 +68,29 @@ export class HoursOfUse {
       after = until;
       for (const [id, hours] of changes) for (const [hour, change] of storedHours(use, id)) add(hours, hour, change);
     }
-    if (after !== this.#recent.after) this.#recent = { use: new UseByHour(), after, until: after };
+    if (after !== this.#after || this.#recent.size > MOST_SELECTIONS) this.#recent.clear();
+    this.#after = after;
+    const key = within ? JSON.stringify([[...within.networks], [...within.vrfs]]) : '';
+    let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
     const [end, state] = [position(), stateOf()];
-    await this.#continue(end).catch((error: unknown) => {
+    await this.#continue(recent, end, within).catch((error: unknown) => {
       // In memory, only the newest events are kept.
-      if (!(error instanceof PoolError) || error.code !== 'position_gone' || this.#recent.until === after) throw error;
-      this.#recent = { use: new UseByHour(), after, until: after };
-      return this.#continue(end);
+      if (!(error instanceof PoolError) || error.code !== 'position_gone' || recent.until === after) throw error;
+      recent = { use: new UseByHour(), until: after };
+      return this.#continue(recent, end, within);
     });
-    const recent = this.#recent;
+    this.#recent.set(key, recent);
     for (const [id, hours] of changes) for (const [hour, change] of recent.use.of(id)) add(hours, hour, change);
     first = Math.min(first, recent.use.first);
     return { first: Number.isFinite(first) ? first : undefined, changes, state };
   }
 
-  async #continue(end: string): Promise<void> {
-    const recent = this.#recent;
+  async #continue(recent: Recent, end: string, within?: Within): Promise<void> {
     if (recent.until >= end) return;
-    for await (const delivered of this.#options.history.after(recent.until === '' ? undefined : recent.until)) {
+    for await (const delivered of this.#options.history.after(
+      recent.until === '' ? undefined : recent.until,
+      within && { within },
+    )) {
       if (delivered.position > end) break;
       for (const event of delivered.events) recent.use.add(event);
       recent.until = delivered.position;

@@ -169,7 +169,10 @@ export class Usage {
   /** Reads the history once, and leaves the calculation for each subject to the caller. */
   async #read(scope: Scope, subjects: readonly Counted[], span: Span) {
     const keys = subjects.map(({ key }) => key);
-    const read = await this.#hours.read(keys, () => subjects.map(({ present }) => present()));
+    const own = this.#options.visibility.within(scope);
+    // With the VRFs, because the first addresses of a network that was split off come with an event of another one.
+    const within = own && { networks: new Map(subjects.map(({ network }) => [network.id, 0])), vrfs: own.vrfs };
+    const read = await this.#hours.read(keys, () => subjects.map(({ present }) => present()), within);
     const { first: oldest = span.now, changes, state } = read;
     return subjects.map(({ key, network }, index) => () => {
       const { capacity = 0, ...present } = state[index] ?? { allocated: 0, cooling: 0 };

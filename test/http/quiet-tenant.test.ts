@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../src/access/token-table.ts';
 import type { NewToken } from '../../src/api/tokens.ts';
+import { anonymous } from '../../src/http/access.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import type { Store } from '../../src/store/store.ts';
 import { Place } from '../store/journal/place.ts';
@@ -96,3 +97,30 @@ for (const [name, place] of Object.entries(STORES)) {
     });
   });
 }
+
+it('counts the use of a network for its token without reading what others have changed', async (t) => {
+  const pool = new Pool();
+  let limit = {};
+  const site = await startSite({
+    pool,
+    cidr: '10.0.0.0/16',
+    store: (await Place.make(t)).journal({ families: familiesOf(pool) }),
+    identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
+  });
+  const { id } = await site.add('10.1.0.0/24');
+  await site.give({ network: id });
+  site.pass(3_600_000);
+  for (let bulk = 0; bulk < 40; bulk++) {
+    const requests = Array.from({ length: 100 }, (_, n) => ({ network: 'default', vm_id: `other-${bulk}-${n}` }));
+    await site.post('/allocations/bulk', { requests });
+  }
+  await site.give({ network: id });
+  const bodies: unknown[] = [];
+  const read = () => parsedBy(async () => bodies.push((await site.get(`/networks/${id}/usage?step=hour`)).body));
+  limit = { networks: new Set([id]) };
+  const own = await read();
+  limit = {};
+  const all = await read();
+  assert.ok(own < all / 3, `${own} of ${all} characters`);
+  assert.deepEqual(bodies[0], bodies[1]);
+});
