@@ -1,6 +1,6 @@
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { request } from 'node:http';
+import { type OutgoingHttpHeaders, request } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { startServer } from '../../support/server.ts';
 
@@ -95,7 +95,11 @@ function reportOf(text: string): string {
 }
 
 /** Allocates and releases as hooks do, each with a connection of its own, one after the other. */
-async function measure(url: string, seconds: number): Promise<{ p99: number; count: number; failed: number }> {
+export async function measure(
+  url: string,
+  seconds: number,
+  headers: OutgoingHttpHeaders = {},
+): Promise<{ p50: number; p99: number; count: number; failed: number }> {
   const times: number[] = [];
   let failed = 0;
   for (const end = performance.now() + seconds * 1000; performance.now() < end;) {
@@ -103,22 +107,23 @@ async function measure(url: string, seconds: number): Promise<{ p99: number; cou
     const began = performance.now();
     const isAllocation = times.length % 2 === 0;
     const status = await (isAllocation
-      ? call(`${url}/api/v1/ip/allocate`, 'POST', JSON.stringify({ vm_id: vm }))
-      : call(`${url}/api/v1/ip/release/${vm}`, 'DELETE'));
+      ? call(`${url}/api/v1/ip/allocate`, 'POST', headers, JSON.stringify({ vm_id: vm }))
+      : call(`${url}/api/v1/ip/release/${vm}`, 'DELETE', headers));
     times.push(performance.now() - began);
     if (status !== 200 && status !== 201) failed++;
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
   times.sort((a, b) => a - b);
-  return { p99: times[Math.floor(times.length * 0.99)] ?? Number.NaN, count: times.length, failed };
+  const [p50 = Number.NaN, p99 = Number.NaN] = [0.5, 0.99].map((share) => times[Math.floor(times.length * share)]);
+  return { p50, p99, count: times.length, failed };
 }
 
 /** The status of the response, or 0 without one. */
-function call(url: string, method: string, body = ''): Promise<number> {
+function call(url: string, method: string, headers: OutgoingHttpHeaders, body = ''): Promise<number> {
   return new Promise((resolve) => {
     request(
       url,
-      { method, agent: false, headers: body === '' ? {} : { 'Content-Length': body.length } },
+      { method, agent: false, headers: body === '' ? headers : { ...headers, 'Content-Length': body.length } },
       (response) => {
         response.resume().on('end', () => resolve(response.statusCode ?? 0));
       },

@@ -1,0 +1,17 @@
+// Run as a process of its own: sends a wrong token every millisecond, and prints how many were refused.
+import { randomBytes } from 'node:crypto';
+import { Agent, get } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const [url, seconds] = process.argv.slice(2);
+const agent = new Agent({ keepAlive: true, maxSockets: 8 });
+const began = performance.now();
+let refused = 0;
+for (let sent = 0; sent < seconds * 1000; sent++) {
+  if (sent > performance.now() - began) await sleep(1);
+  const headers = { Authorization: `Bearer ipp_${randomBytes(38).toString('base64url')}` };
+  get(`${url}/api/v1/ip/stats`, { agent, headers }, (response) => {
+    if (response.resume().statusCode === 401) refused++;
+  });
+}
+process.stdout.write(String(refused), () => process.exit());
