@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { LIMIT_MS } from '../support/limit.ts';
-import { type OidcSite, startProvider } from '../support/oidc.ts';
-import { type Server, startServer } from '../support/server.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
+import { type OidcSite, startProvider } from '../../support/oidc.ts';
+import { type Server, startServer } from '../../support/server.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 import { exposedNode } from './shared-exposure.ts';
 

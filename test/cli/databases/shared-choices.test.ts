@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import type { AllocationRequest, NetworkAllocation } from '../../src/api/allocations.ts';
-import { Client } from '../../src/client/client.ts';
-import { ApiError } from '../../src/client/errors.ts';
-import { fillForRenumbering, untilRenumbering } from '../support/renumbering.ts';
-import { startServer } from '../support/server.ts';
+import type { AllocationRequest, NetworkAllocation } from '../../../src/api/allocations.ts';
+import { Client } from '../../../src/client/client.ts';
+import { ApiError } from '../../../src/client/errors.ts';
+import { fillForRenumbering, untilRenumbering } from '../../support/renumbering.ts';
+import { startServer } from '../../support/server.ts';
 import { ETCD, POSTGRES } from './shared-databases.ts';
 
 // What three nodes decide at the same time about pools, floating addresses, and selections: about 30 s for each database.

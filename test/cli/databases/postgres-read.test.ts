@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { missingPostgres } from '../support/postgres-programs.ts';
-import { Postgres } from '../support/postgres.ts';
-import { type Server, startServer } from '../support/server.ts';
+import { missingPostgres } from '../../support/postgres-programs.ts';
+import { Postgres } from '../../support/postgres.ts';
+import { type Server, startServer } from '../../support/server.ts';
 
 const REVISION = 'X-Ippool-Revision';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { runCli } from '../support/cli.ts';
-import { pageText } from '../support/page.ts';
-import { missingPostgres } from '../support/postgres-programs.ts';
-import { Postgres } from '../support/postgres.ts';
-import { startServer } from '../support/server.ts';
+import { runCli } from '../../support/cli.ts';
+import { pageText } from '../../support/page.ts';
+import { missingPostgres } from '../../support/postgres-programs.ts';
+import { Postgres } from '../../support/postgres.ts';
+import { startServer } from '../../support/server.ts';
 
 // About 5 s.
 describe('ippool db', { skip: missingPostgres() }, () => {
