@@ -21,8 +21,8 @@ const LONGEST = [
   'test/store/etcd/all.ts',
   'test/etcd-member/all.ts',
 ];
-/** With a browser. They run with `npm run test:ci` only, so that `npm test` takes less than 10 minutes. */
-const OF_CI = ['test/web/all.ts'];
+/** With a browser, or with several nodes. They take minutes each, and run with `npm run test:e2e` only. */
+const END_TO_END = ['test/web/all.ts', 'test/cli/databases/all.ts'];
 /** Of a file: only one that hangs should reach it. The longest all.ts has taken over 15 minutes on a slow, busy machine. */
 const TIMEOUT_MS = 1_800_000;
 
@@ -59,6 +59,6 @@ function filesOfAll() {
   return files
     .filter((file) => basename(file) === 'all.ts')
     .map((file) => join('test', file))
-    .filter((file) => !OF_CI.includes(file))
+    .filter((file) => !END_TO_END.includes(file))
     .sort();
 }
