@@ -32,6 +32,11 @@ export interface AllocationFilter {
   readonly role?: string | undefined;
   readonly purpose?: string | undefined;
   readonly environment?: string | undefined;
+  /** These four are those of the network. */
+  readonly account?: string | undefined;
+  readonly platform?: string | undefined;
+  readonly tier?: string | undefined;
+  readonly region?: string | undefined;
   readonly status?: 'allocated' | 'released' | 'expired' | 'all' | undefined;
   /** Also released and expired allocations. */
   readonly all?: boolean | undefined;

@@ -7,7 +7,7 @@ import type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest }
 import type { Reservation, ReservationRequest } from '../api/reservations.ts';
 import type { NetworkUse } from '../api/usage.ts';
 import { type Repeatable, repeatable } from './allocations.ts';
-import type { Tagged, Transport } from './transport.ts';
+import type { Page, Tagged, Transport } from './transport.ts';
 
 const PATH = '/api/v1/networks';
 
@@ -47,6 +47,11 @@ export class NetworksClient {
    */
   tree({ vrf, stats }: InVrf & { readonly stats?: boolean | undefined } = {}): Promise<ListedNetwork[]> {
     return this.#transport.json('GET', PATH, { query: { vrf, tree: true, stats } });
+  }
+
+  /** One page of the tree. @param query filters, `sort`, `limit`, and the `next` of the page before as `cursor`; see docs/api.md */
+  page(query: Readonly<Record<string, string | number | boolean | undefined>>): Promise<Page<ListedNetwork>> {
+    return this.#transport.page(PATH, { ...query, tree: true }) as Promise<Page<ListedNetwork>>;
   }
 
   /** What lies in a container and in no smaller one. */

@@ -14,6 +14,7 @@ import { type AllocationsOptions, invalidAddress, notFound } from './allocations
 import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
+import { matcherOf, type NetworkFilter } from './network-filter.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -34,6 +35,8 @@ export interface ListFilter extends Placement, MetadataQuery {
   readonly hostname?: string | undefined;
   readonly mac?: string | undefined;
   readonly tag?: string | undefined;
+  /** Only allocations in such networks. */
+  readonly networks?: NetworkFilter | undefined;
 }
 
 /** Allocations that a list visits between two turns of the event loop: about a millisecond of work. */
@@ -95,7 +98,8 @@ export class Listing {
     const after = filter.after === undefined ? undefined : positionIn(named, filter.after);
     const only = filter.ip === undefined ? undefined : addressIn(named, filter.ip);
     const networks = named ? [named] : this.#networksOf(scope, filter);
-    yield* this.#slices(scope, networks, { after, only }, filter);
+    const wanted = filter.networks ? networks.filter(matcherOf(filter.networks)) : networks;
+    yield* this.#slices(scope, wanted, { after, only }, filter);
   }
 
   #networksOf(scope: Scope, { ip, vrf }: ListFilter): Network[] {

@@ -7,11 +7,11 @@ import {
 } from '../pool/decide/network.ts';
 import { decideUnreserve } from '../pool/decide/reservation.ts';
 import { PoolError } from '../errors.ts';
-import { changeMetadata, hasMetadata, type Metadata, type MetadataChange, type Route } from '../pool/metadata.ts';
+import { changeMetadata, type Metadata, type MetadataChange, type Route } from '../pool/metadata.ts';
 import type { Network } from '../pool/network.ts';
 import { lifecycleOf, statusOf } from '../pool/network-status.ts';
 
-export { changeMetadata, hasMetadata, lifecycleOf, statusOf };
+export { changeMetadata, lifecycleOf, statusOf };
 export type { Metadata, MetadataChange, Route, Network };
 import type { Span } from '../collections/span.ts';
 import { decideIf, type Precondition } from './precondition.ts';

@@ -89,7 +89,10 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/ip/stats': ({ networks }) => lists('/ip/stats', { network: networks }),
   'GET /api/v1/ip/{vm_id}': ({ networks, vms }) => vms.flatMap((vm) => lists(`/ip/${vm}`, { network: networks })),
 
-  'GET /api/v1/networks': () => lists('/networks', { tree: ['true'], stats: ['true'], deleted: ['true'] }),
+  'GET /api/v1/networks': () => [
+    ...lists('/networks', { tree: ['true'], stats: ['true'], deleted: ['true'] }),
+    at('/networks', { tree: 'true', stats: 'true', sort: '-allocated_ips', q: '10.', has_room: 'true' }),
+  ],
   'POST /api/v1/networks': () => [
     { at: '/networks', body: { cidr: '10.0.0.0/8', kind: 'container' } },
     { at: '/networks', body: { cidr: '10.9.0.0/24', name: 'nine' } },

@@ -14,6 +14,7 @@ import {
   HOST_QUERY,
   METADATA_QUERY,
   NAMES_QUERY,
+  NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
   PLACEMENT,
@@ -47,6 +48,7 @@ export const ALLOCATION_OPERATIONS = {
         query('mac', 'only with this MAC address', MAC),
         query('tag', 'only with this tag', NAME),
         ...METADATA_QUERY,
+        ...NETWORK_METADATA_QUERY,
         query(
           'status',
           'only allocations with this status; default: allocated',

@@ -1,3 +1,4 @@
+import { SORT_FIELDS } from '../network-order.ts';
 import { ListedNetwork, Network, NetworkChange, NetworkList, NetworkRequest, NetworkStats } from '../networks.ts';
 import {
   ACTOR,
@@ -5,12 +6,13 @@ import {
   IF_MATCH,
   METADATA_QUERY,
   NAMES_QUERY,
+  NETWORK_METADATA_QUERY,
   type Operations,
   PAGE,
   PLACEMENT,
   VRF_QUERY,
 } from './operation.ts';
-import { FLAG, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
+import { FLAG, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
 
 export const NETWORK_PATH = path('network', 'the id, name, or CIDR (with %2F) of the network', TEXT);
 
@@ -33,7 +35,18 @@ export const NETWORK_OPERATIONS = {
         ...PLACEMENT,
         ...METADATA_QUERY,
         query('site', 'only with this site', NAME),
-        query('account', 'only with the key of this account', NAME),
+        ...NETWORK_METADATA_QUERY,
+        query('owner', 'only with this owner', NAME),
+        query('vlan', 'only with this VLAN', integer(1, 4094)),
+        query('kind', 'only networks, or only containers', oneOf('network', 'container')),
+        query('q', 'only with each of these words in the CIDR, name, VRF, description, or tags', NAME),
+        query('has_room', 'without the networks that have no free address', FLAG),
+        query('collapsed', 'with tree: without what is in these containers; their ids, separated by commas', TEXT),
+        query(
+          'sort',
+          'with tree: by this field instead of by address; a - before it reverses the order',
+          oneOf(...SORT_FIELDS, ...SORT_FIELDS.map((field) => `-${field}` as const)),
+        ),
         ...PAGE,
       ],
       responses: { 200: NetworkList },

@@ -65,6 +65,13 @@ export const METADATA_QUERY = [
   query('purpose', 'only with this purpose', NAME),
   query('environment', 'only with this environment', NAME),
 ] as const;
+/** Metadata that networks have, and allocations do not. */
+export const NETWORK_METADATA_QUERY = [
+  query('account', 'only networks with the key of this account', NAME),
+  query('platform', 'only networks with this platform', NAME),
+  query('tier', 'only networks with this tier', NAME),
+  query('region', 'only networks in one of these regions, separated by commas', NAME),
+] as const;
 export const NAMES_QUERY = query('names', "also DotMac's names of what the response has", oneOf('dotmac'));
 export const IF_MATCH = header(
   'If-Match',

@@ -154,7 +154,16 @@ function filterOf(query: ListQuery): ListFilter {
   const { within, containing, label, role, purpose, environment } = query;
   const metadata = { label, role, purpose, environment };
   const place = { network: network_id ?? network, vrf, ip, cidr, within, containing };
-  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, ...metadata };
+  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, ...metadata, networks: networksOf(query) };
+}
+
+/** The history does not record what metadata a network had, so these filters are for current allocations. */
+function networksOf(query: ListQuery): ListFilter['networks'] {
+  const { account, platform, tier, region } = query;
+  if ((account ?? platform ?? tier ?? region) === undefined) return undefined;
+  if ([...statusesOf(query)].every((status) => status === 'allocated')) return { account, platform, tier, region };
+  const text = 'status is invalid: it must be allocated to filter by account, platform, tier, or region';
+  throw new PoolError('invalid_request', text, { field: 'status' });
 }
 
 interface Entry {

@@ -3,21 +3,21 @@ import type { NETWORK_OPERATIONS } from '../../api/operations/networks.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { NetworkRequest } from '../../api/networks.ts';
 import type { Address } from '../../net/address.ts';
-import { isPlaced, rangeOf } from '../../net/placement.ts';
 import { formatRange } from '../../net/range.ts';
 import { PoolError } from '../../errors.ts';
 import type { Block, TreeEntry } from '../../service/containers.ts';
-import { hasMetadata, statusOf } from '../../service/networks.ts';
+import { matcherOf } from '../../service/network-filter.ts';
+import { sortTree } from '../../service/tree-order.ts';
 import { isLimited, type Scope } from '../../service/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import type { PoolRequests } from '../../api/pools.ts';
-import { addressField, cidrField, rangeField, rangesField } from '../../api/fields.ts';
+import { addressField, cidrField, invalid, rangeField, rangesField } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { takeMetadata } from '../metadata.ts';
 import { type NetworkNames, withOwnNames } from '../own-names.ts';
-import { only, parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
+import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../container-spec.ts';
@@ -39,12 +39,17 @@ export function networkHandlers(
 
   return {
     'GET /api/v1/networks': async (ctx, { query }) => {
-      const { vrf, status, tree = false, stats = false, limit, cursor } = query;
+      const { vrf, tree = false, stats = false, limit, cursor } = query;
       const scope = scopeOf(ctx);
-      const isWanted = ({ cidr, settings }: Block) =>
-        isPlaced(rangeOf(cidr), query) &&
-        (status === undefined || statusOf(settings) === status) &&
-        hasMetadata(settings.meta, query);
+      const { sort, collapsed, has_room = false } = query;
+      if ((!tree || query.deleted) && (sort ?? collapsed) !== undefined) {
+        throw invalid(sort === undefined ? 'collapsed' : 'sort', 'it works only with tree=true, and without deleted');
+      }
+      // Both reveal how full networks are, which not every caller may know.
+      if (!stats && (has_room || /_(?:ips|percent)$/.test(sort ?? ''))) {
+        throw invalid(has_room ? 'has_room' : 'sort', 'it depends on counts, so add stats=true');
+      }
+      const isWanted = matcherOf(query);
       if (query.deleted) {
         const found = deleted.list(scope, vrf).filter(({ block }) => isWanted(block));
         await respondAll(ctx, found.map(view.deleted));
@@ -59,10 +64,20 @@ export function networkHandlers(
         await respondAll(ctx, bodies);
         return;
       }
-      const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
-      const entries = only(containers.tree(scope, { vrf, after }), ({ block }) => isWanted(block));
+      const isExpanded = outsideOf(collapsed?.split(',') ?? []);
+      const entries = (after?: string) =>
+        only(containers.tree(scope, { vrf, after }), (entry) => isExpanded(entry) && isWanted(entry.block));
       const toEntry = count ? (entry: TreeEntry) => ({ ...view.entry(entry), ...statsIn(entry.block) }) : view.entry;
-      await respondList(ctx, selectionOf(ctx, limit), entries, toEntry, ({ block }) => formatTreePosition(block));
+      const selection = selectionOf(ctx, limit);
+      if (sort === undefined) {
+        const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
+        await respondList(ctx, selection, entries(after), toEntry, ({ block }) => formatTreePosition(block));
+        return;
+      }
+      const start = parseCursor(cursor, (text) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined)) ?? 0;
+      const end = start + (limit ?? Infinity);
+      const sorted = await sortTree(entries(), sort, end + 1);
+      await respondList(ctx, selection, slicesOf(sorted.slice(start)), toEntry, () => String(end));
     },
 
     'POST /api/v1/networks': async (ctx, { body }) => {
@@ -182,5 +197,15 @@ export function specOf(settings: NetworkNames) {
     ranges: ranges === undefined ? undefined : rangesField('ranges', ranges ?? []),
     excluded: excluded === undefined ? undefined : rangesField('excluded', excluded ?? []),
     pools: pools === undefined ? undefined : (pools ?? []).map(poolSpecOf),
+  };
+}
+
+/** Tests entries, in the order of the tree, for whether they lie in none of these containers. */
+function outsideOf(containers: readonly string[]): (entry: TreeEntry) => boolean {
+  const hidden = new Set(containers);
+  return ({ block, parent }) => {
+    if (!parent || !hidden.has(parent.id)) return true;
+    if (block.kind === 'container') hidden.add(block.id);
+    return false;
   };
 }

@@ -1,0 +1,56 @@
+import { statusOf } from '../pool/network-status.ts';
+import type { Block } from '../pool/tree.ts';
+import type { TreeEntry } from './containers.ts';
+
+type Key = string | number | bigint;
+type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'platform' | 'role' | 'owner';
+
+const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
+
+/** What the tree can be sorted by. Containers have no counts, and come before all networks. */
+const KEYS = {
+  cidr: ({ cidr }) => (BigInt(cidr.family) << 128n) + cidr.base,
+  name: ({ settings }) => settings.name ?? '',
+  vrf: ({ vrf }) => vrf,
+  kind: ({ kind }) => kind,
+  status: ({ settings }) => statusOf(settings),
+  account: metadata('account'),
+  environment: metadata('environment'),
+  tier: metadata('tier'),
+  region: metadata('region'),
+  site: metadata('site'),
+  platform: metadata('platform'),
+  role: metadata('role'),
+  owner: metadata('owner'),
+  vlan: ({ settings }) => settings.meta?.vlan ?? 0,
+  created_at: ({ created_at }) => created_at,
+  allocated_ips: (block) => (block.kind === 'network' ? block.allocated : -1),
+  available_ips: (block) => (block.kind === 'network' ? block.available : -1),
+  utilization_percent: (block) => {
+    if (block.kind === 'container') return -1;
+    const { allocated, available, released } = block;
+    return allocated === 0n ? 0 : Number(allocated) / Number(allocated + available + (released?.cooling ?? 0n));
+  },
+} as const satisfies Record<string, (block: Block) => Key>;
+
+/** A field, with a `-` before it for descending order. */
+type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
+
+/**
+ * The first entries of the tree in another order; equal ones stay in the order of their addresses. It drops the others as it goes,
+ * so that a first page never needs one long sort of all networks, which would block other requests.
+ */
+export async function sortTree(slices: AsyncIterable<TreeEntry[]>, order: Order, count: number): Promise<TreeEntry[]> {
+  const keyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
+  const sign = order.startsWith('-') ? -1 : 1;
+  const collator = new Intl.Collator('en', { numeric: true });
+  const compare = (a: Key, b: Key) =>
+    typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
+  let found: { readonly key: Key; readonly entry: TreeEntry }[] = [];
+  const first = () => found.sort((a, b) => sign * compare(a.key, b.key)).slice(0, count);
+  for await (const slice of slices) {
+    for (const entry of slice) found.push({ key: keyOf(entry.block), entry });
+    if (found.length > 2 * count) found = first();
+  }
+  return first().map(({ entry }) => entry);
+}
