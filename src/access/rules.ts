@@ -65,6 +65,7 @@ export const RULES = {
   'GET /api/v1/networks/{network}/forecast': READ,
   'GET /api/v1/usage': READ,
   'GET /api/v1/summary': READ,
+  'GET /api/v1/summary/forecast': READ,
   'GET /api/v1/check': READ,
   'GET /api/v1/recommendations': READ,
   'POST /api/v1/recommendations/{recommendation}/dismiss': OPERATE,

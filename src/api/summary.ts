@@ -59,3 +59,16 @@ export const Summary = Type.Object({
   ),
 });
 export type Summary = Static<typeof Summary>;
+
+const FillingNetwork = Type.Object({
+  id: Type.String(),
+  name: Type.String(),
+  vrf: Type.String(),
+  cidr: Type.String(),
+  full_on: Type.String({ format: 'date', description: 'the day on which it is expected to be full' }),
+  growth_per_day: Type.Number(),
+});
+export const SummaryForecast = Type.Object({
+  networks: Type.Array(FillingNetwork, { description: 'the ten that fill up first, if that is within two years' }),
+});
+export type SummaryForecast = Static<typeof SummaryForecast>;

@@ -1,7 +1,7 @@
 import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/history.ts';
 import type { Event } from '../api/events.ts';
 import type { SearchResult } from '../api/search.ts';
-import type { Summary } from '../api/summary.ts';
+import type { Summary, SummaryForecast } from '../api/summary.ts';
 import type { UseOfGroup } from '../api/usage.ts';
 import type { CheckReport, Finding } from '../api/check.ts';
 import type { Verified } from '../api/verify.ts';
@@ -43,7 +43,7 @@ export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest }
 export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/plans.ts';
 export type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/renumberings.ts';
 export type * from '../api/reservations.ts';
-export type { Summary } from '../api/summary.ts';
+export type { Summary, SummaryForecast } from '../api/summary.ts';
 export type { UseOfGroup } from '../api/usage.ts';
 export type { Account, AccountRequest } from '../api/accounts.ts';
 export type { AddressReport, SearchResult } from '../api/search.ts';
@@ -104,6 +104,11 @@ export class Client {
   /** The OpenAPI document. */
   openApi(): Promise<object> {
     return this.#transport.json('GET', '/api/v1/openapi.json');
+  }
+
+  /** The ten networks that are expected to fill up first. @param query selects networks */
+  forecast(query: SummaryQuery = {}): Promise<SummaryForecast> {
+    return this.#transport.json('GET', '/api/v1/summary/forecast', { query: { ...query } });
   }
 
   /** How all networks are used, which are the fullest, and what needs attention. @param query selects networks */

@@ -91,9 +91,7 @@ export class Summaries {
         groups.tenant.add(tenant, allocated);
         groups.account.add(settings.meta?.account, allocated);
         for (const label of Object.entries(settings.meta?.labels ?? {})) groups.label.add(label.join('='), allocated);
-        if (filter.vrf !== undefined && filter.vrf !== vrf) continue;
-        if (filter.tenant !== undefined && filter.tenant !== tenant) continue;
-        if (hasMetadata(settings.meta, { account: filter.account, label: filter.label })) count.add(block, parent);
+        if (isSelected(block, tenant, filter)) count.add(block, parent);
       }
     }
     const { vrf, tenant, account, label } = groups;
@@ -102,6 +100,13 @@ export class Summaries {
       groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
     };
   }
+}
+
+/** Whether a filter selects a network. @param tenant the one that the network belongs to */
+export function isSelected({ vrf, settings }: Network, tenant: string | undefined, filter: SummaryFilter): boolean {
+  if (filter.vrf !== undefined && filter.vrf !== vrf) return false;
+  if (filter.tenant !== undefined && filter.tenant !== tenant) return false;
+  return hasMetadata(settings.meta, { account: filter.account, label: filter.label });
 }
 
 class Groups {

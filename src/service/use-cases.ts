@@ -36,6 +36,7 @@ import { Renumberings } from './renumberings.ts';
 import { Reports } from './reports.ts';
 import { Reservations } from './reservations.ts';
 import { Reshaping } from './reshaping.ts';
+import { Filling } from './filling.ts';
 import { Summaries } from './summaries.ts';
 import { Tokens } from './tokens.ts';
 import { Usage } from './usage.ts';
@@ -69,6 +70,7 @@ export interface UseCases {
   readonly history: HistoryService;
   readonly usage: Usage;
   readonly summaries: Summaries;
+  readonly filling: Filling;
   readonly checks: Checks;
   readonly recommendations: Recommendations;
   readonly verification: Verification;
@@ -159,6 +161,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
   const listing = new Listing(allocating);
   const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
   const networks = new Networks({ pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs });
+  const usage = new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants });
   const checks = new Checks({ transactions, visibility, tenants: tokens.tenants, settings, random });
   const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
@@ -180,7 +183,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     reshaping: new Reshaping({ pool, tokens, quotas, renumberings, transactions, visibility, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
-    usage: new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants }),
+    usage,
+    filling: new Filling({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
     checks,
     recommendations: new Recommendations({ pool, site, renumberings, checks, changes, transactions, visibility }),

@@ -257,6 +257,8 @@ export const RUNNING: readonly Call[] = [
   [`get ${NETWORK}/forecast`, 409, 'twin'],
   ['get /api/v1/summary', 200, '?vrf=default'],
   ['get /api/v1/summary', 400, '?vrf='],
+  ['get /api/v1/summary/forecast', 200, '?vrf=default'],
+  ['get /api/v1/summary/forecast', 400, '?vrf='],
   ['get /api/v1/check', 200, '?severity=info'],
   ['get /api/v1/check', 400, '?severity=bad'],
   ['get /api/v1/check', 404, '?network=nowhere'],

@@ -170,6 +170,7 @@ export const SCOPED_REQUESTS: Table = {
     ...inNetworks('/usage', undefined, { step: 'week' })(targets),
   ],
   'GET /api/v1/networks/{network}/forecast': inNetworks('/forecast'),
+  'GET /api/v1/summary/forecast': () => [at('/summary/forecast', {}), at('/summary/forecast', { vrf: 'blue' })],
   'GET /api/v1/summary': () =>
     [{}, { vrf: 'default' }, { vrf: 'blue' }, { tenant: 'acme' }, { account: 'aws:1' }, { label: 'team' }].map(
       (query) => at('/summary', query),

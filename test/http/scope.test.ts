@@ -67,12 +67,12 @@ function methodsOf(useCase: object): string[] {
 function useCasesOf(cases: UseCases): UseCases {
   const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
   const { backups, tokens, addressCounts, events, webhooks, containers, carving, finding, accounts } = cases;
-  const { selection, usage, waiting, deleted, plans, reshaping, summaries } = cases;
+  const { selection, usage, waiting, deleted, plans, reshaping, summaries, filling } = cases;
   const { checks, verification, reports, jobs, recommendations, renumberings } = cases;
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
   const health = { checks, verification, reports, jobs, recommendations, renumberings };
-  return { ...of, backups, tokens, addressCounts, events, webhooks, summaries, ...more, ...health };
+  return { ...of, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 
 /** Records every use case that is called, such as `networks.list`. */

@@ -1,19 +1,29 @@
-import { Summary } from '../summary.ts';
+import { Summary, SummaryForecast } from '../summary.ts';
 import type { Operations } from './operation.ts';
 import { NAME, query, VRF } from './parameter.ts';
+
+const SELECTION = [
+  query('vrf', 'only the networks of this VRF', VRF),
+  query('tenant', 'only the networks of this tenant', NAME),
+  query('account', 'only the networks with this account', NAME),
+  query('label', 'only the networks with this label: a key, or a key and a value such as team=web', NAME),
+] as const;
 
 /** All networks at a glance. */
 export const SUMMARY_OPERATIONS = {
   '/api/v1/summary': {
     get: {
       summary: 'Show how all networks are used, which are the fullest, and what needs attention',
-      parameters: [
-        query('vrf', 'only the networks of this VRF', VRF),
-        query('tenant', 'only the networks of this tenant', NAME),
-        query('account', 'only the networks with this account', NAME),
-        query('label', 'only the networks with this label: a key, or a key and a value such as team=web', NAME),
-      ],
+      parameters: SELECTION,
       responses: { 200: Summary },
+      errors: [400, 503],
+    },
+  },
+  '/api/v1/summary/forecast': {
+    get: {
+      summary: 'List the networks that are expected to fill up first',
+      parameters: SELECTION,
+      responses: { 200: SummaryForecast },
       errors: [400, 503],
     },
   },

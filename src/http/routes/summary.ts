@@ -1,5 +1,5 @@
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
-import type { Summary } from '../../api/summary.ts';
+import type { Summary, SummaryForecast } from '../../api/summary.ts';
 import type { NetworkGroup } from '../../service/summaries.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import type { Health } from '../../service/health.ts';
@@ -9,8 +9,8 @@ import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';
 import { viewStats } from '../stats-view.ts';
 
-/** The handler of the summary. */
-export function summaryHandlers({ summaries }: UseCases, health: Health): Handlers<typeof SUMMARY_OPERATIONS> {
+/** The handlers of the summary. */
+export function summaryHandlers({ summaries, filling }: UseCases, health: Health): Handlers<typeof SUMMARY_OPERATIONS> {
   return {
     'GET /api/v1/summary': async (ctx, { query }) => {
       const { fullest, containers, groups, ...counts } = await summaries.of(scopeOf(ctx), query);
@@ -31,6 +31,16 @@ export function summaryHandlers({ summaries }: UseCases, health: Health): Handle
           label: viewGroups(groups.label),
         },
       } satisfies Summary);
+    },
+
+    'GET /api/v1/summary/forecast': async (ctx, { query }) => {
+      const networks = (await filling.first(scopeOf(ctx), query)).map(({ network, fullAt, growth }) => ({
+        ...nameOf(network),
+        cidr: network.cidrText,
+        full_on: new Date(fullAt).toISOString().slice(0, 10),
+        growth_per_day: Math.round(growth * 100) / 100,
+      }));
+      respondJson(ctx, 200, { networks } satisfies SummaryForecast);
     },
   };
 }
