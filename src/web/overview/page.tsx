@@ -2,11 +2,11 @@ import type { ComponentChildren } from 'preact';
 import type { Summary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
-import { Attention } from '../overview/attention.tsx';
-import { Columns } from '../overview/charts.tsx';
-import { Facets, selectionIn } from '../overview/facets.tsx';
-import { Accounts, Changes, Containers, Created, Fullest, Nodes } from '../overview/panels.tsx';
-import { useRecent } from '../overview/recent.ts';
+import { Attention } from './attention.tsx';
+import { Columns } from './charts.tsx';
+import { Facets, selectionIn } from './facets.tsx';
+import { Accounts, Changes, Containers, Created, Fullest, Nodes } from './panels.tsx';
+import { useRecent } from './recent.ts';
 import { amount, Command, percent, Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { Command, Dialog, Field } from '../parts.tsx';
-import { addressesOf } from './addresses.ts';
+import { addressesOf } from '../allocations/addresses.ts';
 
 interface FormProps {
   readonly client: Client;

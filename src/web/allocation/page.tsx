@@ -5,10 +5,10 @@ import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Command, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { EditAllocation, GiveTo } from './allocation-edit.tsx';
-import { Release, Renew } from './allocation-forms.tsx';
-import { addressesOf } from './addresses.ts';
-import { Timeline } from './timeline.tsx';
+import { EditAllocation, GiveTo } from './edit.tsx';
+import { Release, Renew } from '../allocations/forms.tsx';
+import { addressesOf } from '../allocations/addresses.ts';
+import { Timeline } from '../allocations/timeline.tsx';
 
 /** One allocation: what is known about it, who had the address before, and what else its VM had. */
 export function AllocationPage({ client, live, id }: PageProps & { readonly id: string }) {

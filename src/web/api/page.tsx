@@ -1,5 +1,5 @@
-import { type ApiDocument, callsByTopic } from '../api/document.ts';
-import { OperationView } from '../api/operation.tsx';
+import { type ApiDocument, callsByTopic } from './document.ts';
+import { OperationView } from './operation.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Problem } from '../parts.tsx';

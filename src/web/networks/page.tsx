@@ -3,15 +3,15 @@ import { useState } from 'preact/hooks';
 import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
-import { Carve } from '../networks/carve.tsx';
-import { NetworkList } from '../networks/list.tsx';
-import { SelectionBar } from '../networks/selection-bar.tsx';
-import { type Selection, useSelection } from '../networks/selection.ts';
-import { Tree } from '../networks/tree.tsx';
+import { Carve } from './carve.tsx';
+import { NetworkList } from './list.tsx';
+import { SelectionBar } from './selection-bar.tsx';
+import { type Selection, useSelection } from './selection.ts';
+import { Tree } from './tree.tsx';
 import { Command, Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
-import { AddNetwork } from './network-forms.tsx';
+import { AddNetwork } from './forms.tsx';
 
 /** Containers and networks, as a tree or as a table, and what one can do with them. */
 export function NetworksPage(props: PageProps) {

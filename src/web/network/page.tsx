@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
-import { Changes } from '../network/changes.tsx';
-import { MapSection } from '../network/map-section.tsx';
-import { RangeDialog, type RangeForm } from '../network/range-forms.tsx';
-import { Pools, Reservations, Settings } from '../network/settings.tsx';
-import { UseOverTime } from '../network/use-over-time.tsx';
+import { Changes } from './changes.tsx';
+import { MapSection } from './map-section.tsx';
+import { RangeDialog, type RangeForm } from './range-forms.tsx';
+import { Pools, Reservations, Settings } from './settings.tsx';
+import { UseOverTime } from './use-over-time.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, Command, percent, Problem, UseBar } from '../parts.tsx';
-import { DeleteNetwork, EditNetwork } from './network-forms.tsx';
+import { DeleteNetwork, EditNetwork } from '../networks/forms.tsx';
 
 /** One network or container: the map of its addresses, how full it is, its settings, and what one can do with it. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {

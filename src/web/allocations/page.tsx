@@ -9,7 +9,7 @@ import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { Allocate } from './allocate.tsx';
-import { AddTag, Release, Renew } from './allocation-forms.tsx';
+import { AddTag, Release, Renew } from './forms.tsx';
 import { addressesOf } from './addresses.ts';
 import { Timeline } from './timeline.tsx';
 

@@ -1,6 +1,6 @@
-import { Tenants } from '../access/tenants.tsx';
-import { Tokens } from '../access/tokens.tsx';
-import { Webhooks } from '../access/webhooks.tsx';
+import { Tenants } from './tenants.tsx';
+import { Tokens } from './tokens.tsx';
+import { Webhooks } from './webhooks.tsx';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 
