@@ -11,6 +11,9 @@ import { ApiPage } from './api/page.tsx';
 import { NetworkPage } from './network/page.tsx';
 import { NetworksPage } from './networks/page.tsx';
 import { OverviewPage } from './overview/page.tsx';
+import { HealthPage } from './health/page.tsx';
+import { PlansPage } from './plans/page.tsx';
+import { ReportsPage } from './reports/page.tsx';
 import type { PageProps } from './page.ts';
 import type { Entry } from './palette/entries.ts';
 import { Palette } from './palette/palette.tsx';
@@ -23,6 +26,9 @@ const PAGES = [
   ['', 'Overview', 'GET /api/v1/summary'],
   ['networks', 'Networks', 'GET /api/v1/networks'],
   ['allocations', 'Allocations', 'GET /api/v1/allocations'],
+  ['plans', 'Plans', 'GET /api/v1/plans'],
+  ['health', 'Health', 'GET /api/v1/check'],
+  ['reports', 'Reports', 'GET /api/v1/usage'],
   ['audit', 'Audit', 'GET /api/v1/audit'],
   ['access', 'Access', 'GET /api/v1/tokens'],
   ['api', 'API', 'GET /api/v1/openapi.json'],
@@ -30,6 +36,13 @@ const PAGES = [
 /** What the palette offers beside the pages. */
 const ACTIONS = [
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'POST /api/v1/networks'],
+  [
+    'Reserve a range',
+    'of addresses',
+    linkTo('networks', undefined, { reserve: '1' }),
+    'POST /api/v1/networks/{network}/reservations',
+  ],
+  ['New plan', 'find room for networks', linkTo('plans', 'new'), 'POST /api/v1/plans'],
   ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'POST /api/v1/tokens'],
 ] as const satisfies readonly (readonly [string, string, string, OperationId])[];
 /** After the service could not say who is signed in; milliseconds. */
@@ -98,7 +111,10 @@ function Shell({ session, onEnd }: { readonly session: Session; readonly onEnd: 
           ))}
         </nav>
         <button type="button" class="go" onClick={() => setSearching(true)}>
-          Search <kbd>Ctrl K</kbd>
+          <span>
+            Search <span class="wide">an address, VM, or network</span>
+          </span>{' '}
+          <kbd>Ctrl K</kbd>
         </button>
         <span class="who">
           {live && (
@@ -115,7 +131,13 @@ function Shell({ session, onEnd }: { readonly session: Session; readonly onEnd: 
         </span>
       </header>
       <main>
-        <Page client={client} live={live} route={route} />
+        <Page
+          key={`${route.page}/${route.id ?? ''}`}
+          client={client}
+          live={live}
+          route={route}
+          can={(operation) => isPermitted({ role }, operation)}
+        />
       </main>
       {isSearching && <Palette client={client} commands={commandsFor(role)} onClose={() => setSearching(false)} />}
     </>
@@ -137,6 +159,9 @@ function Page(props: PageProps) {
   if (page === 'networks') return id === undefined ? <NetworksPage {...props} /> : <NetworkPage {...props} id={id} />;
   if (page === 'allocations')
     return id === undefined ? <AllocationsPage {...props} /> : <AllocationPage {...props} id={id} />;
+  if (page === 'plans') return <PlansPage {...props} />;
+  if (page === 'health') return <HealthPage {...props} />;
+  if (page === 'reports') return <ReportsPage {...props} />;
   if (page === 'audit') return <AuditPage {...props} />;
   if (page === 'access') return <AccessPage {...props} />;
   if (page === 'api') return <ApiPage {...props} />;

@@ -1,3 +1,4 @@
+import type { OperationId } from '../access/rules.ts';
 import type { Client } from '../client/client.ts';
 import type { Live } from './live.ts';
 import type { Route } from './route.ts';
@@ -8,4 +9,6 @@ export interface PageProps {
   /** Undefined: the role of the caller does not permit it. */
   readonly live: Live | undefined;
   readonly route: Route;
+  /** Whether the role of the caller permits an operation. */
+  readonly can: (operation: OperationId) => boolean;
 }

@@ -35,12 +35,29 @@ export function Time({ at }: { readonly at: string }) {
   const isToday = date.toDateString() === new Date().toDateString();
   const text = isToday
     ? date.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' })
-    : date.toLocaleString([], { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' });
+    : date.toLocaleString([], {
+        weekday: 'short',
+        day: 'numeric',
+        month: 'short',
+        ...(date.getFullYear() !== new Date().getFullYear() && { year: 'numeric' }),
+        hour: '2-digit',
+        minute: '2-digit',
+      });
   return (
     <time dateTime={at} title={at}>
       {text}
     </time>
   );
+}
+
+/** A day of the API, such as `2026-01-31`. These are days in UTC, so the reader's time zone does not shift them. */
+export function formatDay(day: string): string {
+  return new Date(day).toLocaleDateString([], { dateStyle: 'medium', timeZone: 'UTC' });
+}
+
+/** A count with its noun: `1 network`, `2 networks`. */
+export function counted(count: number, noun: string): string {
+  return `${amount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** Numbers of addresses: exact up to six digits, then short; `/64` has 18,446,744,073,709,551,616. */
@@ -139,6 +156,37 @@ export function Field(props: {
     <label class="field">
       <span>{label}</span>
       {isSecret ? <input type="password" {...shared} /> : <input type="text" {...shared} />}
+    </label>
+  );
+}
+
+/** In the place of something that has not loaded yet, or could not. */
+export function Pending({ error }: { readonly error: unknown }) {
+  return error === undefined ? (
+    <p class="empty pending" role="status">
+      Loading …
+    </p>
+  ) : (
+    <Problem error={error} />
+  );
+}
+
+/** A labelled choice. @param props.options titles by value */
+export function Select<Value extends string>(props: {
+  readonly label: string;
+  readonly value: Value;
+  readonly options: Readonly<Record<Value, string>>;
+  readonly onChange: (value: Value) => void;
+}) {
+  const { label, value, options, onChange } = props;
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)}>
+        {Object.entries<string>(options).map(([option, title]) => (
+          <option value={option}>{title}</option>
+        ))}
+      </select>
     </label>
   );
 }

@@ -31,11 +31,16 @@ export async function openPage(browser: Browser, url: string): Promise<OpenPage>
 
 /** Asserts that axe finds nothing, in light and in dark. */
 export async function assertAccessible(page: Page): Promise<void> {
-  await page.evaluate(axe.source);
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });
+    // Only colors differ in dark, and describing the elements that pass takes most of axe's time.
+    const options = {
+      resultTypes: ['violations'],
+      ...(colorScheme === 'dark' && { runOnly: ['color-contrast', 'link-in-text-block'] }),
+    };
     const found = await page.evaluate(
-      'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))',
+      `axe.run(${JSON.stringify(options)}).then(({ violations }) => violations.map(({ id, nodes }) => id + ': ' + nodes[0].html))`,
     );
     assert.deepEqual(found, [], `${page.url()} ${colorScheme}`);
   }

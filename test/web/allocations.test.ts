@@ -1,18 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import type { Page } from 'playwright-core';
 import { assertAccessible } from '../support/chromium.ts';
-import { consoleSite } from './site.ts';
-
-const MARKUP = '<img src=x onerror=alert(1)>';
-
-/** Fills and sends the form that is open. */
-async function submit(page: Page, action: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
-  const dialog = page.getByRole('dialog');
-  for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
-  await dialog.getByRole('button', { name: action, exact: true }).click();
-  await dialog.waitFor({ state: 'detached' });
-}
+import { submit, tablePage } from './pages.ts';
+import { consoleSite, MARKUP } from './site.ts';
 
 describe('the allocations in the console', () => {
   let site: Awaited<ReturnType<typeof consoleSite>>;
@@ -62,6 +52,18 @@ describe('the allocations in the console', () => {
     await page.getByRole('heading', { name: 'Who had 10.7.0.9' }).waitFor();
     assert.equal(await page.locator('img').count(), 0);
     assert.deepEqual(problems, []);
+  });
+
+  it('are filtered by the region of their network, with and without a search', async () => {
+    for (const [index, region] of ['north', 'south'].entries()) {
+      const { id: network } = await site.client.networks.add({ cidr: `10.75.${index}.0/24`, region });
+      await site.client.allocations.create({ network, vm_id: `placed-${region}` });
+    }
+    for (const query of ['region=north', 'region=north&text=placed']) {
+      const { row } = tablePage((await site.open(`#/allocations?${query}`)).page);
+      await row('placed-north').waitFor();
+      assert.equal(await row('').count(), 1, query);
+    }
   });
 
   it('are found as one types, and released together, with the keyboard alone', async () => {

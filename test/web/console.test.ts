@@ -2,15 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startServer } from '../support/server.ts';
 import { assertAccessible } from '../support/chromium.ts';
-import { consoleSite } from './site.ts';
-
-const MARKUP = '<img src=x onerror=alert(1)>';
+import { consoleSite, MARKUP } from './site.ts';
 
 describe('the console', () => {
   it('adds, edits, and reserves, and shows markup in each field as text', async () => {
     const { server, open } = await consoleSite();
     const { page, problems } = await open('#/networks?add=1');
-    await page.getByLabel('CIDR').fill('10.9.0.0/24');
+    await page.getByLabel('CIDR', { exact: true }).fill('10.9.0.0/24');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('link', { name: '10.9.0.0/24' }).click();
     await page.getByRole('button', { name: 'Edit' }).click();
@@ -29,7 +27,7 @@ describe('the console', () => {
     ] as const) {
       await page.goto(`${server.url}/${hash}`);
       await page.getByText(text).waitFor();
-      await page.getByRole('link', { name: '10.9.0.0/24' }).waitFor();
+      await page.getByRole('link', { name: '10.9.0.0/24' }).first().waitFor();
       await assertAccessible(page);
     }
     assert.equal(await page.locator('img').count(), 0);
@@ -42,7 +40,7 @@ describe('the console', () => {
     await client.networks.add({ cidr: '10.10.0.0/24', name: 'elsewhere' });
     await page.getByText('elsewhere').waitFor();
     await page.getByRole('button', { name: 'Add a network' }).click();
-    await page.getByLabel('CIDR').fill('10.10.0.0/25');
+    await page.getByLabel('CIDR', { exact: true }).fill('10.10.0.0/25');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     assert.match((await page.getByRole('alert').textContent()) ?? '', /overlaps.*request \w+/);
   });

@@ -1,37 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Page } from 'playwright-core';
 import { assertAccessible } from '../support/chromium.ts';
+import { networkPage } from './pages.ts';
 import { consoleSite } from './site.ts';
-
-/** The page of a network, as its reader sees it. */
-function networkPage(page: Page) {
-  const map = page.locator('.map');
-  /** The middle of a cell, in a map of rows. */
-  const placeOf = async (index: number) => {
-    const side = Number(await map.getAttribute('data-side'));
-    return { x: ((index % 32) + 0.5) * side, y: (Math.floor(index / 32) + 0.5) * side };
-  };
-  return {
-    map,
-    point: async (index: number) => map.hover({ position: await placeOf(index) }),
-    /** Selects cells as with a mouse that is held. */
-    drag: async (from: number, to: number) => {
-      await map.hover({ position: await placeOf(from) });
-      await page.mouse.down();
-      await map.hover({ position: await placeOf(to) });
-      await page.mouse.up();
-    },
-    /** Waits until the page says this about what is selected, or under the mouse. */
-    says: (text: string | RegExp) => page.locator('#selected', { hasText: text }).waitFor(),
-    choose: (action: string) => page.locator('.map-actions').getByRole('button', { name: action }).click(),
-    confirm: async (action: string, fields: Readonly<Record<string, string>>) => {
-      for (const [label, value] of Object.entries(fields)) await page.getByLabel(label, { exact: true }).fill(value);
-      await page.getByRole('dialog').getByRole('button', { name: action }).click();
-      await page.getByRole('dialog').waitFor({ state: 'detached' });
-    },
-  };
-}
 
 describe('the page of a network', () => {
   it('reserves, excludes, and allocates the addresses that one selects in the map', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
+import { tablePage } from './pages.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of networks', () => {
@@ -12,6 +13,8 @@ describe('the page of networks', () => {
     const dialog = page.getByRole('dialog');
     await page.getByRole('button', { name: 'Carve from 10.62.0.0/16' }).click();
     await dialog.getByRole('button', { name: '10.62.0.0/24 used: 10.62.0.0/24 (taken)' }).waitFor();
+    await dialog.getByLabel('Hide used blocks').check();
+    await dialog.locator('.blocks .used').waitFor({ state: 'detached' });
     await dialog.getByRole('button', { name: '10.62.2.0/24 free' }).click();
     await dialog.getByLabel('Name').fill('carved');
     await assertAccessible(page);
@@ -36,6 +39,24 @@ describe('the page of networks', () => {
     await page.getByRole('button', { name: 'Delete' }).click();
     await dialog.getByRole('button', { name: 'Delete' }).click();
     await page.getByRole('link', { name: '10.62.2.0/25' }).waitFor({ state: 'detached' });
+    assert.deepEqual(problems, []);
+  });
+
+  it('shows a large container page by page, with the fill of all of it, and collapses it', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '172.20.0.0/16', kind: 'container', vrf: 'paged' });
+    await client.networks.carve(id, { prefix_length: 24, count: 192 });
+    await client.networks.add({ cidr: '172.21.0.0/24', vrf: 'paged' });
+    const { page, problems } = await open('#/networks?vrf=paged');
+    const { row, press } = tablePage(page);
+    await row('172.20.0.0/16').getByText('75 %').waitFor();
+    assert.equal(await row('').count(), 100);
+    await page.getByRole('button', { name: 'More' }).click();
+    await row('172.20.191.0/24').waitFor();
+    await page.getByRole('button', { name: 'Back' }).click();
+    await press('172.20.0.0/16', 'In 172.20.0.0/16');
+    await row('172.21.0.0/24').waitFor();
+    assert.equal(await row('').count(), 2);
     assert.deepEqual(problems, []);
   });
 

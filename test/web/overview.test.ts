@@ -17,7 +17,7 @@ describe('the overview', () => {
     await assertAccessible(page);
     await page.getByRole('group', { name: 'Account' }).getByRole('button', { name: 'onprem:second' }).click();
     await page.getByText('All is well').waitFor();
-    await page.getByText('of 1 networks').waitFor();
+    await page.getByText('of 1 network').waitFor();
     assert.match(page.url(), /#\/\?account=onprem%3Asecond$/);
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
     await page.getByRole('row', { name: '10.60.1.0/24 roomy' }).getByText('0.4 %').waitFor();
@@ -44,7 +44,7 @@ describe('the palette', () => {
     await go('overv', 'Overview');
     await page.getByText('Fullest networks').waitFor();
     await go('add a net', 'Add a network');
-    await page.getByLabel('CIDR').waitFor();
+    await page.getByLabel('CIDR', { exact: true }).waitFor();
     assert.deepEqual(problems, []);
   });
 });

@@ -1,74 +1,46 @@
-// Takes pictures of the console over a server with sample data: `npm run screenshots` makes those in README.md, and
-// `npm run screenshots -- FOLDER` all pages, light, dark, and narrow.
-import { mkdirSync } from 'node:fs';
+// Takes pictures of every page of the console, light, dark, and narrow: `npm run screenshots` into docs/images/console, and
+// `npm run screenshots -- FOLDER` elsewhere.
 import { join } from 'node:path';
-import type { Browser } from 'playwright-core';
 import { Client } from '../../src/client/client.ts';
 import { openPage, startChromium } from '../support/chromium.ts';
 import { startServer } from '../support/server.ts';
-import { fill } from './sample.ts';
+import { startSample } from './sample-server.ts';
+import { tourOf } from './tour.ts';
 
 const LOOKS = {
   light: { colorScheme: 'light', width: 1366, height: 768 },
   dark: { colorScheme: 'dark', width: 1366, height: 768 },
-  readme: { colorScheme: 'light', width: 1200, height: 700 },
   narrow: { colorScheme: 'light', width: 360, height: 740 },
 } as const;
+/** The light pictures that README.md shows, and their files. Only these are in the package. */
+const IN_README: Readonly<Record<string, string>> = { overview: 'console.png', networks: 'networks.png' };
 
-async function take(browser: Browser, url: string, file: string, look: (typeof LOOKS)[keyof typeof LOOKS]) {
+const [folder = 'docs/images'] = process.argv.slice(2);
+const browser = await startChromium();
+
+async function take(name: string, url: string, selectors: readonly string[]): Promise<void> {
   const { page, problems } = await openPage(browser, url);
-  await page.emulateMedia({ colorScheme: look.colorScheme });
-  await page.setViewportSize(look);
-  await page.waitForTimeout(1000); // everything has loaded, and nothing moves
-  await page.screenshot({ path: file });
+  for (const selector of selectors) await page.locator(selector).first().waitFor();
+  for (const [look, { colorScheme, ...size }] of Object.entries(LOOKS)) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize(size);
+    await page.waitForTimeout(500); // maps and charts are drawn again
+    const file = (look === 'light' ? IN_README[name] : undefined) ?? `console/${name}-${look}.png`;
+    await page.screenshot({ path: join(folder, file) });
+  }
   await page.close();
-  if (problems.length > 0) process.stderr.write(`${file}: ${problems.join(', ')}\n`);
+  if (problems.length > 0) process.stderr.write(`${name}: ${problems.join(', ')}\n`);
 }
 
-const [folder] = process.argv.slice(2);
-const browser = await startChromium();
-const server = await startServer({ args: ['--memory'] });
-const client = new Client({ server: server.url });
+const { server, client } = await startSample(Date.now());
+const empty = await startServer({ args: ['--memory'] });
 try {
-  if (folder === undefined) {
-    await fill(client);
-    await take(browser, server.url, 'docs/images/console.png', LOOKS.readme);
-    await take(browser, `${server.url}/#/networks`, 'docs/images/networks.png', LOOKS.readme);
-  } else {
-    mkdirSync(folder, { recursive: true });
-    await take(browser, server.url, join(folder, 'empty.png'), LOOKS.light);
-    await fill(client);
-    const { id } = await client.networks.get('customers');
-    const pages = {
-      overview: '',
-      networks: '#/networks',
-      'networks-table': '#/networks?view=table',
-      network: `#/networks/${id}`,
-      add: '#/networks?add=1',
-      allocations: '#/allocations',
-      search: '#/allocations?text=10.20.0.10',
-      audit: '#/audit',
-      tokens: '#/access?add=1',
-      tenants: '#/access/tenants',
-      webhooks: '#/access/webhooks',
-      api: '#/api',
-    };
-    for (const [name, hash] of Object.entries({ ...pages, missing: '#/networks/none' })) {
-      for (const [look, settings] of Object.entries(LOOKS)) {
-        await take(browser, `${server.url}/${hash}`, join(folder, `${name}-${look}.png`), settings);
-      }
-    }
-    for (let index = 0; index < 1000; index++) {
-      await client.networks.add({ cidr: `100.${64 + (index >> 8)}.${index & 255}.0/24`, name: `rack-${index}` });
-    }
-    for (const [name, hash] of [
-      ['many-overview', ''],
-      ['many-networks', '#/networks'],
-    ] as const) {
-      await take(browser, `${server.url}/${hash}`, join(folder, `${name}.png`), LOOKS.light);
-    }
-  }
+  for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client)))
+    await take(name, `${server.url}/${hash}`, selectors);
+  await take('one-network', empty.url, ['.filling .empty']);
+  await new Client({ server: empty.url }).networks.remove('default');
+  await take('empty', empty.url, ['.first']);
 } finally {
   await browser.close();
-  await server.stop();
+  await Promise.all([server.stop(), empty.stop()]);
 }

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible } from '../support/chromium.ts';
-import { consoleSite } from './site.ts';
+import { consoleSite, MARKUP } from './site.ts';
 
 const VMS = 320;
-const MARKUP = '<img src=x onerror=alert(1)>';
 
 describe('the tables of the console', () => {
   let site: Awaited<ReturnType<typeof consoleSite>>;

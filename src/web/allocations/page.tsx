@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks';
-import type { NetworkAllocation } from '../../client/client.ts';
+import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
+import { parseRange } from '../../net/range.ts';
 import type { PageProps } from '../page.ts';
 import { Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
-import { pageOf } from '../table/rows.ts';
+import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { Allocate } from './allocate.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
@@ -15,12 +16,12 @@ import { Timeline } from './timeline.tsx';
 
 /** Most matches of a search. */
 const MATCHES = 100;
-/** Filters that allocations have too. */
-const SHARED: ReadonlySet<string> = new Set(['environment', 'role', 'label', 'within']);
+/** The largest page of the API. */
+const NETWORKS = 10_000;
 
 const FILTERS: readonly Filter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
-  ...NETWORK_FILTERS.filter(({ name }) => SHARED.has(name)),
+  ...NETWORK_FILTERS,
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
 ];
@@ -70,6 +71,7 @@ export function AllocationsPage({ client, live, route }: PageProps) {
   const [form, setForm] = useState<{ name: 'release' | 'renew' | 'tag'; of: readonly NetworkAllocation[] }>();
   const [isAllocating, setAllocating] = useState(false);
   const text = route.query.get('text')?.trim() ?? '';
+  const vrf = route.query.get('vrf');
   const close = () => setForm(undefined);
   const props = { client, allocations: form?.of ?? [], onClose: close };
   return (
@@ -80,12 +82,12 @@ export function AllocationsPage({ client, live, route }: PageProps) {
         live={live}
         columns={COLUMNS}
         filters={FILTERS}
-        load={async (request) => {
+        load={(request) => {
           const { text: _, ...filters } = request.filters;
           const { cursor, limit } = request;
-          if (text.length < 2) return client.allocations.page(filters, { cursor, limit });
-          const { allocations } = await client.search(text, { limit: MATCHES });
-          return pageOf(allocations, COLUMNS, { ...request, filters, sort: 'ip' });
+          return text.length < 2
+            ? client.allocations.page(filters, { cursor, limit })
+            : search(client, text, { ...request, filters });
         }}
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('ip_')}
@@ -119,7 +121,11 @@ export function AllocationsPage({ client, live, route }: PageProps) {
         </button>
       </Table>
       {live && text.length >= 2 && (
-        <Timeline client={client} live={live} of={parseAddress(text) ? { ip: text } : { vm_id: text }} />
+        <Timeline
+          client={client}
+          live={live}
+          of={parseAddress(text) ? { ip: text, ...(vrf !== null && { vrf }) } : { vm_id: text }}
+        />
       )}
       {isAllocating && <Allocate client={client} onClose={() => setAllocating(false)} />}
       {form?.name === 'release' && <Release {...props} />}
@@ -127,4 +133,22 @@ export function AllocationsPage({ client, live, route }: PageProps) {
       {form?.name === 'tag' && <AddTag {...props} />}
     </>
   );
+}
+
+/** The matches of a search that pass the filters. An address finds itself only, so that its timeline stays in view. */
+async function search(client: Client, text: string, request: RowsRequest) {
+  const { account, platform, tier, region, ...filters } = request.filters;
+  let { allocations } = await client.search(text, { limit: MATCHES });
+  const address = parseAddress(text);
+  if (address)
+    allocations = allocations.filter((allocation) => {
+      const range = parseRange(addressesOf(allocation));
+      return range !== undefined && range.first <= address.value && address.value <= range.last;
+    });
+  if ((account ?? platform ?? tier ?? region) !== undefined) {
+    const { rows } = await client.networks.page({ account, platform, tier, region, limit: NETWORKS });
+    const ids = new Set(rows.map(({ id }) => id));
+    allocations = allocations.filter(({ network_id }) => ids.has(network_id));
+  }
+  return pageOf(allocations, COLUMNS, { ...request, filters, sort: 'ip' });
 }

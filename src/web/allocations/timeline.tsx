@@ -1,10 +1,13 @@
-import type { Client, HistoryQuery, Tenure } from '../../client/client.ts';
+import { useState } from 'preact/hooks';
+import { ApiError, type Client, type HistoryQuery, type Tenure } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
 import { Command, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 /** Entries of a timeline at most. */
 const MOST = 50;
+/** Entries among which a day is looked for. */
+const SEARCHED = 1000;
 const REASONS: Readonly<Record<string, string>> = {
   expired: 'the lease ended',
   reconciled: 'the VM no longer existed',
@@ -21,19 +24,47 @@ interface TimelineProps {
 
 /** Who had an address, or what a VM had; newest first. Nothing, if nobody ever had it. */
 export function Timeline({ client, live, of }: TimelineProps) {
-  const { value = [], error } = useLoaded(live, () => client.history({ ...of, limit: MOST }), [
+  const [day, setDay] = useState('');
+  const limit = day === '' ? MOST : SEARCHED;
+  const { value = [], error } = useLoaded(live, () => client.history({ ...of, limit }), [
     client,
     JSON.stringify(of),
+    limit,
   ]);
-  const { ip, vm_id } = of;
+  const shown = (day === '' ? value : value.filter((tenure) => isOn(tenure, day))).slice(0, MOST);
+  const { ip, vm_id, vrf = 'default' } = of;
+  if (error instanceof ApiError && error.code === 'ambiguous_vrf' && of.vrf === undefined) {
+    const candidates = error.details.candidates as readonly { readonly vrf: string }[];
+    return (
+      <>
+        {candidates.map((each) => (
+          <Timeline key={each.vrf} client={client} live={live} of={{ ...of, vrf: each.vrf }} />
+        ))}
+      </>
+    );
+  }
   if (error === undefined && value.length === 0) return null;
   const query = new URLSearchParams(of as Record<string, string>).toString();
   return (
     <section class="timeline">
-      <h2 class="text">{ip === undefined ? `What ${vm_id ?? ''} had` : `Who had ${ip}`}</h2>
+      <div class="tools">
+        <h2 class="text">
+          {ip === undefined ? `What ${vm_id ?? ''} had` : `Who had ${ip}`}
+          {vrf !== 'default' && ` in VRF ${vrf}`}
+        </h2>
+        <label class="hint">
+          on{' '}
+          <input
+            type="date"
+            aria-label="On this day"
+            value={day}
+            onInput={({ currentTarget }) => setDay(currentTarget.value)}
+          />
+        </label>
+      </div>
       <Problem error={error} />
       <ol>
-        {value.map((tenure) => (
+        {shown.map((tenure) => (
           <li key={`${tenure.ip} ${tenure.from}`} class={tenure.until === null ? 'now' : ''}>
             <Subject tenure={tenure} isVm={ip !== undefined} />
             <small>
@@ -45,9 +76,19 @@ export function Timeline({ client, live, of }: TimelineProps) {
           </li>
         ))}
       </ol>
-      {value.length === MOST && <p class="hint">The last {MOST}.</p>}
+      {day !== '' && shown.length === 0 && <p class="empty">Nothing is recorded for this day.</p>}
+      {shown.length === MOST && <p class="hint">Only the last {MOST} are shown.</p>}
+      {value.length === SEARCHED && <p class="hint">Only the last {SEARCHED} were searched.</p>}
       <Command path={`/api/v1/history?${query}`} />
     </section>
+  );
+}
+
+/** @param day in the reader's time zone, such as `2026-01-31` */
+function isOn({ from, until }: Tenure, day: string): boolean {
+  return (
+    Date.parse(from) <= Date.parse(`${day}T23:59:59.999`) &&
+    (until === null || Date.parse(until) > Date.parse(`${day}T00:00`))
   );
 }
 

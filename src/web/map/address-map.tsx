@@ -24,6 +24,8 @@ interface MapProps {
   readonly choice: ComponentChildren;
   /** Shows another part, a CIDR. */
   readonly onMove: (prefix: string) => void;
+  /** Called with a selection of several cells; with empty text when only one is selected. */
+  readonly onRange: (addresses: string) => void;
   /** What is at some addresses. @param isExact whether it is a single one */
   readonly describe: (addresses: string, isExact: boolean) => ComponentChildren;
   /** What one can do with the selected addresses: an address, a CIDR, or a range. */
@@ -34,7 +36,7 @@ interface MapProps {
  * A network as cells. One selects some of them with the mouse, or with the arrow keys and Shift, and looks closer with the wheel, or
  * with + and -.
  */
-export function AddressMap({ map, choice, onMove, describe, actions }: MapProps) {
+export function AddressMap({ map, choice, onMove, onRange, describe, actions }: MapProps) {
   const part = useMemo(() => new Part(map), [map]);
   const [selection, select] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
   const [hovered, hover] = useState<number>();
@@ -45,6 +47,8 @@ export function AddressMap({ map, choice, onMove, describe, actions }: MapProps)
   const [from, to] = [part.indexOf(selection.from), part.indexOf(selection.to)];
   const [first, last] = [Math.min(from, to), Math.max(from, to)];
   const { cells, marked, tiles } = usePicture(part, side, first, last);
+  const range = first === last ? '' : part.textOf(first, last);
+  useEffect(() => onRange(range), [range]);
 
   const indexOf = ({ offsetX, offsetY }: MouseEvent): number | undefined => {
     const [x, y] = [Math.floor(offsetX / side), Math.floor(offsetY / side)];

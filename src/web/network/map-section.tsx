@@ -28,11 +28,12 @@ const SAMPLE = 100;
 
 interface SectionProps extends PageProps {
   readonly network: Network;
+  readonly onRange: (addresses: string) => void;
   readonly onOpen: (form: RangeForm, addresses: string) => void;
 }
 
 /** The map of a network. What it shows is in the URL. */
-export function MapSection({ client, live, route, network, onOpen }: SectionProps) {
+export function MapSection({ client, live, route, network, onRange, onOpen }: SectionProps) {
   const { id } = network;
   const [at, by] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
   const view = {
@@ -66,6 +67,7 @@ export function MapSection({ client, live, route, network, onOpen }: SectionProp
             />
           }
           onMove={(prefix) => setQuery({ at: prefix, by })}
+          onRange={onRange}
           describe={(addresses, isExact) => <About {...{ client, network, map, addresses, isExact }} />}
           actions={(addresses, count) => (
             <>

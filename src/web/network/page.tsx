@@ -5,8 +5,11 @@ import { MapSection } from './map-section.tsx';
 import { RangeDialog, type RangeForm } from './range-forms.tsx';
 import { Pools, Reservations, Settings } from './settings.tsx';
 import { UseOverTime } from './use-over-time.tsx';
+import { PagedTree } from '../networks/paged-tree.tsx';
+import { SelectionBar } from '../networks/selection-bar.tsx';
+import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, percent, Problem, UseBar } from '../parts.tsx';
+import { amount, percent, Problem, UseBar } from '../parts.tsx';
 import { DeleteNetwork, EditNetwork } from '../networks/forms.tsx';
 
 /** One network or container: the map of its addresses, how full it is, its settings, and what one can do with it. */
@@ -15,15 +18,16 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const load = async () => {
     const network = await client.networks.get(id);
     if (network.kind === 'container') return { network };
-    const [stats, reservations] = await Promise.all([client.networks.stats(id), client.networks.reservations(id)]);
-    return { network, stats, reservations };
+    return { network, stats: await client.networks.stats(id) };
   };
   const { value, error } = useLoaded(live, load, [client, id], ({ network_id }) => network_id === id);
   const [form, setForm] = useState<'edit' | 'delete'>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
+  const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
+  const selection = useSelection();
   if (!value) return <Problem error={error} />;
-  const { network, stats, reservations = [] } = value;
+  const { network, stats } = value;
   const { cidr, name, kind, vrf, gateway, description, drain } = network;
   const close = () => setForm(undefined);
   const drainOrNot = () => {
@@ -36,6 +40,11 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
         <h1>
           <span class="address">{cidr}</span> <span class="text">{name}</span>
         </h1>
+        {stats && (
+          <button class="primary" onClick={() => setRanged({ form: 'reserve', range: dragged })}>
+            Reserve a range
+          </button>
+        )}
         {stats && <button onClick={drainOrNot}>{drain ? 'End draining' : 'Drain'}</button>}
         <button onClick={() => setForm('edit')}>Edit</button>
         <button onClick={() => setForm('delete')}>Delete</button>
@@ -50,7 +59,12 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       {stats && (
         <div class="network">
           <div>
-            <MapSection {...props} network={network} onOpen={(next, range) => setRanged({ form: next, range })} />
+            <MapSection
+              {...props}
+              network={network}
+              onRange={setDragged}
+              onOpen={(next, range) => setRanged({ form: next, range })}
+            />
             {live && <Changes client={client} live={live} network={network} />}
           </div>
           <div>
@@ -63,13 +77,18 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               </p>
             </section>
             <UseOverTime client={client} network={network} />
+            <Reservations client={client} live={live} network={network} />
             <Pools network={network} stats={stats} />
-            <Reservations client={client} network={network} reservations={reservations} />
             <Settings network={network} />
           </div>
         </div>
       )}
-      {!stats && <Command path={`/api/v1/networks/${id}`} />}
+      {!stats && (
+        <>
+          <SelectionBar client={client} selection={selection} />
+          <PagedTree {...props} filters={{ vrf, within: cidr }} selection={selection} />
+        </>
+      )}
       {form === 'edit' && <EditNetwork client={client} network={network} onClose={close} />}
       {form === 'delete' && <DeleteNetwork client={client} network={network} onClose={close} />}
       {ranged && <RangeDialog {...ranged} client={client} network={network} onClose={() => setRanged(undefined)} />}

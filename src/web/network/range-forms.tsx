@@ -2,7 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { formatAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
+import { useLoaded } from '../live.ts';
 import { amount, Command, Dialog, Field } from '../parts.tsx';
+import { linkTo } from '../route.ts';
 
 /** What one can do with some addresses. */
 export type RangeForm = 'reserve' | 'exclude' | 'allocate';
@@ -32,24 +34,58 @@ function countOf(text: string): string {
 }
 
 function Range({ range, onInput }: { readonly range: string; readonly onInput: (range: string) => void }) {
-  const hint = 'an address, a range a-b, or a CIDR';
+  const hint = '10.1.0.10-10.1.0.20, a CIDR, or one address';
   return <Field label="Addresses" value={range} onInput={onInput} placeholder={hint} isRequired />;
 }
 
-function Reserve({ client, network, range: selected, onClose }: FormProps) {
-  const [range, setRange] = useState(selected);
+/** Reserves addresses. Without a network, it finds the one that has them. */
+export function Reserve({
+  client,
+  network,
+  range: selected,
+  onClose,
+}: Omit<FormProps, 'network'> & { readonly network?: Network }) {
+  const [text, setText] = useState(selected);
   const [reason, setReason] = useState('');
+  const [chosen, choose] = useState('');
+  const range = text.trim().replace(/\s*(?:[-–]|to)\s*/, '-');
   const body = { range, reason };
-  const reserve = () => client.networks.reserve(network.id, body);
+  const find = async () =>
+    network ? [network] : (await client.networks.page({ kind: 'network', containing: range, limit: 100 })).rows;
+  const { value: candidates = [] } = useLoaded(undefined, async () => ((network ?? parseRange(range)) ? find() : []), [
+    range,
+  ]);
+  const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
+  const reserve = async () => {
+    if (!parseRange(range))
+      throw new Error('Addresses is invalid: write a range such as 10.1.0.10-10.1.0.20, a CIDR, or one address');
+    const found = await find(); // the list on the page may be that of the previous keystroke
+    if (found.length === 0) throw new Error(`No network contains all of ${range}: check the addresses`);
+    const target = pick(found);
+    if (!target) throw new Error(`Several VRFs have ${range}: choose a network`);
+    await client.networks.reserve(target.id, body);
+    if (!network) location.hash = linkTo('networks', target.id);
+  };
   return (
-    <Dialog title="Reserve addresses" action="Reserve" onClose={onClose} onSubmit={reserve}>
-      <Range range={range} onInput={setRange} />
+    <Dialog title="Reserve a range" action="Reserve" onClose={onClose} onSubmit={reserve}>
+      <Range range={text} onInput={setText} />
       <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
+      {!network && candidates.length > 0 && (
+        <label class="field">
+          <span>Network</span>
+          <select value={pick(candidates)?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+            {candidates.length > 1 && <option value="">choose one</option>}
+            {candidates.map(({ id, cidr, name, vrf }) => (
+              <option value={id}>{`${cidr} ${name} in VRF ${vrf}`}</option>
+            ))}
+          </select>
+        </label>
+      )}
       <p>
         {countOf(range)} will be allocated to nobody until the reservation ends. If one of them is in use, nothing
         changes.
       </p>
-      <Command method="POST" path={`/api/v1/networks/${network.id}/reservations`} body={body} />
+      <Command method="POST" path={`/api/v1/networks/${pick(candidates)?.id ?? 'NETWORK'}/reservations`} body={body} />
     </Dialog>
   );
 }

@@ -1,4 +1,5 @@
-import type { Client, Network, NetworkStats, Reservation } from '../../client/client.ts';
+import type { Client, Network, NetworkStats } from '../../client/client.ts';
+import { type Live, useLoaded } from '../live.ts';
 import { amount, Command, Problem } from '../parts.tsx';
 import { useState } from 'preact/hooks';
 
@@ -77,10 +78,17 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
 interface ReservationsProps {
   readonly client: Client;
   readonly network: Network;
-  readonly reservations: readonly Reservation[];
+  readonly live: Live | undefined;
 }
 
-export function Reservations({ client, network, reservations }: ReservationsProps) {
+/** The reservations of a network, each with a button that ends it. */
+export function Reservations({ client, live, network }: ReservationsProps) {
+  const { value: reservations, error: failure } = useLoaded(
+    live,
+    () => client.networks.reservations(network.id),
+    [client, network.id],
+    ({ type, network_id }) => network_id === network.id && !type.startsWith('ip_'),
+  );
   const [error, setError] = useState<unknown>();
   const end = (id: string) => {
     setError(undefined);
@@ -89,9 +97,9 @@ export function Reservations({ client, network, reservations }: ReservationsProp
   return (
     <section>
       <h2>Reservations</h2>
-      <Problem error={error} />
+      <Problem error={error ?? failure} />
       <ul class="reservations">
-        {reservations.map(({ id, range, reason, vm_id }) => (
+        {reservations?.map(({ id, range, reason, vm_id }) => (
           <li key={id}>
             <span>
               <span class="address">{range}</span>{' '}
@@ -106,7 +114,7 @@ export function Reservations({ client, network, reservations }: ReservationsProp
           </li>
         ))}
       </ul>
-      {reservations.length === 0 && (
+      {reservations?.length === 0 && (
         <p class="empty">Nothing is reserved. Select addresses in the map to reserve them.</p>
       )}
     </section>

@@ -1,11 +1,11 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Network, NetworkForecast, NetworkUse } from '../../client/client.ts';
+import type { Series } from '../chart/draw.ts';
+import { Plot } from '../chart/plot.tsx';
 import { colorsOf } from '../colors.ts';
 import { useLoaded } from '../live.ts';
-import { useScheme, useWidth } from '../map/surroundings.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, Problem } from '../parts.tsx';
-import type { Series } from './chart.ts';
+import { amount, Command, formatDay, Problem } from '../parts.tsx';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Days that the chart looks back, and days that it looks ahead at most. */
@@ -74,32 +74,65 @@ function seriesOf({ steps, step, capacity }: NetworkUse, forecast: NetworkForeca
 }
 
 function Chart({ series, forecast }: { readonly series: Series; readonly forecast: NetworkForecast }) {
-  const place = useRef<HTMLDivElement>(null);
-  const width = useWidth(place);
-  const scheme = useScheme();
   const [point, setPoint] = useState<number>();
-  const [error, setError] = useState<unknown>();
-  useEffect(() => {
-    const parent = place.current;
-    if (!parent || width === 0) return undefined;
-    let chart: { readonly destroy: () => void } | undefined;
-    let isCurrent = true;
-    import('./chart.ts').then(({ drawChart }) => {
-      if (!isCurrent) return;
-      chart = drawChart(parent, series, colorsOf(parent, ['accent', 'band', 'quiet', 'line', 'bad']), setPoint);
-    }, setError);
-    return () => {
-      isCurrent = false;
-      chart?.destroy();
-    };
-  }, [series.times.length, series.capacity, forecast, width, scheme]);
   const summary = summaryOf(forecast);
   return (
     <>
-      <div class="chart" ref={place} role="img" aria-label={summary} />
+      <Plot
+        label={summary}
+        data={forecast}
+        draw={({ drawChart }, parent) =>
+          drawChart(parent, series, colorsOf(parent, ['accent', 'band', 'quiet', 'line', 'bad']), setPoint)
+        }
+      />
+      {series.expected.some((value) => value !== null) && (
+        <ul class="keys">
+          <li>
+            <i class="past" /> in use
+          </li>
+          <li>
+            <i class="expected" /> forecast
+          </li>
+          <li>
+            <i class="band" /> likely range
+          </li>
+          <li>
+            <i class="capacity" /> capacity
+          </li>
+        </ul>
+      )}
       <p class="chart-about">{point === undefined ? summary : pointText(series, point)}</p>
-      <Problem error={error} />
+      <Levels reached={forecast.reached} />
     </>
+  );
+}
+
+/** When the network is 80, 95, and 100 % full. */
+function Levels({ reached }: Pick<NetworkForecast, 'reached'>) {
+  if (reached.every(({ expected }) => expected === null)) return null;
+  const today = new Date().toISOString().slice(0, 10);
+  const textOf = (day: string | null) => (day === null ? 'after two years' : day <= today ? 'now' : formatDay(day));
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Reaches</th>
+          <th>Earliest</th>
+          <th>Expected</th>
+          <th class="wide">Latest</th>
+        </tr>
+      </thead>
+      <tbody>
+        {reached.map(({ percent, earliest, expected, latest }) => (
+          <tr key={percent}>
+            <td>{percent} %</td>
+            <td>{textOf(earliest)}</td>
+            <td>{textOf(expected)}</td>
+            <td class="wide">{textOf(latest)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
   );
 }
 
@@ -108,7 +141,7 @@ function summaryOf({ allocated, capacity, reached, reason }: NetworkForecast): s
   if (reason !== null) return `${now} There is no forecast yet: ${reason}.`;
   const full = reached.at(-1);
   if (!full?.expected) return `${now} They will not run out within two years.`;
-  return `${now} The last one is expected to be allocated on ${full.expected}${full.earliest === null ? '' : `, at the earliest on ${full.earliest}`}.`;
+  return `${now} The network is expected to be full on ${formatDay(full.expected)}.`;
 }
 
 function pointText({ times, used, expected, low, high }: Series, index: number): string {

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import type { Client, ContainerBlock } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Problem } from '../parts.tsx';
@@ -16,14 +17,18 @@ interface BlocksProps {
 
 /** The blocks of a container in their order: free ones can be chosen, and the others say why they are not available. */
 export function Blocks({ client, container, prefixLength, chosen, onChoose }: BlocksProps) {
+  const [isFreeOnly, setFreeOnly] = useState(false);
   const load = async () => {
     const found: ContainerBlock[] = [];
-    for await (const block of client.networks.blocks(container, { prefix_length: prefixLength })) {
+    for await (const block of client.networks.blocks(container, {
+      prefix_length: prefixLength,
+      status: isFreeOnly ? 'free' : undefined,
+    })) {
       if (found.push(block) > MOST) break;
     }
     return found;
   };
-  const { value = [], error } = useLoaded(undefined, load, [client, container, prefixLength]);
+  const { value = [], error } = useLoaded(undefined, load, [client, container, prefixLength, isFreeOnly]);
   if (error !== undefined) return <Problem error={error} />;
   const shown = value.slice(0, MOST);
   const move = (event: KeyboardEvent) => {
@@ -35,6 +40,10 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
   };
   return (
     <>
+      <label class="check">
+        <input type="checkbox" checked={isFreeOnly} onChange={() => setFreeOnly(!isFreeOnly)} />
+        Hide used blocks
+      </label>
       <div class="blocks" role="group" aria-label={`Blocks of /${prefixLength}`} onKeyDown={move}>
         {shown.map((block, index) => {
           const isFree = block.status === 'free';

@@ -42,7 +42,8 @@ function PrefixLength({ label, cidr, most, value, onChange }: LengthProps) {
 /** Makes a network from free space of a container. */
 export function Carve({ client, network: container, onClose }: FormProps) {
   const isSix = container.cidr.includes(':');
-  const [length, setLength] = useState(Math.min(isSix ? 64 : 24, lengthOf(container.cidr) + 8));
+  const own = lengthOf(container.cidr);
+  const [length, setLength] = useState(Math.max(own + 1, Math.min(isSix ? 64 : 24, own + 8)));
   const [name, setName] = useState('');
   const [cidr, setCidr] = useState('');
   const [isContainer, setContainer] = useState(false);

@@ -1,29 +1,18 @@
 import type { ComponentChildren } from 'preact';
+import { SORT_FIELDS } from '../../api/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { amount, percent, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
-import { type Filter, NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
-import { pageOf } from '../table/rows.ts';
+import { filtersIn } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { FILTERS, pathOf, toQuery } from './filters.ts';
 import { Pick } from './selection-bar.tsx';
 import type { Selection } from './selection.ts';
 
-const FILTERS: readonly Filter[] = [
-  TEXT_FILTER,
-  { name: 'vrf', title: 'VRF', example: 'default' },
-  { name: 'kind', title: 'Kind', options: ['network', 'container'] },
-  { name: 'status', title: 'Status', options: ['planned', 'active', 'reserved', 'blocked', 'deprecated'] },
-  ...NETWORK_FILTERS,
-  { name: 'has_room', title: 'Hide full networks', on: 'true' },
-];
-
-/** A network with what its filters are about. */
-type Row = ListedNetwork & { readonly has_room: boolean };
-
-const isFree = ({ kind, stats }: ListedNetwork) => kind === 'container' || Number(stats?.available_ips ?? 0) > 0;
+type Row = ListedNetwork;
 
 /** A column whose values are one field. */
 function field(name: keyof ListedNetwork, title: string): Column<Row> {
@@ -31,7 +20,13 @@ function field(name: keyof ListedNetwork, title: string): Column<Row> {
     const found = row[name];
     return typeof found === 'object' && found !== null ? JSON.stringify(found) : (found as string | number | undefined);
   };
-  return { name, title, value, canSort: true, look: 'text medium' };
+  return {
+    name,
+    title,
+    value,
+    look: 'text medium',
+    ...(SORT_FIELDS.some((each) => each === name) && { canSort: true }),
+  };
 }
 
 const COLUMNS: readonly Column<Row>[] = [
@@ -98,10 +93,6 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
     cell: (network) => <Pick network={network} selection={selection} />,
   };
   const columns = [pick, ...COLUMNS.filter(({ name }) => names.includes(name))];
-  const load = async () => {
-    const networks = await client.networks.tree({ stats: true });
-    return networks.map((network) => ({ ...network, has_room: isFree(network) }));
-  };
   return (
     <Table
       title="Networks"
@@ -109,9 +100,9 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
       live={live}
       columns={columns}
       filters={FILTERS}
-      load={async (request) => pageOf(await load(), COLUMNS, request)}
+      load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}
-      path="/api/v1/networks"
+      path={pathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
     >
       <details class="filters">

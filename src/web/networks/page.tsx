@@ -1,27 +1,24 @@
-import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import type { ListedNetwork } from '../../client/client.ts';
+import { Reserve } from '../network/range-forms.tsx';
 import type { PageProps } from '../page.ts';
-import { useLoaded } from '../live.ts';
-import { Carve } from './carve.tsx';
-import { NetworkList } from './list.tsx';
-import { SelectionBar } from './selection-bar.tsx';
-import { type Selection, useSelection } from './selection.ts';
-import { Tree } from './tree.tsx';
-import { Command, Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { changeQuery } from '../table/filter-bar.tsx';
+import { filtersIn } from '../table/filter.ts';
+import { ActiveFilters, changeQuery, FilterBar } from '../table/filter-bar.tsx';
+import { FILTERS } from './filters.ts';
 import { AddNetwork } from './forms.tsx';
+import { NetworkList } from './list.tsx';
+import { PagedTree } from './paged-tree.tsx';
+import { SelectionBar } from './selection-bar.tsx';
+import { useSelection } from './selection.ts';
 
 /** Containers and networks, as a tree or as a table, and what one can do with them. */
 export function NetworksPage(props: PageProps) {
   const { client, route } = props;
   const selection = useSelection();
   const isTable = route.query.get('view') === 'table';
-  const text = route.query.get('text') ?? '';
+  const filters = filtersIn(route.query, FILTERS);
   const views = [
-    ['Tree', linkTo('networks', undefined, { text }), !isTable],
-    ['Table', linkTo('networks', undefined, { view: 'table', text }), isTable],
+    ['Tree', linkTo('networks', undefined, filters), !isTable],
+    ['Table', linkTo('networks', undefined, { view: 'table', ...filters }), isTable],
   ] as const;
   const tools = (
     <>
@@ -32,6 +29,9 @@ export function NetworksPage(props: PageProps) {
           </a>
         ))}
       </span>
+      <button type="button" onClick={() => changeQuery(route.query, { reserve: '1' })}>
+        Reserve a range
+      </button>
       <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
         Add a network
       </button>
@@ -45,56 +45,20 @@ export function NetworksPage(props: PageProps) {
           {tools}
         </NetworkList>
       ) : (
-        <NetworkTree {...props} selection={selection} text={text} tools={tools} />
+        <>
+          <div class="tools">
+            <h1>Networks</h1>
+            <FilterBar filters={FILTERS} query={route.query} />
+            {tools}
+          </div>
+          <ActiveFilters filters={FILTERS} query={route.query} />
+          <PagedTree {...props} filters={filters} selection={selection} />
+        </>
+      )}
+      {route.query.has('reserve') && (
+        <Reserve client={client} range="" onClose={() => changeQuery(route.query, { reserve: '' })} />
       )}
       {route.query.has('add') && <AddNetwork client={client} onClose={() => changeQuery(route.query, { add: '' })} />}
     </>
   );
-}
-
-interface TreeProps extends PageProps {
-  readonly selection: Selection;
-  /** The search. */
-  readonly text: string;
-  readonly tools: JSX.Element;
-}
-
-function NetworkTree({ client, live, route, selection, text, tools }: TreeProps) {
-  const { value, error } = useLoaded(live, () => client.networks.tree({ stats: true }), [client], isAboutUse);
-  const [container, setContainer] = useState<ListedNetwork>();
-  const shown = text === '' ? value : value?.filter((network) => matches(network, text)).map(withoutDepth);
-  return (
-    <>
-      <div class="tools">
-        <h1>Networks</h1>
-        <input
-          type="search"
-          aria-label="Search"
-          placeholder="Address, name, VRF, or tag"
-          value={text}
-          onInput={({ currentTarget }) => changeQuery(route.query, { text: currentTarget.value })}
-        />
-        {tools}
-      </div>
-      <Problem error={error} />
-      {shown && shown.length > 0 && <Tree networks={shown} selection={selection} onCarve={setContainer} />}
-      {shown?.length === 0 && <p class="empty">{text === '' ? 'There is no network yet.' : 'No network matches.'}</p>}
-      <Command path="/api/v1/networks?tree=true&stats=true" />
-      {container && <Carve client={client} network={container} onClose={() => setContainer(undefined)} />}
-    </>
-  );
-}
-
-function isAboutUse({ type }: { readonly type: string }): boolean {
-  return !/^(?:token|tenant|webhook|signed)/.test(type);
-}
-
-const withoutDepth = (network: ListedNetwork): ListedNetwork => ({ ...network, depth: 0 });
-
-function matches({ cidr, name, vrf, tags, description }: ListedNetwork, text: string): boolean {
-  const all = [cidr, name, vrf, description, ...tags].join('\n').toLowerCase();
-  return text
-    .toLowerCase()
-    .split(/\s+/)
-    .every((word) => all.includes(word));
 }

@@ -5,13 +5,13 @@ import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
 import { Columns } from './charts.tsx';
 import { Facets, selectionIn } from './facets.tsx';
-import { Accounts, Changes, Containers, Created, Fullest, Nodes } from './panels.tsx';
+import { Accounts, Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
-import { amount, Command, percent, Problem } from '../parts.tsx';
-import { linkTo } from '../route.ts';
+import { amount, Command, counted, percent, Problem } from '../parts.tsx';
+import { linkTo, setQuery } from '../route.ts';
 
-/** Whether all is well, at a glance. It costs three requests: the summary, the use over time, and the state of the cluster. */
-export function OverviewPage({ client, live, route }: PageProps) {
+/** Whether all is well, at a glance. It waits for the summary only; the panels about past and future follow. */
+export function OverviewPage({ client, live, route, can }: PageProps) {
   const selection = selectionIn(route.query);
   const [[by, name] = ['vrf']] = Object.entries(selection);
   const key = JSON.stringify(selection);
@@ -27,6 +27,7 @@ export function OverviewPage({ client, live, route }: PageProps) {
     async () => (summary?.cluster_mode === true ? client.cluster.status() : undefined),
     [client, summary?.cluster_mode],
   );
+  const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const { changes, perMinute } = useRecent(client, live);
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
@@ -37,11 +38,20 @@ export function OverviewPage({ client, live, route }: PageProps) {
       <Problem error={error} />
       <div class="top">
         <Attention summary={summary} {...(cluster && { cluster })} />
+        <span class="hint store">
+          {summary.cluster_mode ? 'Cluster' : 'Single node'}, store {summary.status}
+        </span>
+        {can('POST /api/v1/networks/{network}/reservations') && (
+          <a class="button" href={linkTo('networks', undefined, { reserve: '1' })}>
+            Reserve a range
+          </a>
+        )}
         <Facets groups={summary.groups} selection={selection} />
       </div>
       <Tiles summary={summary} perMinute={live && perMinute} />
       <div class="panels">
         <div>
+          <FillingFirst {...forecast} />
           <Fullest fullest={summary.fullest} />
         </div>
         <div>
@@ -49,7 +59,7 @@ export function OverviewPage({ client, live, route }: PageProps) {
           <Containers containers={summary.containers} />
         </div>
         <div>
-          <Accounts groups={summary.groups} selection={selection} />
+          <Accounts groups={summary.groups} onSelect={(account) => setQuery({ ...selection, account })} />
           {cluster && <Nodes cluster={cluster} />}
           {live && <Changes changes={changes} />}
         </div>
@@ -88,7 +98,7 @@ function Tiles({ summary: { addresses, networks, levels, expiring, missing }, pe
       {addresses.map((family) => (
         <Space key={family.family} {...family} />
       ))}
-      <Tile name="Nearly full" value={amount(nearly)} note={`of ${amount(networks)} networks`} isBad={nearly > 0} />
+      <Tile name="Nearly full" value={amount(nearly)} note={`of ${counted(networks, 'network')}`} isBad={nearly > 0} />
       <Tile name="Expire today" value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`} note="leases" />
       <Tile name="Leak suspects" value={amount(missing)} note="VMs that are gone" isBad={missing > 0} />
       {perMinute && (

@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
-import type { ClusterStatus, Summary, UseOfGroup } from '../../client/client.ts';
-import { amount, percent, Time, UseBar } from '../parts.tsx';
-import { linkTo, setQuery } from '../route.ts';
+import type { ClusterStatus, Summary, SummaryForecast, UseOfGroup } from '../../client/client.ts';
+import type { Loaded } from '../live.ts';
+import { amount, counted, formatDay, percent, Problem, Time, UseBar } from '../parts.tsx';
+import { linkTo } from '../route.ts';
 import { Columns, Donut } from './charts.tsx';
-import type { Selection } from './facets.tsx';
 import type { Change } from './recent.ts';
 
 const FULL = 90;
@@ -16,7 +16,8 @@ interface PanelProps {
   readonly children: ComponentChildren;
 }
 
-function Panel({ title, note, look = '', children }: PanelProps) {
+/** A framed part of a page, with a heading. */
+export function Panel({ title, note, look = '', children }: PanelProps) {
   return (
     <section class={`panel ${look}`}>
       <h2>
@@ -27,10 +28,37 @@ function Panel({ title, note, look = '', children }: PanelProps) {
   );
 }
 
+/** The networks that run out of addresses first, which need not be the fullest. */
+export function FillingFirst({ value, error }: Loaded<SummaryForecast>) {
+  const daysUntil = (day: string) => Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
+  return (
+    <Panel title="Fills up first" note="forecast" look="filling">
+      <Problem error={error} />
+      <ul>
+        {value?.networks.slice(0, 3).map(({ id, cidr, name, full_on, growth_per_day }) => (
+          <li key={id} title={`${name} grows by ${growth_per_day} addresses a day`}>
+            <span>
+              <a class="address" href={linkTo('networks', id)}>
+                {cidr}
+              </a>{' '}
+              <small>{name}</small>
+            </span>
+            <small class="wide">{formatDay(full_on)}</small>
+            <b>{daysUntil(full_on) > 0 ? `full in ${counted(daysUntil(full_on), 'day')}` : 'full now'}</b>
+          </li>
+        ))}
+      </ul>
+      {value?.networks.length === 0 && (
+        <p class="empty">No network is expected to fill up. A forecast needs two weeks of history.</p>
+      )}
+    </Panel>
+  );
+}
+
 /** The ten fullest networks. */
 export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
   return (
-    <Panel title="Fullest networks" look="fullest">
+    <Panel title="Fullest networks" note="now" look="fullest">
       <table>
         <thead>
           <tr>
@@ -96,13 +124,16 @@ function dayOf(at: number): string {
 }
 
 /** Who has the allocated addresses. */
-export function Accounts({ groups, selection }: Pick<Summary, 'groups'> & { readonly selection: Selection }) {
+export function Accounts({
+  groups,
+  onSelect,
+}: Pick<Summary, 'groups'> & { readonly onSelect: (account: string) => void }) {
   const { account } = groups;
   const sum = (all: typeof account) => all.reduce((total, { allocated }) => total + allocated, 0);
   const slices = account.slice(0, SLICES).map(({ name, allocated }) => ({
     name: name ?? 'no account',
     value: allocated,
-    ...(name !== null && { onClick: () => setQuery({ ...selection, account: name }) }),
+    ...(name !== null && { onClick: () => onSelect(name) }),
   }));
   const rest = account.slice(SLICES);
   const all = rest.length === 0 ? slices : [...slices, { name: `${rest.length} others`, value: sum(rest) }];

@@ -1,9 +1,10 @@
 import type { SearchResult } from '../../client/client.ts';
+import { parseAddress } from '../../net/address.ts';
 import { linkTo } from '../route.ts';
 
 /** Something to go to. */
 export interface Entry {
-  readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM';
+  readonly kind: 'page' | 'action' | 'network' | 'container' | 'allocation' | 'VM' | 'history';
   readonly title: string;
   readonly note: string;
   readonly href: string;
@@ -35,5 +36,18 @@ export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
       note: [ip, hostname, `in ${network}`].filter((each) => each !== '').join(' '),
       href: linkTo('allocations', id),
     })),
+  ];
+}
+
+/** The history of an address, which it has even if nobody has the address now. */
+export function historyOf(text: string): Entry[] {
+  if (!parseAddress(text)) return [];
+  return [
+    {
+      kind: 'history',
+      title: `Who had ${text}`,
+      note: 'now and in the past',
+      href: linkTo('allocations', undefined, { text }),
+    },
   ];
 }

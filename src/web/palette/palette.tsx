@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { Problem } from '../parts.tsx';
-import { type Entry, entriesOf, matching } from './entries.ts';
+import { type Entry, entriesOf, historyOf, matching } from './entries.ts';
 
 /** A pause in typing after which the service searches; milliseconds. */
 const PAUSE_MS = 120;
@@ -43,7 +43,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
       clearTimeout(timer);
     };
   }, [client, wanted]);
-  const entries = [...matching(commands, wanted), ...found];
+  const entries = [...historyOf(wanted), ...matching(commands, wanted), ...found];
   const open = (entry: Entry | undefined) => {
     if (!entry) return;
     onClose();
@@ -101,7 +101,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
             </li>
           ))}
         </ul>
-        {entries.length === 0 && <p class="empty">Nothing is called so.</p>}
+        {entries.length === 0 && <p class="empty">Nothing matches.</p>}
         <footer class="hint">
           <span>
             <kbd>↑</kbd> <kbd>↓</kbd> choose

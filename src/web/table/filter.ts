@@ -27,3 +27,8 @@ export const NETWORK_FILTERS: readonly Filter[] = [
   { name: 'within', title: 'Within a CIDR', example: '10.1.0.0/16' },
   { name: 'containing', title: 'Containing an address', example: '10.1.2.3' },
 ];
+
+/** The values of the filters that a URL sets, by name. */
+export function filtersIn(query: URLSearchParams, filters: readonly Filter[]): Record<string, string> {
+  return Object.fromEntries([...query].filter(([key]) => filters.some(({ name }) => name === key)));
+}

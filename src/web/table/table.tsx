@@ -6,10 +6,10 @@ import { Command, Problem } from '../parts.tsx';
 import type { Route } from '../route.ts';
 import type { Column } from './column.ts';
 import { Export } from './export.tsx';
-import type { Filter } from './filter.ts';
+import { type Filter, filtersIn } from './filter.ts';
 import { ActiveFilters, FilterBar } from './filter-bar.tsx';
 import { Grid } from './grid.tsx';
-import type { RowsRequest } from './rows.ts';
+import { pageOf, type RowsRequest } from './rows.ts';
 
 /** Two pages are shown at a time, so that the list goes on without a jump, and the page never has more than 200 rows. */
 const PAGE = 100;
@@ -25,6 +25,10 @@ interface TableProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly filters?: readonly Filter[];
   readonly load: (request: RowsRequest) => Promise<Page<Row>>;
+  /** Of rows that the browser filters itself: they are loaded again when this changes. */
+  readonly version?: unknown;
+  /** Between the heading and the rows. */
+  readonly note?: ComponentChildren;
   readonly keyOf: (row: Row) => string;
   /** Which events change the rows. Undefined: every event does. */
   readonly concerns?: (event: Event) => boolean;
@@ -51,18 +55,14 @@ interface TableProps<Row> {
  */
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
-  const set = filters.flatMap(({ name }) => (route.query.has(name) ? [[name, route.query.get(name) ?? '']] : []));
-  const request = {
-    filters: Object.fromEntries(set) as Record<string, string>,
-    sort: route.query.get('sort') ?? undefined,
-  };
+  const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? undefined };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
   const starts = place.key === key ? place.starts : [];
   const { value, error } = useLoaded(
     live,
     () => twoPages(load, request, starts.at(-1)),
-    [key, starts.at(-1)],
+    [key, starts.at(-1), props.version],
     concerns,
   );
   const [marked, mark] = useState<ReadonlySet<string>>(new Set());
@@ -81,6 +81,7 @@ export function Table<Row>(props: TableProps<Row>) {
         />
         {children}
       </div>
+      {props.note}
       <ActiveFilters filters={filters} query={route.query} />
       <Problem error={error} />
       {starts.length > 0 && (
@@ -91,9 +92,7 @@ export function Table<Row>(props: TableProps<Row>) {
       {rows.length > 0 && (
         <Grid columns={columns} rows={rows} keyOf={keyOf} query={route.query} {...(actions && { marked, mark })} />
       )}
-      {value?.rows.length === 0 && (
-        <div class="empty">{set.length === 0 ? empty : 'Nothing matches these filters.'}</div>
-      )}
+      {value?.rows.length === 0 && <div class="empty">{search === '' ? empty : 'Nothing matches these filters.'}</div>}
       {value?.next !== undefined && (
         <button type="button" class="more" onClick={() => setPlace({ key, starts: [...starts, value.middle] })}>
           More
@@ -108,8 +107,23 @@ export function Table<Row>(props: TableProps<Row>) {
           </button>
         </div>
       )}
-      <Command path={search === '' || path.includes('?') ? path : `${path}?${search}`} />
+      <Command path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`} />
     </section>
+  );
+}
+
+/** A table of rows that the page has already, because the service returns them as a whole. */
+export function LocalTable<Row extends object>({
+  rows,
+  ...props
+}: Omit<TableProps<Row>, 'load' | 'live' | 'version' | 'concerns'> & { readonly rows: readonly Row[] }) {
+  return (
+    <Table
+      {...props}
+      live={undefined}
+      version={rows}
+      load={(request) => Promise.resolve(pageOf(rows, props.columns, request))}
+    />
   );
 }
 

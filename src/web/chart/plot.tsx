@@ -1,0 +1,39 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { useScheme, useWidth } from '../map/surroundings.ts';
+import { Problem } from '../parts.tsx';
+import type * as Draw from './draw.ts';
+
+interface PlotProps {
+  /** What it shows, for those who do not see it. */
+  readonly label: string;
+  /** It is drawn again when this changes. */
+  readonly data: unknown;
+  readonly draw: (module: typeof Draw, parent: HTMLElement) => { readonly destroy: () => void };
+}
+
+/** A chart on a canvas. The library that draws it is loaded with the first one. */
+export function Plot({ label, data, draw }: PlotProps) {
+  const place = useRef<HTMLDivElement>(null);
+  const width = useWidth(place);
+  const scheme = useScheme();
+  const [error, setError] = useState<unknown>();
+  useEffect(() => {
+    const parent = place.current;
+    if (!parent || width === 0) return undefined;
+    let chart: ReturnType<typeof draw> | undefined;
+    let isCurrent = true;
+    import('./draw.ts').then((module) => {
+      if (isCurrent) chart = draw(module, parent);
+    }, setError);
+    return () => {
+      isCurrent = false;
+      chart?.destroy();
+    };
+  }, [data, width, scheme]);
+  return (
+    <>
+      <div class="chart" ref={place} role="img" aria-label={label} />
+      <Problem error={error} />
+    </>
+  );
+}

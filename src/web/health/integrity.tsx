@@ -1,0 +1,65 @@
+import { useState } from 'preact/hooks';
+import type { Conflict } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { counted, Pending, Problem } from '../parts.tsx';
+import type { Column } from '../table/column.ts';
+import { LocalTable } from '../table/table.tsx';
+import { Subjects } from './subjects.tsx';
+
+const COLUMNS: readonly Column<Conflict>[] = [
+  {
+    name: 'severity',
+    title: 'Severity',
+    look: 'fit',
+    value: ({ severity }) => severity,
+    cell: ({ severity }) => <span class={severity === 'high' ? 'tag error' : 'tag'}>{severity}</span>,
+  },
+  {
+    name: 'problem',
+    title: 'Problem',
+    look: 'text',
+    value: ({ problem }) => problem,
+    cell: ({ object, problem }) => (
+      <>
+        {object && <Subjects objects={[object]} />}
+        {problem}
+      </>
+    ),
+  },
+  { name: 'kind', title: 'Kind', look: 'medium fit', value: ({ kind }) => kind, canSort: true },
+  { name: 'object', value: ({ object }) => object?.at },
+];
+
+/** Whether allocations, free space, history, and replicas agree. */
+export function Integrity({ client, route }: PageProps) {
+  const [run, setRun] = useState(0);
+  const { value, error } = useLoaded(undefined, () => client.verify(), [client, run]);
+  if (!value) return <Pending error={error} />;
+  const { conflicts, count, networks, allocations, replicas } = value;
+  const note = (
+    <>
+      <Problem error={error} />
+      <p role="status">
+        {counted(count, 'conflict')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
+        {replicas && ` Other nodes with the same checksum: ${replicas.same} of ${replicas.same + replicas.different}.`}
+      </p>
+    </>
+  );
+  return (
+    <LocalTable
+      title="Integrity"
+      route={route}
+      rows={conflicts}
+      columns={COLUMNS}
+      keyOf={({ object, problem }) => `${object?.id ?? ''} ${problem}`}
+      note={note}
+      path="/api/v1/verify"
+      empty="Allocations, free space, leases, and history agree."
+    >
+      <button type="button" onClick={() => setRun(run + 1)}>
+        Verify again
+      </button>
+    </LocalTable>
+  );
+}

@@ -1,0 +1,102 @@
+import { useState } from 'preact/hooks';
+import type { Recommendation } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { Command, Dialog, Field, Pending, Problem } from '../parts.tsx';
+import type { Column } from '../table/column.ts';
+import { LocalTable } from '../table/table.tsx';
+import { TEXT_FILTER } from '../table/filter.ts';
+import { Subjects } from './subjects.tsx';
+
+const COLUMNS: readonly Column<Recommendation>[] = [
+  { name: 'score', title: 'Score', look: 'fit', value: ({ score }) => score, canSort: true },
+  { name: 'kind', value: ({ kind }) => kind },
+  {
+    name: 'reasons',
+    title: 'Recommendation',
+    look: 'text',
+    value: ({ reasons }) => reasons.join('; '),
+    cell: ({ kind, objects, reasons, command }) => (
+      <>
+        <div class="subjects">
+          <strong class="sentence">{kind}</strong>
+          <Subjects objects={objects} />
+        </div>
+        {reasons.map((reason) => (
+          <div>{reason}</div>
+        ))}
+        <code class="remedy">{command}</code>
+      </>
+    ),
+  },
+  { name: 'objects', value: ({ objects }) => objects.map(({ at }) => at).join(' ') },
+  { name: 'command', value: ({ command }) => command },
+];
+const FILTERS = [
+  TEXT_FILTER,
+  { name: 'kind', title: 'Kind', options: ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] },
+] as const;
+
+/** How to make better use of the addresses, the most urgent first. */
+export function Recommendations({ client, route, can }: PageProps) {
+  const [run, setRun] = useState(0);
+  const [dismissed, setDismissed] = useState<string>();
+  const { value, error } = useLoaded(undefined, () => client.recommendations.list(), [client, run]);
+  if (!value) return <Pending error={error} />;
+  const actions: Column<Recommendation> = {
+    name: 'actions',
+    title: '',
+    look: 'actions',
+    value: () => '',
+    cell: ({ id }) => <button onClick={() => setDismissed(id)}>Dismiss</button>,
+  };
+  return (
+    <>
+      <LocalTable
+        title="Recommendations"
+        route={route}
+        rows={value}
+        columns={can('POST /api/v1/recommendations/{recommendation}/dismiss') ? [...COLUMNS, actions] : COLUMNS}
+        filters={FILTERS}
+        keyOf={({ id }) => id}
+        note={<Problem error={error} />}
+        path="/api/v1/recommendations"
+        empty="There is nothing to recommend."
+      >
+        <button type="button" onClick={() => setRun(run + 1)}>
+          Check again
+        </button>
+      </LocalTable>
+      {dismissed !== undefined && (
+        <Dismiss
+          client={client}
+          id={dismissed}
+          onDone={() => setRun(run + 1)}
+          onClose={() => setDismissed(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+interface DismissProps extends Pick<PageProps, 'client'> {
+  readonly id: string;
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}
+
+function Dismiss({ client, id, onDone, onClose }: DismissProps) {
+  const [reason, setReason] = useState('');
+  return (
+    <Dialog
+      title="Dismiss the recommendation"
+      action="Dismiss"
+      onClose={onClose}
+      onSubmit={() => client.recommendations.dismiss(id, reason).then(onDone)}
+    >
+      <Field label="Reason" value={reason} onInput={setReason} placeholder="kept for the next rack" isRequired />
+      <p>It comes back when the facts behind it change.</p>
+      <Command method="POST" path={`/api/v1/recommendations/${encodeURIComponent(id)}/dismiss`} body={{ reason }} />
+    </Dialog>
+  );
+}

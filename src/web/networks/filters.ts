@@ -1,0 +1,27 @@
+import { parseAddress } from '../../net/address.ts';
+import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
+
+/** The filters of the tree and of the table. The service applies them, so the number of networks does not matter. */
+export const FILTERS: readonly Filter[] = [
+  { name: 'text', title: 'Search', example: 'CIDR, name, VRF, or tag' },
+  { name: 'vrf', title: 'VRF', example: 'default' },
+  { name: 'kind', title: 'Kind', options: ['network', 'container'] },
+  { name: 'status', title: 'Status', options: ['planned', 'active', 'reserved', 'blocked', 'deprecated'] },
+  ...NETWORK_FILTERS,
+  { name: 'site', title: 'Site', example: 'ams1' },
+  { name: 'purpose', title: 'Purpose', example: 'customer' },
+  { name: 'owner', title: 'Owner', example: 'team-web' },
+  { name: 'vlan', title: 'VLAN', example: '100' },
+  { name: 'has_room', title: 'Hide full networks', on: 'true' },
+];
+
+/** The filters as parameters of the API. A search for an address finds the networks that contain it. */
+export function toQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
+  const q = text.trim();
+  return { tree: 'true', stats: 'true', ...(q !== '' && (parseAddress(q) ? { containing: q } : { q })), ...filters };
+}
+
+/** The same list in the API. */
+export function pathOf(filters: Readonly<Record<string, string>>): string {
+  return `/api/v1/networks?${new URLSearchParams(toQuery(filters)).toString()}`;
+}

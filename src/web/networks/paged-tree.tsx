@@ -1,0 +1,74 @@
+import { useState } from 'preact/hooks';
+import type { ListedNetwork } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { Command, Problem } from '../parts.tsx';
+import { Carve } from './carve.tsx';
+import { pathOf, toQuery } from './filters.ts';
+import type { Selection } from './selection.ts';
+import { loadSpaces } from './space.ts';
+import { Tree } from './tree.tsx';
+
+const PAGE = 100;
+
+interface PagedTreeProps extends PageProps {
+  readonly filters: Readonly<Record<string, string>>;
+  readonly selection: Selection;
+}
+
+/** The tree of containers and networks, one page at a time. */
+export function PagedTree({ client, live, filters, selection }: PagedTreeProps) {
+  const key = JSON.stringify(filters);
+  const [closed, setClosed] = useState<readonly string[]>([]);
+  const [place, setPlace] = useState<{ key: string; cursors: readonly string[] }>({ key, cursors: [] });
+  const [container, setContainer] = useState<ListedNetwork>();
+  const cursors = place.key === key ? place.cursors : [];
+  const cursor = cursors.at(-1);
+  // These two filters select whole containers. The others pick rows from anywhere, which are shown as a flat list.
+  const isFlat = Object.keys(filters).some((name) => name !== 'vrf' && name !== 'within');
+  const load = async () => {
+    const collapsed = isFlat || closed.length === 0 ? undefined : closed.join(',');
+    const page = await client.networks.page({ ...toQuery(filters), collapsed, cursor, limit: PAGE });
+    return { ...page, spaces: await loadSpaces(client, page, (id) => isFlat || closed.includes(id)) };
+  };
+  const { value, error } = useLoaded(live, load, [client, key, cursor, closed], ({ type }) =>
+    /^(?:ip|network|container|reservation)/.test(type),
+  );
+  const toggle = (id: string) =>
+    setClosed(closed.includes(id) ? closed.filter((each) => each !== id) : [...closed, id]);
+  const turn = (to: readonly string[]) => {
+    setPlace({ key, cursors: to });
+    scrollTo(0, 0);
+  };
+  const next = value?.next;
+  return (
+    <>
+      <Problem error={error} />
+      {cursor !== undefined && (
+        <button type="button" class="more" onClick={() => turn(cursors.slice(0, -1))}>
+          Back
+        </button>
+      )}
+      {value && value.rows.length > 0 && (
+        <Tree
+          networks={value.rows}
+          spaces={value.spaces}
+          closed={isFlat ? undefined : closed}
+          selection={selection}
+          onToggle={toggle}
+          onCarve={setContainer}
+        />
+      )}
+      {value?.rows.length === 0 && (
+        <p class="empty">{key === '{}' ? 'There is no network yet. Add one to begin.' : 'No network matches.'}</p>
+      )}
+      {next !== undefined && (
+        <button type="button" class="more" onClick={() => turn([...cursors, next])}>
+          More
+        </button>
+      )}
+      <Command path={pathOf(filters)} />
+      {container && <Carve client={client} network={container} onClose={() => setContainer(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,77 @@
+import { useState } from 'preact/hooks';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { Layout } from './layout.tsx';
+
+const ACTIONS = {
+  apply: [
+    'Apply',
+    'This adds all of its networks and containers, or none. If their space has been taken in the meantime, rebase the plan.',
+  ],
+  rebase: ['Rebase', 'This finds room again in the space that is free now. It adds no network.'],
+  discard: ['Discard', 'Networks that it has added stay.'],
+} as const;
+type Action = keyof typeof ACTIONS;
+
+/** A saved plan, to apply, rebase, or discard. */
+export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: string }) {
+  const [action, setAction] = useState<Action>();
+  const [changes, setChanges] = useState(0);
+  const { value: plan, error } = useLoaded(
+    live,
+    () => client.plans.get(id),
+    [client, id, changes],
+    ({ type }) => type === 'plan_set' || type === 'plan_applied',
+  );
+  if (!plan) return <Pending error={error} />;
+  const { name, status, complete, description, vrf, strategy, user, updated_at } = plan;
+  const path = `/api/v1/plans/${plan.id}`;
+  const run = async (chosen: Action) => {
+    await client.plans[chosen](id);
+    if (chosen === 'discard') location.hash = linkTo('plans');
+    else setChanges(changes + 1);
+  };
+  return (
+    <>
+      <div class="tools">
+        <h1 class="text">
+          {name || id} <span class={`tag ${status}`}>{status}</span>
+        </h1>
+        {can('DELETE /api/v1/plans/{plan}') && <button onClick={() => setAction('discard')}>Discard</button>}
+        {can('POST /api/v1/plans/{plan}/apply') && status === 'open' && (
+          <>
+            <button onClick={() => setAction('rebase')}>Rebase</button>
+            <button class="primary" disabled={!complete} onClick={() => setAction('apply')}>
+              Apply
+            </button>
+          </>
+        )}
+      </div>
+      <Problem error={error} />
+      {description !== '' && <p class="text">{description}</p>}
+      <p class="hint text">
+        VRF {vrf}, strategy {strategy}, by {user}, <Time at={updated_at} />
+      </p>
+      <Layout plan={plan} isApplied={status === 'applied'} />
+      <Command path={path} />
+      {action && (
+        <Dialog
+          title={`${ACTIONS[action][0]} this plan?`}
+          action={ACTIONS[action][0]}
+          isDangerous={action === 'discard'}
+          onClose={() => setAction(undefined)}
+          onSubmit={() => run(action)}
+        >
+          <p>{ACTIONS[action][1]}</p>
+          {action === 'discard' ? (
+            <Command method="DELETE" path={path} />
+          ) : (
+            <Command method="POST" path={`${path}/${action}`} />
+          )}
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+import { useState } from 'preact/hooks';
+import type { Job, JobResult } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { amount, Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
+import type { Column } from '../table/column.ts';
+import { LocalTable } from '../table/table.tsx';
+
+const wordsOf = (name: string) => name.replaceAll('_', ' ').replace(/^ip /, 'IP ');
+
+function outcomeOf({ error, counts }: JobResult): string {
+  if (error !== null) return `Failed: ${error}`;
+  return Object.entries(counts)
+    .map(([name, count]) => `${wordsOf(name)}: ${amount(count)}`)
+    .join(', ');
+}
+
+const COLUMNS: readonly Column<Job>[] = [
+  { name: 'name', title: 'Job', look: 'sentence', value: ({ name }) => name, cell: ({ name }) => wordsOf(name) },
+  {
+    name: 'schedule',
+    title: 'Schedule (UTC)',
+    look: 'medium',
+    value: ({ schedule }) => schedule,
+    cell: ({ schedule }) => (schedule === null ? 'on request' : <code>{schedule}</code>),
+  },
+  {
+    name: 'next_run',
+    title: 'Next run',
+    look: 'medium',
+    value: ({ next_run }) => next_run,
+    cell: ({ next_run }) => next_run !== null && <Time at={next_run} />,
+  },
+  {
+    name: 'last',
+    title: 'Last run',
+    look: 'text',
+    value: ({ last }) => last && outcomeOf(last),
+    cell: ({ last }) =>
+      last ? (
+        <>
+          <Time at={last.ended_at} />{' '}
+          <small>
+            {last.dry_run ? 'dry run' : 'run'} by {last.actor}
+          </small>
+          <div>{outcomeOf(last)}</div>
+        </>
+      ) : (
+        <span class="hint">never</span>
+      ),
+  },
+];
+
+/** The background jobs: when they run, and what they found. */
+export function Jobs({ client, route }: PageProps) {
+  const [runs, setRuns] = useState(0);
+  const [job, setJob] = useState<string>();
+  const { value, error } = useLoaded(undefined, () => client.jobs.list(), [client, runs]);
+  if (!value) return <Pending error={error} />;
+  const actions: Column<Job> = {
+    name: 'actions',
+    title: '',
+    look: 'actions',
+    value: () => '',
+    cell: ({ name }) => <button onClick={() => setJob(name)}>Run now</button>,
+  };
+  return (
+    <>
+      <LocalTable
+        title="Jobs"
+        route={route}
+        rows={value}
+        columns={[...COLUMNS, actions]}
+        keyOf={({ name }) => name}
+        note={<Problem error={error} />}
+        path="/api/v1/jobs"
+        empty="There are no jobs."
+      />
+      {job !== undefined && (
+        <Run client={client} job={job} onDone={() => setRuns(runs + 1)} onClose={() => setJob(undefined)} />
+      )}
+    </>
+  );
+}
+
+interface RunProps extends Pick<PageProps, 'client'> {
+  readonly job: string;
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}
+
+function Run({ client, job, onDone, onClose }: RunProps) {
+  const [isDry, setDry] = useState(true);
+  const body = { dry_run: isDry };
+  return (
+    <Dialog
+      title={`Run the job: ${wordsOf(job)}`}
+      action="Run"
+      onClose={onClose}
+      onSubmit={() => client.jobs.run(job, body).then(onDone)}
+    >
+      <label class="check">
+        <input type="checkbox" checked={isDry} onChange={() => setDry(!isDry)} />
+        Dry run: count, and change nothing
+      </label>
+      <Command method="POST" path={`/api/v1/jobs/${job}/run`} body={body} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,16 @@
+import type { PageProps } from '../page.ts';
+import { type Tab, Tabs } from '../tabs.tsx';
+import { Jobs } from './jobs.tsx';
+import { Usage } from './usage.tsx';
+import { Utilization } from './utilization.tsx';
+
+const TABS: readonly Tab[] = [
+  [undefined, 'Usage', Usage, 'GET /api/v1/usage'],
+  ['utilization', 'Utilization', Utilization, 'GET /api/v1/report'],
+  ['jobs', 'Jobs', Jobs, 'GET /api/v1/jobs'],
+];
+
+/** How the address space is used, and the jobs that run in the background. */
+export function ReportsPage(props: PageProps) {
+  return <Tabs {...props} label="Reports" tabs={TABS} />;
+}

@@ -1,0 +1,95 @@
+import type { UseOfGroup } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { Accounts, Containers } from '../overview/panels.tsx';
+import type { PageProps } from '../page.ts';
+import { Command, counted, Pending, Select } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { changeQuery } from '../table/filter-bar.tsx';
+import { type Group, Lines } from './lines.tsx';
+
+const GROUPINGS = {
+  account: 'Account',
+  tenant: 'Tenant',
+  vrf: 'VRF',
+  environment: 'Environment',
+  region: 'Region',
+  site: 'Site',
+  role: 'Role',
+} as const;
+const PERIODS = { 7: '7 days', 30: '30 days', 90: '90 days', 365: 'year' } as const;
+const DAY_MS = 24 * 60 * 60 * 1000;
+/** The other groups share one more line. */
+const LINES = 5;
+
+/** Charts of the address space. A name in a legend leads to its networks. */
+export function Usage({ client, route }: PageProps) {
+  const by = route.query.get('by') ?? 'account';
+  const days = Object.keys(PERIODS).find((each) => each === route.query.get('days')) ?? '30';
+  const query = {
+    by,
+    step: 'day',
+    from: new Date(new Date().getTime() - Number(days) * DAY_MS).toISOString().slice(0, 10),
+  } as const;
+  const usage = useLoaded(undefined, async () => groupsOf(await client.usage(query), by), [client, by, days]);
+  const { value: summary, error } = useLoaded(undefined, () => client.summary(), [client]);
+  const keys = summary?.groups.label.flatMap(({ name }) => name?.split('=', 1) ?? []) ?? [];
+  const groupings = { ...GROUPINGS, ...Object.fromEntries(keys.map((key) => [`label:${key}`, `Label ${key}`])) };
+  return (
+    <>
+      <div class="tools">
+        <h1>Usage</h1>
+        <Select<string>
+          label="Group by"
+          value={by}
+          options={groupings}
+          onChange={(next) => changeQuery(route.query, { by: next })}
+        />
+        <Select<string>
+          label="Last"
+          value={days}
+          options={PERIODS}
+          onChange={(next) => changeQuery(route.query, { days: next })}
+        />
+      </div>
+      <div class="usage">
+        {usage.value && usage.error === undefined ? (
+          <>
+            <Lines title="Addresses in use" groups={usage.value} count="allocated" />
+            <Lines title="Allocations per day" groups={usage.value} count="added" />
+          </>
+        ) : (
+          <Pending error={usage.error} />
+        )}
+        {summary ? (
+          <>
+            <Containers containers={summary.containers} />
+            <Accounts groups={summary.groups} onSelect={(name) => (location.hash = linkOf('account', name))} />
+          </>
+        ) : (
+          <Pending error={error} />
+        )}
+      </div>
+      <Command path={`/api/v1/usage?${new URLSearchParams(query).toString()}`} />
+    </>
+  );
+}
+
+function groupsOf(all: readonly UseOfGroup[], by: string): Group[] {
+  const first = all.slice(0, LINES).map(({ name, steps }) => ({
+    name: name ?? `no ${by.replace('label:', '')}`,
+    href: name === null ? undefined : linkOf(by, name),
+    steps,
+  }));
+  const rest = all.slice(LINES);
+  if (rest.length === 0) return first;
+  return [
+    ...first,
+    { name: counted(rest.length, 'other'), href: undefined, steps: rest.flatMap(({ steps }) => steps) },
+  ];
+}
+
+function linkOf(by: string, name: string): string {
+  if (by === 'tenant') return linkTo('reports', 'utilization', { tenant: name });
+  const filter = by.startsWith('label:') ? { label: `${by.replace('label:', '')}=${name}` } : { [by]: name };
+  return linkTo('networks', undefined, { view: 'table', ...filter });
+}

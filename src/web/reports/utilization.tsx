@@ -1,0 +1,68 @@
+import type { UseOfNetwork } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { amount, Pending, percent } from '../parts.tsx';
+import type { Column } from '../table/column.ts';
+import { LocalTable } from '../table/table.tsx';
+import { linkTo } from '../route.ts';
+import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
+
+function count(name: keyof UseOfNetwork, title: string): Column<UseOfNetwork> {
+  return {
+    name,
+    title,
+    look: 'number medium',
+    canSort: true,
+    value: (row) => row[name],
+    cell: (row) => amount(row[name]),
+  };
+}
+
+const COLUMNS: readonly Column<UseOfNetwork>[] = [
+  {
+    name: 'cidr',
+    title: 'Network',
+    canSort: true,
+    value: ({ cidr }) => cidr,
+    cell: ({ network_id, cidr }) => (
+      <a class="address" href={linkTo('networks', network_id)}>
+        {cidr}
+      </a>
+    ),
+  },
+  { name: 'name', title: 'Name', look: 'text', canSort: true, value: ({ name }) => name },
+  { name: 'vrf', title: 'VRF', look: 'wide', canSort: true, value: ({ vrf }) => vrf },
+  { name: 'tenant', title: 'Tenant', look: 'wide', canSort: true, value: ({ tenant }) => tenant },
+  { name: 'total', value: ({ total }) => total },
+  count('allocated', 'Used'),
+  count('cooling', 'Cooling'),
+  count('reserved', 'Reserved'),
+  count('available', 'Free'),
+  count('recent_allocations', 'New in 24 h'),
+  count('expiring_soon', 'Expire in 7 d'),
+  { ...count('utilization_percent', 'Full'), look: 'number', cell: (row) => percent(row.utilization_percent) },
+];
+const FILTERS = [
+  TEXT_FILTER,
+  { name: 'vrf', title: 'VRF', example: 'default' },
+  { name: 'tenant', title: 'Tenant', example: 'acme' },
+  ...NETWORK_FILTERS.filter(({ name }) => name === 'within' || name === 'containing'),
+] as const;
+
+/** The utilization report, as of the moment when it is opened. */
+export function Utilization({ client, route }: PageProps) {
+  const { value, error } = useLoaded(undefined, () => client.jobs.report(), [client]);
+  if (!value) return <Pending error={error} />;
+  return (
+    <LocalTable
+      title="Utilization"
+      route={route}
+      rows={value}
+      columns={COLUMNS}
+      filters={FILTERS}
+      keyOf={({ network_id }) => network_id}
+      path="/api/v1/report"
+      empty="There is no network yet."
+    />
+  );
+}

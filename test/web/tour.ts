@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import type { Client } from '../../src/client/client.ts';
+import { REUSED } from './sample.ts';
+
+/** Every page of the console over the sample data, by name: its URL, and the elements that show that it has loaded. */
+export async function tourOf(client: Client): Promise<Readonly<Record<string, readonly [string, ...string[]]>>> {
+  const [plan] = await client.plans.list();
+  const [allocation] = (await client.search(REUSED.ip)).allocations;
+  assert.ok(plan && allocation);
+  return {
+    overview: ['#/', '.filling li', '.latest li', '.created i:not(.none)'],
+    networks: ['#/networks', '.tree'],
+    'networks-table': ['#/networks?view=table', '.list tbody'],
+    network: ['#/networks/net_build', '.legend', '.chart canvas', '.changes li'],
+    container: ['#/networks/net_production', '.tree'],
+    allocations: ['#/allocations?within=10.20.4.0%2F28', 'tbody'],
+    history: [`#/allocations?text=${REUSED.ip}`, '.timeline li', 'tbody'],
+    allocation: [`#/allocations/${allocation.id}`, '.timeline + .timeline'],
+    plans: ['#/plans', 'tbody'],
+    plan: [`#/plans/${plan.id}`, '.layout'],
+    'new-plan': ['#/plans/new', '.requirement'],
+    health: ['#/health', '.remedy'],
+    recommendations: ['#/health/recommendations', '.remedy'],
+    integrity: ['#/health/integrity', '.list .empty'],
+    reports: ['#/reports', '.panel + .panel canvas', '.donut'],
+    utilization: ['#/reports/utilization', 'tbody'],
+    jobs: ['#/reports/jobs', 'tbody'],
+    audit: ['#/audit?resource=net_loadbalancers', 'tbody'],
+    access: ['#/access', '.list .empty'],
+    api: ['#/api', 'main details'],
+  };
+}
