@@ -132,15 +132,18 @@ const TREE: readonly Expected[] = [
   },
 ];
 
+const LISTS = ['tree of networks', 'table of networks, fullest first'];
 const CONSOLE: readonly Expected[] = [
+  { heading: 'Work of the main thread', rows: ['map of a full /8', ...LISTS], columns: 4 },
   {
-    heading: 'Calls of the page of a network',
+    heading: 'Calls of each page',
     rows: [
-      ...['the network', 'how full it is', 'its reservations', 'its map', 'its map by age', 'a part of the map'],
-      ...['its use over time', 'its forecast'],
+      ...['overview', 'networks', 'a network', 'its map by age', 'allocations', 'search for an address'],
+      ...['search for a VM', 'audit', 'plans', 'health', 'reports'],
     ],
-    columns: 3,
+    columns: 5,
   },
+  { heading: 'Calls of the lists', rows: LISTS, columns: 5 },
 ];
 
 const CHURN: readonly Expected[] = [{ heading: 'The database of etcd', rows: ['0', '0'], columns: 4 }];

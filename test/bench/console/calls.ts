@@ -1,30 +1,50 @@
-import type { Door } from '../connection.ts';
+import type { Browser } from 'playwright-core';
+import { openPage } from '../../support/chromium.ts';
+import { Door } from '../connection.ts';
+import type { BenchServer } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 
-/** What the page of a network asks for, by what a reader sees. */
-const CALLS = {
-  'the network': '',
-  'how full it is': '/stats',
-  'its reservations': '/reservations',
-  'its map': '/map',
-  'its map by age': '/map?by=age',
-  'a part of the map': '/map?prefix=10.0.0.0/16',
-  'its use over time': '/usage',
-  'its forecast': '/forecast',
-} as const;
+const API = '/api/v1';
 
-export type CallFigures = readonly { readonly name: string; readonly time: Spread }[];
+/** A page: its name, its URL, and the elements that show that all of it has loaded. */
+export type MeasuredPage = readonly [name: string, hash: string, ...selectors: string[]];
 
-/** CPU milliseconds of the server for each call: on a busy machine, the time until its response says little. */
-export async function measureCalls(door: Door, rounds: number): Promise<CallFigures> {
-  const figures = [];
-  for (const [name, path] of Object.entries(CALLS)) {
+export interface PageCalls {
+  readonly name: string;
+  /** Compressed bytes of the page, its scripts, and its style sheet. */
+  readonly bytes: number;
+  /** CPU milliseconds of the server for each call: on a busy machine, the time until its response says little. */
+  readonly calls: readonly { readonly path: string; readonly time: Spread }[];
+}
+
+/** Opens a page, notes what it requests, and times each of these calls on its own. */
+export async function measureCalls(
+  browser: Browser,
+  server: BenchServer,
+  [name, hash, ...selectors]: MeasuredPage,
+  rounds: number,
+): Promise<PageCalls> {
+  const { url } = server;
+  const { page } = await openPage(browser, 'about:blank');
+  const paths: string[] = [];
+  let bytes = 0;
+  page.on('request', (request) => {
+    const path = request.url().slice(url.length);
+    if (request.resourceType() === 'fetch' && path.startsWith(API)) paths.push(path.slice(API.length));
+  });
+  page.on('response', (response) => {
+    if (!response.url().startsWith(url + API)) bytes += Number(response.headers()['content-length'] ?? 0);
+  });
+  await page.goto(`${url}/${hash}`);
+  for (const selector of selectors) await page.locator(selector).first().waitFor();
+  await page.close();
+  const door = new Door(server);
+  const calls = [];
+  for (const path of paths) {
     const times: number[] = [];
-    for (let round = -2; round < rounds; round++) {
-      const time = await door.cpuOf(() => door.get(`/networks/default${path}`));
-      if (round >= 0) times.push(time / 1000);
-    }
-    figures.push({ name, time: spreadOf(times) });
+    for (let round = 0; round < rounds; round++) times.push((await door.cpuOf(() => door.get(path))) / 1000);
+    calls.push({ path, time: spreadOf(times) });
   }
-  return figures;
+  door.close();
+  return { name, bytes, calls };
 }

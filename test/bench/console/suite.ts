@@ -1,96 +1,142 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
+import { formatAddress } from '../../../src/net/address.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { openPage, startChromium } from '../../support/chromium.ts';
 import { Door } from '../connection.ts';
 import type { Options } from '../options.ts';
 import { heldEvents } from '../restart/full-start.ts';
 import { type BenchServer, Servers } from '../servers.ts';
-import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
+import { formatNumber, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
-import type { Table } from '../table.ts';
-import { type CallFigures, measureCalls } from './calls.ts';
+import { measureCalls, type MeasuredPage } from './calls.ts';
 import { framesDuring } from './frames.ts';
+import { CONSOLES, type Frames, RATE, type Result, tables } from './tables.ts';
 
 const PAGE = '#/networks/default';
-const CONSOLES = 10;
-/** Changes a second, and how often some of them arrive. */
-const RATE = 500;
+/** How often some of the changes arrive. */
 const PAUSE_MS = 100;
 /** Allocations between which consoles are opened or closed, and how many are requested at a time. */
 const BATCH = 20_000;
 const AT_ONCE = 32;
 const LARGEST_RANGE = 65_536;
-const FILES = ['/', '/console.js', '/console.css', '/console.svg'];
-
-interface Result {
-  readonly allocations: number;
-  readonly calls: CallFigures;
-  /** Compressed bytes of the first load. */
-  readonly bytes: number;
-  /** Milliseconds until the map can be used, with a CPU that is four times slower. */
-  readonly readyMs: Spread;
-  /** Milliseconds of the main thread in a frame: at the 95th percentile, and in the longest one. */
-  readonly frameMs: { readonly p95: number; readonly max: number };
-  /** CPU time of an allocation with open consoles ÷ the same without. */
-  readonly ratio: Spread;
-}
+const PAGES: readonly MeasuredPage[] = [
+  ['overview', '#/', '.filling .empty, .filling li'],
+  ['networks', '#/networks', '.tree'],
+  ['a network', PAGE, '.legend', '.chart canvas'],
+  ['its map by age', `${PAGE}?by=age&at=10.0.0.0/16`, '.legend', '.chart canvas'],
+  ['allocations', '#/allocations', 'tbody'],
+  ['search for an address', '#/allocations?text=10.0.9.9', 'tbody'],
+  ['search for a VM', '#/allocations?text=vm-00000000009999', 'tbody'],
+  ['audit', '#/audit', '.list .empty, tbody'],
+  ['plans', '#/plans', '.list'],
+  ['health', '#/health', '.list'],
+  ['reports', '#/reports', '.chart canvas', '.donut'],
+];
+const LISTS: readonly MeasuredPage[] = [
+  ['tree of networks', '#/networks', 'tbody'],
+  ['table of networks, fullest first', '#/networks?view=table&sort=-utilization_percent', 'tbody'],
+];
 
 async function measure(options: Options, progress: Progress): Promise<Result> {
-  const { realInLarge: allocations, rounds, quick } = options;
+  const { realInLarge: allocations, children: networks, rounds, quick } = options;
   const servers = new Servers(options.folder);
   const browser = await startChromium();
+  const start = async (events: Iterable<PoolEvent>) => {
+    const data = servers.makeFolder();
+    await createFolder(data, { families: ['pool'], events }, '2026-01-01T00:00:00.000Z');
+    return servers.start('ippool', { pin: true, data });
+  };
+  const callsOf = async (server: BenchServer, all: readonly MeasuredPage[]) => {
+    const found = [];
+    for (const page of all) {
+      progress(`calls: ${page[0]}`);
+      found.push(await measureCalls(browser, server, page, rounds));
+    }
+    return found;
+  };
+  const seconds = quick ? 1 : 10;
   try {
     progress(`writing ${formatNumber(allocations, 0)} allocations`);
-    const data = servers.makeFolder();
-    await createFolder(data, { families: ['pool'], events: heldEvents(allocations) }, '2026-01-01T00:00:00.000Z');
-    const server = await servers.start('ippool', { pin: true, data });
-    const door = new Door(server);
-    progress('server time of each call');
-    const calls = await measureCalls(door, quick ? 1 : 4 * rounds);
-    const bytes = await sizeOf(server.url);
-    progress('time until the map can be used');
-    const times = [];
-    for (let round = 0; round < rounds; round++) times.push(await readyAfter(browser, server.url));
+    const large = await start(heldEvents(allocations));
+    const pages = await callsOf(large, PAGES);
+    progress('time until a page can be used');
+    const [overview, map]: [number[], number[]] = [[], []];
+    for (let round = 0; round < rounds; round++) {
+      overview.push(await readyAfter(browser, large.url, '.tiles'));
+      map.push(await readyAfter(browser, `${large.url}/${PAGE}`, '.map'));
+    }
+    // Before the /8 is filled, which would leave no room for these allocations.
+    const ratio = await measureConsoles(browser, large, options, progress);
     progress('the map of a full /8, while it changes');
-    await fill(door, allocations);
-    const { page } = await openPage(browser, `${server.url}/${PAGE}`);
-    await page.locator('.legend').waitFor({ timeout: 120_000 });
-    const frames = await framesDuring(browser, page, () => change(door, quick ? 1 : 10));
-    await page.close();
-    const ratio = await measureConsoles(browser, server, options, progress);
-    door.close();
-    await server.stop();
-    const sorted = frames.toSorted((a, b) => a - b);
-    const frameMs = { p95: sorted[Math.floor(sorted.length * 0.95)] ?? Number.NaN, max: sorted.at(-1) ?? Number.NaN };
-    return { allocations, calls, bytes, readyMs: spreadOf(times), frameMs, ratio };
+    await fill(large, allocations + (2 * rounds + 1) * BATCH);
+    const frames = [await measureFrames(browser, large, ['map of a full /8', PAGE, '.legend'], seconds)];
+    await large.stop();
+    progress(`writing ${formatNumber(networks, 0)} networks`);
+    const many = await start(networkEvents(networks));
+    const lists = await callsOf(many, LISTS);
+    for (const list of LISTS) frames.push(await measureFrames(browser, many, list, seconds));
+    await many.stop();
+    return {
+      allocations,
+      networks,
+      pages,
+      lists,
+      readyMs: { overview: spreadOf(overview), map: spreadOf(map) },
+      frames,
+      ratio,
+    };
   } finally {
     await browser.close();
     servers.close();
   }
 }
 
-async function sizeOf(url: string): Promise<number> {
-  let bytes = 0;
-  for (const file of FILES) {
-    const response = await fetch(url + file, { headers: { Accept: 'text/html', 'Accept-Encoding': 'gzip' } });
-    if (response.status !== 200) throw new Error(`${file}: ${response.status}`);
-    bytes += Number(response.headers.get('Content-Length'));
-    await response.arrayBuffer();
+/** The empty /8, and a container with `count` networks of /28. */
+function* networkEvents(count: number): Generator<PoolEvent> {
+  const origin = { at: 1_767_225_600_000, actor: 'bench', request_id: 'r' };
+  yield* heldEvents(0);
+  yield { type: 'container_added', network: 'net_racks', cidr: '100.64.0.0/10', ...origin };
+  for (let n = 0; n < count; n++) {
+    const cidr = `${formatAddress(4, 0x6440_0000n + 16n * BigInt(n))}/28`;
+    yield {
+      type: 'network_added',
+      network: `net_${n}`,
+      name: `rack-${n}`,
+      cidr,
+      excluded: [],
+      strategy: 'round-robin',
+      ...origin,
+    };
   }
-  return bytes;
 }
 
-async function readyAfter(browser: Browser, url: string): Promise<number> {
+async function measureFrames(
+  browser: Browser,
+  server: BenchServer,
+  [name, hash, ...selectors]: MeasuredPage,
+  seconds: number,
+): Promise<Frames> {
+  const { page } = await openPage(browser, `${server.url}/${hash}`);
+  for (const selector of selectors) await page.locator(selector).waitFor();
+  const door = new Door(server);
+  const frames = (await framesDuring(browser, page, () => change(door, seconds))).sort((a, b) => a - b);
+  door.close();
+  await page.close();
+  return { name, p95: frames[Math.floor(frames.length * 0.95)] ?? Number.NaN, max: frames.at(-1) ?? Number.NaN };
+}
+
+async function readyAfter(browser: Browser, url: string, selector: string): Promise<number> {
   const { page } = await openPage(browser, 'about:blank');
   const session = await page.context().newCDPSession(page);
   await session.send('Emulation.setCPUThrottlingRate', { rate: 4 });
   await page.addInitScript(`{
-    const look = () => document.querySelector('.map') ? (window.readyMs = performance.now()) : requestAnimationFrame(look);
+    const look = () => document.querySelector('${selector}') ? (window.readyMs = performance.now()) : requestAnimationFrame(look);
     look();
   }`);
-  await page.goto(`${url}/${PAGE}`);
-  await page.locator('.map').waitFor({ timeout: 120_000 });
+  await page.goto(url);
+  await page.locator(selector).waitFor();
   let time: unknown;
   while (typeof time !== 'number') time = await page.evaluate('window.readyMs');
   await page.close();
@@ -98,7 +144,8 @@ async function readyAfter(browser: Browser, url: string): Promise<number> {
 }
 
 /** Allocates the rest of the /8 in ranges, except the last /16 and a part of the first. */
-async function fill(door: Door, allocations: number): Promise<void> {
+async function fill(server: BenchServer, allocations: number): Promise<void> {
+  const door = new Door(server);
   for (let at = Math.ceil((allocations + 2) / LARGEST_RANGE); at < 255; at++) {
     await door.post('/allocations', {
       network: 'default',
@@ -107,6 +154,7 @@ async function fill(door: Door, allocations: number): Promise<void> {
       end_ip: `10.${at}.255.255`,
     });
   }
+  door.close();
 }
 
 async function change(door: Door, seconds: number): Promise<void> {
@@ -115,7 +163,7 @@ async function change(door: Door, seconds: number): Promise<void> {
     const due = Math.min(seconds * RATE, ((performance.now() - began) / 1000) * RATE) - done;
     const requests = Array.from({ length: Math.floor(due) }, (_, index) => ({
       network: 'default',
-      vm_id: `live-${done + index}`,
+      vm_id: `live-${Math.round(began)}-${done + index}`,
     }));
     if (requests.length > 0) await door.bulk(requests);
     done += requests.length;
@@ -149,29 +197,6 @@ async function measureConsoles(browser: Browser, server: BenchServer, options: O
   }
   for (const door of doors) door.close();
   return spreadOf(ratios);
-}
-
-function tables({ allocations, calls, bytes, readyMs, frameMs, ratio }: Result): Table[] {
-  return [
-    {
-      title: 'The console, with the map of a /8',
-      head: ['', 'measured', 'goal'],
-      rows: [
-        ['first load, compressed KB', formatNumber(bytes / 1000, 0), '150'],
-        ['ready on a CPU that is four times slower, ms', formatSpread(readyMs, 0), '1,000'],
-        [`work in a frame with ${RATE} changes a second, 95th percentile, ms`, formatNumber(frameMs.p95, 1), '16'],
-        ['work in the longest frame, ms', formatNumber(frameMs.max, 1), ''],
-        [`an allocation with ${CONSOLES} open consoles ÷ without`, formatSpread(ratio, 2), '1.05'],
-      ],
-      notes: [`The last row is CPU time of the server, with ${AT_ONCE} requests at a time. Median (lowest–highest).`],
-    },
-    {
-      title: `Calls of the page of a network with ${formatNumber(allocations, 0)} allocations`,
-      head: ['', 'CPU ms of the server', 'goal'],
-      rows: calls.map(({ name, time }) => [name, formatSpread(time, 1), '50']),
-      notes: [],
-    },
-  ];
 }
 
 export const consoleSuite: Suite<Result> = { measure, tables, plots: () => [] };
