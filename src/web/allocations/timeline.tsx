@@ -13,6 +13,7 @@ const REASONS: Readonly<Record<string, string>> = {
   reconciled: 'the VM no longer existed',
   network_removed: 'the network was deleted',
   adopted: 'another VM got it',
+  renumbered: 'the VM moved to another network',
 };
 
 interface TimelineProps {
