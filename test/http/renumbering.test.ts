@@ -152,4 +152,14 @@ describe('a renumbering', () => {
     }
     assertError(await post('/ip/allocate', { vm_id: 'vm-3' }), 409, 'network_draining');
   });
+
+  it('keeps an address permanent in a pool with a default lease', async () => {
+    const { begin, confirm, pass, get } = await start({
+      pools: [{ name: 'all', range: '10.2.0.2-10.2.0.254', ttl: 60 }],
+    });
+    await begin();
+    await confirm('vm-1');
+    pass(DAY_MS);
+    assert.equal((await get('/ip/vm-1')).body.ip, '10.2.0.2');
+  });
 });

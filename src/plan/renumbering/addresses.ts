@@ -51,7 +51,8 @@ export function decideNewAddress(
   const name = old.network.pools?.at(offset)?.settings.name;
   const spec = {
     owner: storedOwner(target, ownerOf(old.allocation)),
-    attributes,
+    // Nobody renews a permanent address, so the default lease of a pool would end while the VM runs.
+    attributes: { expires_at: null, ttl: null, ...attributes },
     pool: name !== undefined && target.pools?.named(name) ? name : undefined,
     ...(attributes.prefix_length === undefined ? { count: Number(size) } : { prefixLength: attributes.prefix_length }),
   };
