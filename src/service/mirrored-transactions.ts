@@ -1,20 +1,26 @@
+import { PoolError } from '../errors.ts';
 import { decideMirror } from '../plan/renumbering/addresses.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
+import { ownerOf } from '../pool/allocation.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
+import { storedOwner } from '../pool/spelling.ts';
 import type { Affected, Decide } from './decision.ts';
 import type { Scope } from './scope.ts';
 import { Transactions, type TransactionsOptions } from './transactions.ts';
+import type { Visibility } from './visibility.ts';
 
 /** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
 export class MirroredTransactions extends Transactions {
   readonly #pool: Pool;
+  readonly #visibility: Visibility;
   readonly #partners: RenumberingTable['partners'];
 
   constructor(options: TransactionsOptions, { partners }: RenumberingTable) {
     super(options);
     this.#pool = options.pool;
+    this.#visibility = options.visibility;
     this.#partners = partners;
   }
 
@@ -25,7 +31,9 @@ export class MirroredTransactions extends Transactions {
       () => this.#withPartners((own = affected())),
       (origin, hold) => {
         const decision = decide(origin, hold, own);
-        return this.#partners.size === 0 ? decision : { ...decision, events: this.#mirrored(decision.events, origin) };
+        if (this.#partners.size === 0) return decision;
+        for (const event of decision.events) this.#refuseOtherHost(scope, event);
+        return { ...decision, events: this.#mirrored(decision.events, origin) };
       },
     );
   }
@@ -42,6 +50,16 @@ export class MirroredTransactions extends Transactions {
         if (owner.startsWith(`${id}\0`)) owners.add(partner.id + owner.slice(id.length));
     }
     return { networks: [...networks], owners: [...owners] };
+  }
+
+  /** Whoever has one address of a VM controls the other, so a host must not get one for a VM that runs elsewhere. */
+  #refuseOtherHost(scope: Scope, event: PoolEvent): void {
+    if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return;
+    const partner = this.#partnerOf(event.network);
+    const other = partner?.byOwner(storedOwner(partner, ownerOf(event)));
+    if (!other || this.#visibility.visible(scope, other)) return;
+    const text = 'Somebody else has an address for this VM: its host must hand it over first';
+    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
 
   #mirrored(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {

@@ -162,4 +162,14 @@ describe('a renumbering', () => {
     pass(DAY_MS);
     assert.equal((await get('/ip/vm-1')).body.ip, '10.2.0.2');
   });
+
+  it('does not let a host take the new address of a VM on another host', async () => {
+    let scope: Partial<Scope> = {};
+    const { post } = await start({}, { identify: (request, id) => ({ ...anonymous(request, id), ...scope }) });
+    await post(PATH, { to: 'new' });
+    scope = { host: 'hv-2' };
+    assertError(await post('/allocations', { network: 'new', vm_id: 'vm-1' }), 409, 'host_mismatch', 'vm_id');
+    scope = { host: 'hv-1' };
+    assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-1' })).status, 201);
+  });
 });
