@@ -33,7 +33,7 @@ export class MirroredTransactions extends Transactions {
         const decision = decide(origin, hold, own);
         if (this.#partners.size === 0) return decision;
         for (const event of decision.events) this.#refuseOtherHost(scope, event);
-        return { ...decision, events: this.#mirrored(decision.events, origin) };
+        return { ...decision, events: this.#mirrored(scope, decision.events, origin) };
       },
     );
   }
@@ -62,11 +62,13 @@ export class MirroredTransactions extends Transactions {
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
 
-  #mirrored(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+  #mirrored(scope: Scope, events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     const mirrors = events.flatMap((event) => {
       if (event.type !== 'ip_updated') return [];
       const partner = this.#partnerOf(event.network);
-      return partner ? decideMirror(this.#pool.network(event.network), event, partner, origin) : [];
+      if (!partner) return [];
+      const updates = decideMirror(this.#pool.network(event.network), event, partner, origin);
+      return this.#visibility.canSee(scope, partner) ? updates : updates.map((each) => unshortened(partner, each));
     });
     if (mirrors.length === 0) return events;
     const changed = new Set(events.map(addressOf)); // a request may name both networks itself
@@ -77,6 +79,15 @@ export class MirroredTransactions extends Transactions {
     const id = this.#partners.get(network);
     return id === undefined ? undefined : this.#pool.find(id);
   }
+}
+
+/** An update that does not shorten the lease: that would free an address which the caller may not release. */
+function unshortened(network: Network, event: PoolEvent): PoolEvent {
+  if (event.type !== 'ip_updated') return event;
+  const { expires_at: requested = Infinity, ttl: _, ...rest } = event;
+  const { expires_at, ttl } = network.byOwner(event)?.attributes ?? {};
+  if (requested >= (expires_at ?? Infinity)) return event;
+  return { ...rest, ...(expires_at !== undefined && { expires_at }), ...(ttl !== undefined && { ttl }) };
 }
 
 function addressOf(event: PoolEvent): string {

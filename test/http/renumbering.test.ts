@@ -172,4 +172,20 @@ describe('a renumbering', () => {
     scope = { host: 'hv-1' };
     assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-1' })).status, 201);
   });
+
+  it('lets a token extend a lease in the network that it does not see, but not shorten it', async () => {
+    let scope: Partial<Scope> = {};
+    const { give, post, begin, pass, ips, target } = await start(
+      {},
+      { identify: (request, id) => ({ ...anonymous(request, id), ...scope }) },
+    );
+    await give({ network: 'default', vm_id: 'vm-3', ttl: 60 });
+    await begin();
+    scope = { networks: new Set([target.id]) };
+    await post('/allocations', { network: 'new', vm_id: 'vm-3', ttl: 600 });
+    for (const vm_id of ['vm-1', 'vm-3']) await post('/allocations', { network: 'new', vm_id, ttl: 1 });
+    scope = {};
+    pass(100_000);
+    assert.deepEqual(await ips('?network=default'), ['10.1.0.2', '10.1.0.3', '10.1.0.4']);
+  });
 });
