@@ -44,8 +44,17 @@ export class Forwarding {
     const chain = [named];
     for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next))
       chain.push(next);
-    const own = chain.find((network) => network.byOwner(storedOwner(network, owner)));
-    return own ?? chain.find(({ settings }) => !settings.drain) ?? named;
+    return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
+  }
+
+  /** The first of some networks in which an owner has an address. A new address does not count while the old one is among them. */
+  findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
+    const own = networks.filter((network) => network.byOwner(storedOwner(network, owner)));
+    const old = own.find(({ id }) => {
+      const renumbering = this.#renumberings.all.get(id);
+      return renumbering && isUnderWay(renumbering) && renumbering.target === own[0]?.id;
+    });
+    return old ?? own[0];
   }
 
   /** Releases the new address that a VM holds beside an old one, if there is one: for a VM that is gone. */

@@ -44,7 +44,11 @@ export class Selection {
     };
     try {
       const result = await transactions.commit(scope, affected, (origin, _hold, { parts }) => {
-        const own = parts.find((part) => part.network.byOwner(part.request.owner));
+        const current = forwarding.findCurrent(
+          parts.map(({ network }) => network),
+          request.owner,
+        );
+        const own = parts.find(({ network }) => network === current);
         let refusal: PoolError | undefined;
         for (const part of own ? [own] : parts) {
           try {

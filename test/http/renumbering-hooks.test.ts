@@ -67,4 +67,24 @@ describe('a hook that names a renumbered network', () => {
     await move('third', 'default');
     assert.match(await hook('vm-1'), /^10\.1\./);
   });
+
+  it('keeps the old address if its selector also matches a new network that sorts first', async () => {
+    const { add, patch, begin, post } = await start();
+    await patch('/networks/default', { site: 'ams1' });
+    await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
+    assert.equal((await post('/allocations', { vm_id: 'vm-1', select: { site: 'ams1' } })).body.ip, '10.1.0.2');
+  });
+
+  it('keeps the current address of a VM that is renumbered back, and releases both', async () => {
+    const { begin, confirm, post, work, hook, remove, ipsOf } = await start();
+    await begin();
+    await confirm('vm-1');
+    await post(`${PATH}/abort`);
+    await work();
+    await post('/networks/new/renumbering', { to: 'default' });
+    assert.equal((await work('/networks/new/renumbering')).both, 1);
+    assert.equal(await hook('vm-1'), '10.2.0.2');
+    await remove('/ip/release/vm-1');
+    assert.deepEqual(await ipsOf('vm-1'), []);
+  });
 });
