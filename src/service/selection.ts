@@ -38,16 +38,14 @@ export class Selection {
   async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
     const { pool, transactions, forwarding, random } = this.#options;
     const affected = () => {
-      const networks = this.#matching(scope, selector, request);
-      const parts = networks.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
+      const matching = this.#matching(scope, selector, request);
+      const parts = matching.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
+      const networks = [...new Set(parts.map(({ network }) => network))]; // a renumbering may forward to others
       return { networks, owners: [...new Set(parts.flatMap((part) => subjectsOf([part])))], parts };
     };
     try {
-      const result = await transactions.commit(scope, affected, (origin, _hold, { parts }) => {
-        const current = forwarding.findCurrent(
-          parts.map(({ network }) => network),
-          request.owner,
-        );
+      const result = await transactions.commit(scope, affected, (origin, _hold, { networks, parts }) => {
+        const current = forwarding.findCurrent(networks, request.owner);
         const own = parts.find(({ network }) => network === current);
         let refusal: PoolError | undefined;
         for (const part of own ? [own] : parts) {

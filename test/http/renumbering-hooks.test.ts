@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { DualAllocation } from '../../src/api/schema.ts';
 import { assertError } from '../support/error-response.ts';
 import { PATH, startRenumberable as start } from '../support/renumbering.ts';
+import { requestOf, SCOPE } from '../support/service.ts';
 
 describe('a hook that names a renumbered network', () => {
   it('gets the old address until the VM has moved, and the new one until the renumbering is deleted', async () => {
@@ -86,5 +87,14 @@ describe('a hook that names a renumbered network', () => {
     assert.equal(await hook('vm-1'), '10.2.0.2');
     await remove('/ip/release/vm-1');
     assert.deepEqual(await ipsOf('vm-1'), []);
+  });
+
+  it('stays within the quota of a new network that its selector does not match', async () => {
+    const { patch, begin, confirm, selection, ips } = await start({ max_addresses: 3 });
+    await patch('/networks/default', { site: 'ams1' });
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await Promise.allSettled(['a', 'b'].map((vm) => selection.allocate(SCOPE, { site: 'ams1' }, requestOf(vm))));
+    assert.equal((await ips('?network=new')).length, 3);
   });
 });
