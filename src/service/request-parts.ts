@@ -10,7 +10,7 @@ import type { Scope } from './scope.ts';
 // Several requests for addresses that succeed or fail together.
 
 /**
- * One for each request. Two requests share a part if a renumbering forwards one to the network that the other names.
+ * One for each request. Two requests share a part if they name different networks, and renumberings lead them to the same one.
  *
  * @param field of the body that says how many there are; the error names it if there are more than a network can ever have
  * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
@@ -31,8 +31,13 @@ export function partsOf(
   if (parts.length === 1) return parts;
   refuseImpossible(parts, field);
   if (!parts.some(({ isForwarded }) => isForwarded)) return parts;
-  const direct = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
-  return parts.map((part) => (part.isForwarded ? (direct.get(part.subject) ?? part) : part));
+  const shared = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
+  return parts.map((part) => {
+    if (!part.isForwarded || part.subject === undefined) return part;
+    const first = shared.get(part.subject) ?? part;
+    shared.set(part.subject, first);
+    return first.request.network === part.request.network ? part : first;
+  });
 }
 
 /** Refuses parts that a network can never have together, because each needs an address of its own. */

@@ -97,4 +97,20 @@ describe('a hook that names a renumbered network', () => {
     await Promise.allSettled(['a', 'b'].map((vm) => selection.allocate(SCOPE, { site: 'ams1' }, requestOf(vm))));
     assert.equal((await ips('?network=new')).length, 3);
   });
+
+  it('may name two networks that are forwarded to the same one', async () => {
+    const { add, begin, confirm, post } = await start();
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await post('/networks/new/renumbering', { to: (await add('10.3.0.0/24')).id });
+    const { status, body } = await post<DualAllocation>('/ip/allocate', {
+      vm_id: 'vm-3',
+      networks: ['default', 'new'],
+    });
+    assert.ok(status < 300, JSON.stringify(body));
+    assert.deepEqual(
+      body.addresses.map(({ ip }) => ip),
+      ['10.3.0.1', '10.3.0.1'],
+    );
+  });
 });
