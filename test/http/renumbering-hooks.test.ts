@@ -113,4 +113,18 @@ describe('a hook that names a renumbered network', () => {
       ['10.3.0.1', '10.3.0.1'],
     );
   });
+
+  it('restarts the grace period of both addresses of a VM that was missing', async () => {
+    const { begin, post, hook, pass, ipsOf } = await start();
+    const reconcile = async () => {
+      const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });
+      assert.equal(status, 200, text);
+    };
+    await begin();
+    await reconcile();
+    await hook('vm-1');
+    pass(86_400_000);
+    await reconcile();
+    assert.deepEqual(await ipsOf('vm-1'), ['10.1.0.2', '10.2.0.2']);
+  });
 });

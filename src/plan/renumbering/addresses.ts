@@ -80,7 +80,9 @@ export function decideMirror(network: Network, event: IpUpdated, other: Network,
   const twin = before && findTwin(other, before);
   if (!twin) return [];
   const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
-  return decideUpdate(other, twin, Object.fromEntries(changed.map((name) => [name, event[name] ?? null])), origin);
+  const spec = Object.fromEntries(changed.map((name) => [name, event[name] ?? null]));
+  const isBack = before.attributes.missing_since !== undefined && event.missing_since === undefined;
+  return decideUpdate(other, twin, isBack ? { ...spec, missing_since: null } : spec, origin);
 }
 
 /**
