@@ -44,6 +44,13 @@ export class TokenTable {
     for (const { token } of this.#byId.values()) yield token;
   }
 
+  /** The ids of the networks to which a token or a tenant is limited. */
+  namedNetworks(): string[] {
+    const ids = [...this].flatMap(({ networks }) => [...(networks ?? [])]);
+    for (const { networks } of this.tenants) ids.push(...networks.map(([id]) => id));
+    return ids;
+  }
+
   byId(id: string): Token | undefined {
     return this.#byId.get(id)?.token;
   }

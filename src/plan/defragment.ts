@@ -15,9 +15,10 @@ const MOST = 16;
 /**
  * Finds the moves with the fewest allocations that double a largest free block of a container, by emptying the other half.
  *
- * @returns none if each such half has a container or an inactive network, or if there is no room for its networks
+ * @param pinned the ids of networks that must stay
+ * @returns none if each such half has a container or a network that cannot move, or if there is no room for its networks
  */
-export function findMoves({ tree }: Pool, container: Container): Move[] {
+export function findMoves({ tree }: Pool, container: Container, pinned: ReadonlySet<string>): Move[] {
   const free = tree.free(container);
   const movesFor = (block: Cidr): Move[] => {
     const half = { ...block, base: block.base ^ sizeOf(block) };
@@ -25,6 +26,7 @@ export function findMoves({ tree }: Pool, container: Container): Move[] {
     for (const child of tree.children(container, half.base)) {
       if (child.cidr.base > lastAddress(half)) break;
       if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MOST) return [];
+      if (pinned.has(child.id) || child.pools) return []; // the new network would lack the pools that requests name
     }
     const cleared = [block];
     for (const gap of free.from(half.base)) {

@@ -16,10 +16,19 @@ export interface PlanStep {
   readonly body?: object;
 }
 
-/** The steps that carry out a recommendation; none if they would be refused now, or if a person has to decide something first. */
-export function stepsOf(pool: Pool, recommendation: Recommendation, origin: Origin): PlanStep[] {
+/**
+ * The steps that carry out a recommendation; none if they would be refused now, or if a person has to decide something first.
+ *
+ * @param pinned the ids of networks that a token, tenant, or renumbering refers to: no other network can take their place
+ */
+export function stepsOf(
+  pool: Pool,
+  recommendation: Recommendation,
+  pinned: ReadonlySet<string>,
+  origin: Origin,
+): PlanStep[] {
   try {
-    return decideSteps(pool, recommendation, origin);
+    return decideSteps(pool, recommendation, pinned, origin);
   } catch (error) {
     if (error instanceof PoolError) return [];
     throw error;
@@ -29,6 +38,7 @@ export function stepsOf(pool: Pool, recommendation: Recommendation, origin: Orig
 function decideSteps(
   pool: Pool,
   { kind, objects, subject = '', block = '' }: Recommendation,
+  pinned: ReadonlySet<string>,
   origin: Origin,
 ): PlanStep[] {
   const [first, second] = objects;
@@ -41,13 +51,14 @@ function decideSteps(
     case 'allocate':
       return second ? [carve(second.id, block, pool.network(id))] : [];
     case 'consolidate': {
+      if (objects.some((each) => pinned.has(each.id))) return [];
       const network = pool.network(id);
       const prefixLength = network.cidr.prefixLength - 1;
       decideMerge(pool, network, { prefixLength }, origin);
       return [post(`Merge ${at} with its neighbor`, id, 'merge', { prefix_length: prefixLength })];
     }
     case 'defragment':
-      return findMoves(pool, pool.tree.container(id)).flatMap(({ network, to: cidr }) => {
+      return findMoves(pool, pool.tree.container(id), pinned).flatMap(({ network, to: cidr }) => {
         const to = formatCidr(cidr);
         return [
           carve(id, to, network),

@@ -1,3 +1,4 @@
+import type { TokenTable } from '../access/token-table.ts';
 import { PoolError } from '../errors.ts';
 import { subjectOf } from '../plan/check/finding.ts';
 import { consolidations, furtherNetwork, type Recommendation, recommendationOf } from '../plan/recommend.ts';
@@ -21,6 +22,7 @@ export { type Recommendation };
 export interface RecommendationsOptions {
   readonly pool: Pool;
   readonly site: Site;
+  readonly tokens: TokenTable;
   readonly renumberings: RenumberingTable;
   readonly checks: Checks;
   readonly changes: SerialChanges;
@@ -41,15 +43,18 @@ export class Recommendations {
 
   /** What nobody has dismissed, the highest score first. @param isAbandoned whether nobody waits for the result any more */
   async list(scope: Scope, isAbandoned = () => false): Promise<(Recommendation & { plan: PlanStep[] })[]> {
+    const { tokens, renumberings } = this.#options;
+    const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
+    const pinned = new Set([...tokens.namedNetworks(), ...forwarded]);
     const planned = [];
     for (const each of await this.#open(scope, isAbandoned)) {
       if (isAbandoned()) break;
-      planned.push({ ...each, plan: await this.#planOf(scope, each) });
+      planned.push({ ...each, plan: await this.#planOf(scope, each, pinned) });
     }
     return planned;
   }
 
-  async #planOf(scope: Scope, recommendation: Recommendation): Promise<PlanStep[]> {
+  async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
     const { pool, renumberings, transactions, visibility } = this.#options;
     const [first] = recommendation.objects;
     // Whether a step is possible depends on the neighbors, so only those who see the whole VRF learn it.
@@ -58,7 +63,11 @@ export class Recommendations {
     await new Promise(setImmediate);
     const container = pool.tree.find(first.id);
     if (container) await this.#findFree(container);
-    return stepsOf(pool, recommendation, { at: transactions.now(), actor: scope.actor, request_id: scope.requestId });
+    return stepsOf(pool, recommendation, pinned, {
+      at: transactions.now(),
+      actor: scope.actor,
+      request_id: scope.requestId,
+    });
   }
 
   async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {

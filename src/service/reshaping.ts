@@ -154,9 +154,7 @@ export class Reshaping {
 
   /** Whoever may use only certain networks would lose addresses, or get those of others. */
   #refuseLimited(ids: readonly string[]): void {
-    const { tokens } = this.#options;
-    const limits = [...tokens].flatMap(({ networks }) => [...(networks ?? [])]);
-    for (const { networks } of tokens.tenants) limits.push(...networks.map(([id]) => id));
+    const limits = this.#options.tokens.namedNetworks();
     const limited = ids.find((id) => limits.includes(id));
     if (limited === undefined) return;
     const text = `A token or a tenant is limited to network ${limited}, and would get other addresses than it has`;

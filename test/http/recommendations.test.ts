@@ -75,4 +75,24 @@ describe('the plan of a recommendation', () => {
     await remove('/networks/10.0.80.0%2F24');
     assert.equal(largest(), 19);
   });
+
+  it('does not merge away a network to which requests are forwarded', async () => {
+    const { add, post, apply, renumberingJob } = await start();
+    for (const cidr of ['10.0.0.0/24', '10.0.1.0/24']) await add(cidr);
+    await post('/networks/default/renumbering', { to: '10.0.1.0/24' });
+    await renumberingJob.run();
+    assert.deepEqual(await apply('consolidate'), []);
+  });
+
+  it('renumbers no network that has pools, or that a tenant or a renumbering names', async () => {
+    const { add, give, patch, post, apply } = await start();
+    for (let third = 16; third < 256; third += 32) {
+      const { id } = await add(`10.0.${third}.0/24`, { name: `n${third}` });
+      if (third > 112) await give({ network: id, vm_id: 'vm-1' });
+    }
+    await patch('/networks/n16', { pools: [{ name: 'vip', range: '10.0.16.8-10.0.16.9' }] });
+    await post('/tenants', { name: 'acme', networks: ['n48'] });
+    await post('/networks/default/renumbering', { to: 'n80' });
+    assert.match((await apply('defragment')).join(), /Renumber 10\.0\.112\.0/);
+  });
 });
