@@ -1,6 +1,6 @@
 import type { TenantTable } from '../access/tenant-table.ts';
 import { PoolError } from '../errors.ts';
-import { decideNewAddress, type Stage, stageOf } from '../plan/renumbering/addresses.ts';
+import { decideNewAddress, findTwin, type Stage, stageOf } from '../plan/renumbering/addresses.ts';
 import {
   decideAborted,
   decideChange,
@@ -72,7 +72,9 @@ export class RenumberingJob {
     const source = pool.find(renumbering.source);
     if (!source) await this.#commit(renumbering, () => NO_STEP);
     else if (renumbering.status === 'aborting') {
-      await this.#inBatches(renumbering, 'both', (current, old, origin) => decideUndo(pool, current, old, origin));
+      await this.#inBatches(renumbering, this.#inStage(renumbering, 'both'), (current, old, origin) =>
+        decideUndo(pool, current, old, origin),
+      );
       await this.#commit(renumbering, (current, origin) => decideAborted(pool, current, origin));
     } else if (renumbering.status === 'running') {
       await this.#allocate(renumbering);
@@ -88,7 +90,7 @@ export class RenumberingJob {
     // Everybody who sees the two networks reads the problem, so it must not count the addresses of others.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
     let problem: string | undefined;
-    await this.#inBatches(renumbering, 'waiting', (current, old, origin, hold) => {
+    await this.#inBatches(renumbering, this.#inStage(renumbering, 'waiting'), (current, old, origin, hold) => {
       const network = pool.network(current.source);
       const events: PoolEvent[] = [];
       for (const allocation of old) {
@@ -113,22 +115,32 @@ export class RenumberingJob {
     const { pool, transactions } = this.#options;
     const isTime = ({ release_at = Infinity }: Renumbering) => release_at <= transactions.now();
     if (!isTime(renumbering)) return;
-    await this.#inBatches(renumbering, 'both', (current, old, origin) =>
+    // A VM that got its new address after the date has had no time to use it.
+    const isDue = (old: Allocation) =>
+      (findTwin(pool.find(renumbering.target), old)?.allocated_at ?? Infinity) < (renumbering.release_at ?? 0);
+    await this.#inBatches(renumbering, isDue, (current, old, origin) =>
       isTime(current) ? decideMoved(pool, current, old, origin) : NO_STEP,
     );
   }
 
-  /** Decides about the old addresses in a stage, until nothing can be done for a whole batch of them. */
-  async #inBatches(renumbering: Renumbering, stage: Stage, decide: DecideBatch): Promise<void> {
+  #inStage({ target }: Renumbering, stage: Stage): (old: Allocation) => boolean {
+    return (old) => stageOf(this.#options.pool.find(target), old) === stage;
+  }
+
+  /** Decides about some of the old addresses, until nothing can be done for a whole batch of them. */
+  async #inBatches(
+    renumbering: Renumbering,
+    isSelected: (old: Allocation) => boolean,
+    decide: DecideBatch,
+  ): Promise<void> {
     const { pool } = this.#options;
     const source = pool.find(renumbering.source);
-    const isInStage = (old: Allocation) => stageOf(pool.find(renumbering.target), old) === stage;
     for await (const slice of source ? slicesOf(source) : []) {
-      for (const found = slice.filter(isInStage); found.length > 0;) {
+      for (const found = slice.filter(isSelected); found.length > 0;) {
         const batch = found.splice(0, BATCH);
         let old = batch;
         const { events } = await this.#commit(renumbering, (current, origin, hold) => {
-          old = batch.flatMap((each) => pool.network(current.source).byOwner(each) ?? []).filter(isInStage);
+          old = batch.flatMap((each) => pool.network(current.source).byOwner(each) ?? []).filter(isSelected);
           return decide(current, old, origin, hold);
         });
         if (events.length === 0 && old.length === BATCH) return;

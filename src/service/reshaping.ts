@@ -2,7 +2,7 @@ import type { TokenTable } from '../access/token-table.ts';
 import { PoolError } from '../errors.ts';
 import { BITS } from '../net/address.ts';
 import { type Cidr, contains } from '../net/cidr.ts';
-import { refuseRenumbering } from '../plan/renumbering/decide.ts';
+import { refuseForwardedTo, refuseRenumbering } from '../plan/renumbering/decide.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import { decideMerge, type MergeSpec } from '../pool/decide/merge.ts';
 import { decideMove } from '../pool/decide/move.ts';
@@ -134,6 +134,7 @@ export class Reshaping {
           const ids = [network.id, ...(events[0].merged ?? [])];
           this.#refuseLimited(ids);
           refuseRenumbering(this.#options.renumberings, ids);
+          refuseForwardedTo(this.#options.renumberings, ids);
         }
         return { events: isDryRun ? [] : events, result };
       },

@@ -79,8 +79,12 @@ describe('a renumbering', () => {
       pass(DAY_MS);
       assert.equal(countsOf(await work()), 'running: 1 waiting, 0 both, 1 moved');
       await patch('/networks/new', lifted);
-      const { status, problem } = await work();
-      assert.deepEqual([status, problem], ['completed', null]);
+      const late = await work();
+      assert.deepEqual(
+        [countsOf(late), late.problem],
+        ['running: 0 waiting, 1 both, 1 moved', null],
+        'vm-2 has had no time to move',
+      );
     });
   }
 
@@ -122,6 +126,15 @@ describe('a renumbering', () => {
     assertError(await post('/networks/empty/renumbering', { to: 'new' }), 409, 'renumbering_conflict');
     assertError(await post('/networks/new/move', { vrf: 'blue' }), 409, 'renumbering_conflict');
     assertError(await remove(PATH), 409, 'renumbering_conflict');
+  });
+
+  it('keeps the new network as it is while requests are forwarded to it', async () => {
+    const { begin, confirm, post, remove } = await start();
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    assertError(await post('/networks/new/move', { vrf: 'blue' }), 409, 'renumbering_conflict');
+    await remove(PATH);
+    assert.equal((await post('/networks/new/move', { vrf: 'blue' })).status, 200);
   });
 
   it('survives the deletion of its new network, and ends with its old one', async () => {

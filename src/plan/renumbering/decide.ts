@@ -111,6 +111,18 @@ export function refuseRenumbering({ partners }: RenumberingTable, ids: readonly 
   throw conflict(id, `Network ${id} is part of a renumbering: complete or abort that first (ippool renumber list)`);
 }
 
+/**
+ * After a split, a merge, or a move, a forwarded request would miss the address of its VM.
+ *
+ * @throws PoolError `renumbering_conflict` when requests are forwarded to one of some networks
+ */
+export function refuseForwardedTo({ all }: RenumberingTable, ids: readonly string[]): void {
+  const id = [...all.values()].find(({ target }) => ids.includes(target))?.target;
+  if (id === undefined) return;
+  const remedy = 'point the hooks at it, and delete the renumbering (ippool renumber list)';
+  throw conflict(id, `A renumbering still forwards requests to network ${id}: ${remedy}`);
+}
+
 /** A typo in the year would release every old address at once. @throws PoolError `invalid_request` */
 export function refusePast(release_at: number | undefined, { at }: Origin): void {
   if (release_at === undefined || release_at > at) return;
