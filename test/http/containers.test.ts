@@ -77,6 +77,22 @@ describe('containers', () => {
     for (const limit of [1, 3, 100]) assert.deepEqual(await pages(limit), all);
   });
 
+  it('hold nothing of another VRF in the tree of a tenant', async () => {
+    const limit: { tenant?: string } = {};
+    const { add, post, get } = await startSite({
+      identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
+    });
+    await post('/tenants', { name: 'acme', vrfs: ['blue', 'green'] });
+    await add('10.0.0.0/8', { vrf: 'blue', kind: 'container' });
+    await add('10.1.0.0/24', { vrf: 'green' });
+    limit.tenant = 'acme';
+    const { body } = await get<ListedNetwork[]>('/networks?tree=true');
+    assert.deepEqual(
+      body.map(({ parent }) => parent),
+      [null, null],
+    );
+  });
+
   it('have children by id, name, and CIDR', async () => {
     const { get, linesOf, whole } = await startTree();
     for (const name of [whole.id, 'all', '10.0.0.0%2F8']) {
