@@ -1,3 +1,4 @@
+import { Mutex } from 'async-mutex';
 import { type SavedPlan, MOST_PLANS, type PlanTable } from '../plan/plan-table.ts';
 import { decideApply } from '../plan/apply.ts';
 import { PoolError } from '../errors.ts';
@@ -26,6 +27,8 @@ export interface PlanRequest extends PlanSpec {
 /** Plans networks: finds room for them, keeps that as a plan, and adds them later, all or none. */
 export class Plans {
   readonly #options: PlansOptions;
+  /** Applying a plan bypasses {@link SerialChanges}, and must not overlap with rebasing or discarding it. */
+  readonly #mutex = new Mutex();
 
   constructor(options: PlansOptions) {
     this.#options = options;
@@ -65,7 +68,8 @@ export class Plans {
   async rebase(scope: Scope, id: string, read: (request: object) => PlanRequest): Promise<SavedPlan> {
     await this.#options.transactions.latest();
     const { set } = this.#require(scope, id);
-    await this.#set(scope, read(set.request), id, () => refuseApplied(this.#require(scope, id)));
+    const check = () => refuseApplied(this.#require(scope, id));
+    await this.#mutex.runExclusive(() => this.#set(scope, read(set.request), id, check));
     return this.#require(scope, id);
   }
 
@@ -77,26 +81,30 @@ export class Plans {
   async apply(scope: Scope, id: string): Promise<SavedPlan> {
     const { pool, transactions, visibility } = this.#options;
     await transactions.latest();
-    await transactions.commitAlone(
-      scope,
-      () => '',
-      (origin) => {
-        const { set, applied } = this.#require(scope, id);
-        if (applied || set.blocks.length === 0) return { events: [], result: undefined };
-        visibility.requireVrf(scope, set.vrf);
-        const events = decideApply(pool, set, origin);
-        return { events, also: [{ type: 'plan_applied', plan: id, ...origin }], result: undefined };
-      },
+    await this.#mutex.runExclusive(() =>
+      transactions.commitAlone(
+        scope,
+        () => '',
+        (origin) => {
+          const { set, applied } = this.#require(scope, id);
+          if (applied || set.blocks.length === 0) return { events: [], result: undefined };
+          visibility.requireVrf(scope, set.vrf);
+          const events = decideApply(pool, set, origin);
+          return { events, also: [{ type: 'plan_applied', plan: id, ...origin }], result: undefined };
+        },
+      ),
     );
     return this.#require(scope, id);
   }
 
   /** What it has added stays. @throws PoolError `plan_not_found` */
   async discard(scope: Scope, id: string): Promise<void> {
-    await this.#options.changes.run(scope, (origin) => {
-      this.#require(scope, id);
-      return [{ type: 'plan_discarded', plan: id, ...origin }];
-    });
+    await this.#mutex.runExclusive(() =>
+      this.#options.changes.run(scope, (origin) => {
+        this.#require(scope, id);
+        return [{ type: 'plan_discarded', plan: id, ...origin }];
+      }),
+    );
   }
 
   async #set(

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import type { AuditEntry } from '../../src/api/history.ts';
 import type { Network } from '../../src/api/networks.ts';
 import type { SavedPlan, ListedPlan } from '../../src/api/plans.ts';
 import { MOST_PLANS } from '../../src/plan/plan-table.ts';
 import { anonymous } from '../../src/http/access.ts';
 import type { Scope } from '../../src/service/scope.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
 import { assertError } from '../support/error-response.ts';
+import { SCOPE } from '../support/service.ts';
 import { startSite } from '../support/site.ts';
 
 async function start(options: Parameters<typeof startSite>[0] = {}) {
@@ -68,6 +71,25 @@ describe('a plan that is kept', () => {
     const third = await keep([{ prefix_length: 25 }]);
     assert.equal((await remove('/networks/site')).status, 204);
     assertError(await post(`/plans/${third.id}/apply`), 409, 'plan_outdated');
+  });
+
+  it('cannot be rebased while it is being applied', async (t) => {
+    const store = new MemoryStore();
+    const { keep, plans } = await start({ store });
+    const { id } = await keep([{ prefix_length: 24 }]);
+    const commit = store.commit.bind(store);
+    const slowCommit: typeof commit = (events) => setImmediate().then(() => commit(events));
+    t.mock.method(store, 'commit', slowCommit);
+    const applied = plans.apply(SCOPE, id);
+    await setImmediate();
+    const rebased = plans.rebase(SCOPE, id, (request) => ({
+      request,
+      container: 'site',
+      strategy: 'size',
+      wanted: [],
+    }));
+    await assert.rejects(rebased, { code: 'plan_outdated' });
+    assert.deepEqual(await plans.get(SCOPE, id), await applied);
   });
 
   it('adds containers with what lies in them, also where there was none', async () => {
