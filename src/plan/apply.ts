@@ -20,7 +20,8 @@ export function decideApply(pool: Pool, plan: PlanSet, origin: Origin): PoolEven
   const isFree = (cidr: Cidr) =>
     container
       ? pool.tree.free(container).has(cidr)
-      : !(pool.tree.at(cidr, vrf) ?? pool.tree.within(cidr, vrf) ?? pool.overlapping(cidr, vrf));
+      : !(pool.tree.at(cidr, vrf) ?? pool.tree.within(cidr, vrf) ?? pool.overlapping(cidr, vrf)) &&
+        !pool.tree.parent({ kind: 'container', vrf, cidr })?.settings.drain;
   return blocks.map(({ parent, added }) => {
     const cidr = parseCidr(added.cidr);
     // What lies in a container of the plan is free if that is.

@@ -103,6 +103,13 @@ describe('a plan that is kept', () => {
     assert.equal((await get<Network>('/networks/us-web')).body.region, 'us');
   });
 
+  it('adds nothing to space that has been blocked since', async () => {
+    const { keep, post, add } = await start();
+    const { id } = await keep([{ prefix_length: 24 }], { container: '10.64.0.0/16' });
+    await add('10.64.0.0/12', { kind: 'container', status: 'blocked' });
+    assertError(await post(`/plans/${id}/apply`), 409, 'plan_outdated');
+  });
+
   it('is listed, and discarded', async () => {
     const { keep, get, remove } = await start();
     const { id } = await keep([{ min_hosts: 5 }], { name: 'small', description: 'For the lab' });
