@@ -64,11 +64,15 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
     for (let day = 0; day <= HORIZON_DAYS; day++) if (isReached(at(day))) return day;
     return Infinity;
   };
-  const reaches = (level: number) => ({
-    earliest: firstDay(({ high }) => high >= level),
-    expected: firstDay(({ allocated }) => allocated >= level),
-    latest: firstDay(({ low }) => low >= level),
-  });
+  const reaches = (level: number): Reached => {
+    // Weekly medians take days to notice a jump.
+    if ((levels.at(-1) ?? 0) >= level) return { earliest: 0, expected: 0, latest: 0 };
+    return {
+      earliest: firstDay(({ high }) => high >= level),
+      expected: firstDay(({ allocated }) => allocated >= level),
+      latest: firstDay(({ low }) => low >= level),
+    };
+  };
   return { growth, at, reaches };
 }
 

@@ -29,6 +29,11 @@ describe('forecast', () => {
     assert.deepEqual(flat?.reaches(11), { earliest: Infinity, expected: Infinity, latest: Infinity });
   });
 
+  it('says that a level is reached already, even if the trend ignores the jump to it', () => {
+    const jumped = forecast([...Array.from({ length: 60 }, () => 10), 250, 250]);
+    assert.deepEqual(jumped?.reaches(250), { earliest: 0, expected: 0, latest: 0 });
+  });
+
   it('needs two weeks', () => {
     const levels = Array.from({ length: LEAST_DAYS }, (_, day) => day);
     assert.equal(forecast(levels.slice(1)), undefined);
