@@ -124,11 +124,8 @@ export class Jobs {
           expiring_soon: sum(({ expiring }) => expiring),
         };
       }
-      case 'ip_conflicts': {
-        const { conflicts } = await verification.run(scope);
-        const count = (wanted: string) => conflicts.filter(({ severity }) => severity === wanted).length;
-        return { high: count('high'), medium: count('medium'), low: count('low') };
-      }
+      case 'ip_conflicts':
+        return (await verification.run(scope)).bySeverity;
     }
   }
 

@@ -41,6 +41,7 @@ export interface Verified {
   readonly conflicts: readonly Conflict[];
   /** How many there are. */
   readonly count: number;
+  readonly bySeverity: Readonly<Record<Conflict['severity'], number>>;
   readonly networks: number;
   readonly allocations: number;
   /** Allocations that were compared with the history. */
@@ -82,9 +83,9 @@ export class Verification {
     transactions.local();
     const networks = visibility.networks(scope);
     const found = new Map<ConflictKind, Conflict[]>();
-    let count = 0;
+    const bySeverity = { high: 0, medium: 0, low: 0 };
     const add = (kind: ConflictKind, object: Subject | undefined, problem: string) => {
-      count++;
+      bySeverity[CONFLICT_SEVERITIES[kind]]++;
       const known = found.get(kind) ?? [];
       found.set(kind, known);
       if (known.length < MOST_CONFLICTS)
@@ -110,7 +111,9 @@ export class Verification {
     const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
     if (replicas && replicas.different > 0)
       add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
-    return { conflicts: [...found.values()].flat(), count, networks: networks.length, allocations, compared, replicas };
+    const conflicts = [...found.values()].flat();
+    const count = bySeverity.high + bySeverity.medium + bySeverity.low;
+    return { conflicts, count, bySeverity, networks: networks.length, allocations, compared, replicas };
   }
 
   #checkNetwork(network: Network, add: Add): void {

@@ -78,6 +78,12 @@ describe('jobs', () => {
     assert.deepEqual([...restored.site.jobs], [...family.site.jobs]);
   });
 
+  it('count all conflicts, including those that are not listed', async () => {
+    const app = await createTestApp();
+    app.pool.network('default').free.delete(10n, 159n);
+    assert.deepEqual((await app.jobs.run(SCOPE, 'ip_conflicts', true)).counts, { high: 0, medium: 150, low: 0 });
+  });
+
   it('change nothing in a dry run, and say what they came to', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 60 }));

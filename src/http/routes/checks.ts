@@ -27,7 +27,8 @@ export function checkHandlers({ checks, recommendations, verification }: UseCase
     },
 
     'GET /api/v1/verify': async (ctx) => {
-      const { conflicts, replicas = null, ...counts } = await verification.run(scopeOf(ctx), () => ctx.res.destroyed);
+      const verified = await verification.run(scopeOf(ctx), () => ctx.res.destroyed);
+      const { conflicts, replicas = null, bySeverity: _, ...counts } = verified;
       const all = conflicts.map(({ object = null, ...conflict }) => ({ ...conflict, object }));
       respondJson(ctx, 200, { conflicts: all, ...counts, replicas });
     },
