@@ -95,9 +95,9 @@ export class Jobs {
     for (const job of JOB_NAMES) {
       const due = this.#due.get(job);
       if (due !== undefined && due > now) continue;
+      const [begun] = due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(site, job, due, at));
+      // Not earlier: if the store fails, the job stays due.
       this.#due.set(job, schedules?.get(job)?.next(now));
-      if (due === undefined) continue;
-      const [begun] = await changes.run(SELF, ({ at }) => decideBeginJob(site, job, due, at));
       if (begun) await this.run(SELF, job, false);
     }
   }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { scheduleOf } from '../../src/config/schedule.ts';
+import { PoolError } from '../../src/errors.ts';
 import { DEFAULT_SCHEDULES, JOB_NAMES, Jobs, type JobsOptions } from '../../src/service/jobs.ts';
 import type { JobEvent } from '../../src/site/events.ts';
 import { SiteFamily } from '../../src/site/family.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
 import { createTestApp } from '../support/app.ts';
 import { requestOf, SCOPE } from '../support/service.ts';
 
@@ -82,6 +84,17 @@ describe('jobs', () => {
     const app = await createTestApp();
     app.pool.network('default').free.delete(10n, 159n);
     assert.deepEqual((await app.jobs.run(SCOPE, 'ip_conflicts', true)).counts, { high: 0, medium: 150, low: 0 });
+  });
+
+  it('stay due if the store refuses to record their start', async (t) => {
+    const store = new MemoryStore();
+    const { jobs, pass } = await createTestApp({ store, schedules: SCHEDULES });
+    await jobs.runDue();
+    pass(HOUR_MS);
+    t.mock.method(store, 'commit', () => Promise.reject(new PoolError('store_unavailable', 'away')), { times: 1 });
+    await assert.rejects(jobs.runDue(), { code: 'store_unavailable' });
+    await jobs.runDue();
+    assert.equal(jobs.list(SCOPE)[0]?.last?.job, 'expired_allocations');
   });
 
   it('change nothing in a dry run, and say what they came to', async () => {

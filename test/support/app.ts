@@ -47,6 +47,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
+  readonly schedules?: UseCasesOptions['schedules'];
   /** The cluster that this node belongs to; absent: a single node. */
   readonly cluster?: Cluster;
   /** `any`: as on a Unix socket. */
@@ -106,6 +107,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     atOnce,
     keepDeletedMs,
     checks,
+    schedules,
     webhookAllow = [],
     apis = [],
     revisions,
@@ -146,6 +148,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     atOnce,
     keepDeletedMs,
     checks,
+    schedules,
   });
   const health = new Health(store, now);
   health.phase = 'ready';
