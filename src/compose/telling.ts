@@ -41,7 +41,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
     void clusterLog?.look().catch((err: unknown) => log.debug({ err }, 'the cluster is not known now'));
   const work = () => {
     if (store.health().writable)
-      void jobs.runDue().catch((err: unknown) => log.debug({ err }, 'the background jobs wait for the store'));
+      void jobs.runDue().catch((err: unknown) => log.warn({ err }, 'a background job has failed'));
   };
   const renumber = () => {
     // Any node could, but they would only conflict with each other.

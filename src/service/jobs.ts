@@ -74,18 +74,22 @@ export class Jobs {
   /** Runs a job now. @throws PoolError `forbidden` as {@link list} */
   async run(scope: Scope, job: JobName, isDryRun: boolean): Promise<JobFinished> {
     requireAll(scope);
-    const { changes } = this.#options;
-    let outcome: Pick<JobFinished, 'counts' | 'reason'>;
+    const finish = async (outcome: Pick<JobFinished, 'counts' | 'reason'>) => {
+      const [finished] = await this.#options.changes.run(scope, (origin): JobFinished[] => [
+        { type: 'job_finished', job, ...(isDryRun && { dry_run: true }), ...outcome, ...origin },
+      ]);
+      if (!finished) throw new PoolError('internal', 'A job without an outcome');
+      return finished;
+    };
+    let counts: Counts;
     try {
-      outcome = { counts: await this.#work(scope, job, isDryRun) };
+      counts = await this.#work(scope, job, isDryRun);
     } catch (error) {
-      outcome = { counts: {}, reason: error instanceof PoolError ? error.message : 'internal error' };
+      if (error instanceof PoolError) return finish({ counts: {}, reason: error.message });
+      await finish({ counts: {}, reason: 'internal error' });
+      throw error; // the caller logs it
     }
-    const [finished] = await changes.run(scope, (origin): JobFinished[] => [
-      { type: 'job_finished', job, ...(isDryRun && { dry_run: true }), ...outcome, ...origin },
-    ]);
-    if (!finished) throw new PoolError('internal', 'A job without an outcome');
-    return finished;
+    return finish({ counts });
   }
 
   /** Runs the jobs whose time has come since the last call, unless another node does. What nobody was there for is not made up for. */

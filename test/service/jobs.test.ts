@@ -97,6 +97,13 @@ describe('jobs', () => {
     assert.equal(jobs.list(SCOPE)[0]?.last?.job, 'expired_allocations');
   });
 
+  it('record an unexpected error, and pass it on to be logged', async (t) => {
+    const { jobs, reports, site } = await createTestApp();
+    t.mock.method(reports, 'utilization', () => Promise.reject(new TypeError('a bug')));
+    await assert.rejects(jobs.run(SCOPE, 'utilization_report', true), TypeError);
+    assert.equal(site.jobs.get('utilization_report')?.finished?.reason, 'internal error');
+  });
+
   it('change nothing in a dry run, and say what they came to', async () => {
     const app = await createTestApp({ cidr: '10.0.0.0/24' });
     await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 60 }));
