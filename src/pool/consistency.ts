@@ -4,7 +4,7 @@ import type { Network } from './network.ts';
 
 /** Addresses about which two parts of the state say different things. */
 export interface Inconsistency {
-  /** `double`: others may get what somebody has. `lost`: nobody has it, and nobody gets it. */
+  /** `double`: others may get what somebody has. `lost`: it will never become free. */
   readonly kind: 'double' | 'lost';
   readonly first: bigint;
   readonly last: bigint;
@@ -46,7 +46,10 @@ function checkIndexes(network: Network, allocation: Allocation): Inconsistency |
   if (attributes.mac !== undefined && !network.byMac(attributes.mac).some(isThis))
     return place('is allocated with a MAC that does not lead to it');
   const free = network.free.next(first);
-  return free !== undefined && free <= last ? place('is allocated and free') : undefined;
+  if (free !== undefined && free <= last) return place('is allocated and free');
+  // A heap cannot be searched cheaply, so a missing lease shows only once it should be the next to expire.
+  const isMissing = attributes.expires_at !== undefined && attributes.expires_at < (network.leases.next ?? Infinity);
+  return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that will never be released' } : undefined;
 }
 
 /** What is known about an offset, and up to where the same holds. */

@@ -64,6 +64,15 @@ describe('verification.run', () => {
     ]);
   });
 
+  it('finds a lease that would never expire', async (t) => {
+    const app = await start();
+    await app.allocations.allocate(SCOPE, requestOf('sound', { ttl: 120 }));
+    t.mock.method(app.pool.network('default').leases, 'change', () => undefined);
+    await app.allocations.allocate(SCOPE, requestOf('lost', { ttl: 60 }));
+    const lost = await app.listing.get(SCOPE, { network: 'default', owner: { vm_id: 'lost', nic: '' } });
+    assert.deepEqual(await found(app), [`lost_address ${ipOf(lost)}`]);
+  });
+
   it('finds an allocation that the history does not know', async () => {
     const app = await start();
     const located = await app.listing.get(SCOPE, { network: 'default', owner: { vm_id: 'vm-0', nic: '' } });
