@@ -71,7 +71,7 @@ export async function stateOf(session: Session, schema: string): Promise<SchemaS
  * Brings the schema to the version of this build, each step in a transaction of its own. Of several nodes that start
  * together, one does it.
  *
- * @throws PoolError `data_mismatch` when a later build, which this one cannot read, has changed it
+ * @throws PoolError `data_mismatch` when a later build, which this one cannot read, has changed it; or when the role may not change it
  */
 export async function migrate(session: Session, schema: string, application: string): Promise<SchemaState> {
   for (;;) {
@@ -86,6 +86,7 @@ export async function migrate(session: Session, schema: string, application: str
       await session.query('ROLLBACK', TIMEOUT_MS);
       continue;
     }
+    if (number > 1) await becomeOwner(session, schema, before);
     const [schemas] = await session.query(`SELECT FROM pg_namespace WHERE nspname = ${literal(schema)}`, TIMEOUT_MS);
     // Where an administrator has made it, the role may have no right to.
     const first = `${schemas?.rowCount === 0 ? `CREATE SCHEMA ${place};` : ''}
@@ -100,6 +101,18 @@ export async function migrate(session: Session, schema: string, application: str
       TIMEOUT_MS,
     );
   }
+}
+
+/** Until the transaction ends. The functions run with the rights of the owner, and could not write to the tables of another role. */
+async function becomeOwner(session: Session, schema: string, { version }: SchemaState): Promise<void> {
+  const [found] = await session.query(
+    `SELECT set_config('role', tableowner, true) FROM pg_tables
+     WHERE schemaname = ${literal(schema)} AND tablename = 'schema_info' AND pg_has_role(tableowner, 'MEMBER')`,
+    TIMEOUT_MS,
+  );
+  if (found?.rowCount === 1) return;
+  await session.query('ROLLBACK', TIMEOUT_MS);
+  throw outdated(schema, version);
 }
 
 /** Permits a role to serve, and no more: it can neither change a table nor the schema. Repeat it after a migration. */
@@ -135,9 +148,12 @@ export async function stamp(session: Session, schema: string, application: strin
 export function refuseOther(state: SchemaState, schema: string): void {
   refuseUnknown(state, schema);
   if (state.version >= NEWEST) return;
-  if (state.version === 0) throw noSchema(schema);
-  const text = `The schema ${schema} has version ${state.version}, and this ippool needs ${NEWEST}: run ippool db migrate`;
-  throw new PoolError('data_mismatch', text, { version: state.version });
+  throw state.version === 0 ? noSchema(schema) : outdated(schema, state.version);
+}
+
+function outdated(schema: string, version: number): PoolError {
+  const text = `The schema ${schema} has version ${version}, and this ippool needs ${NEWEST}: run ippool db migrate as the owner of its tables`;
+  return new PoolError('data_mismatch', text, { version });
 }
 
 function noSchema(schema: string): PoolError {

@@ -2,19 +2,28 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { Pool } from '../../../src/pool/pool.ts';
+import { Servers } from '../../../src/store/postgres/connection.ts';
+import { migrate } from '../../../src/store/postgres/migration.ts';
 import { familiesOf } from '../../support/families.ts';
 import { missingPostgres } from '../../support/postgres-programs.ts';
 import { Site } from './site.ts';
 
 describe('a database with step 1 of the schema', { skip: missingPostgres() }, () => {
   let site: Site;
+  /** The attempt of a role that may only serve. */
+  let unprivileged: Promise<unknown>;
   const rows = async (text: string) => (await site.postgres.sql(text)).map((row) => Object.values(row).join(' '));
 
   before(async () => {
     site = await Site.start();
+    await site.postgres.sql('CREATE ROLE owner; CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO owner');
     const dump = readFileSync(new URL('fixture-1.sql', import.meta.url), 'utf8');
     // PostgreSQL 13 has no multiranges, and later versions choose the same names by themselves.
-    await site.postgres.sql(dump.replaceAll(/,\s+multirange_type_name = [\w.]+/g, ''));
+    await site.postgres.sql(`SET ROLE owner; ${dump.replaceAll(/,\s+multirange_type_name = [\w.]+/g, '')}`);
+    await site.postgres.sql('GRANT USAGE ON SCHEMA ippool TO app; GRANT SELECT ON ippool.schema_info TO app');
+    const session = await new Servers(site.postgres.url.replace('postgres@', 'app@')).connect(60_000);
+    unprivileged = migrate(session, 'ippool', 'test').finally(() => session.destroy());
+    await Promise.allSettled([unprivileged]);
     for (const engine of [site.engine('ippool'), site.engine('fresh')])
       await engine.open().finally(() => engine.close());
   });
@@ -66,6 +75,14 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
           WHERE table_schema = '${schema}' AND table_name NOT LIKE 'history\_%'
         UNION SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = '${schema}'::regnamespace ORDER BY 1, 2`);
     assert.deepEqual(await shapeOf('ippool'), await shapeOf('fresh'));
+  });
+
+  it('tells a node that may not upgrade it what to run', async () => {
+    await assert.rejects(unprivileged, { code: 'data_mismatch', message: /ippool db migrate/ });
+  });
+
+  it('keeps one owner for all tables when a superuser upgrades it', async () => {
+    assert.deepEqual(await rows("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'ippool'"), ['owner']);
   });
 
   it('has the checksums that were released: a change of the SQL needs a new step', async () => {
