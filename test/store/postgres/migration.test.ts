@@ -69,10 +69,14 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
     assert.deepEqual(await rows(`${added}; SELECT status FROM network WHERE id = 'old'`), ['deprecated']);
   });
 
-  it('ends up with the columns and functions of a new database', async () => {
+  it('ends up with the columns, indexes, constraints, and functions of a new database', async () => {
     const shapeOf = (schema: string) =>
       rows(String.raw`SELECT table_name || '.' || column_name AS name, data_type || is_nullable FROM information_schema.columns
           WHERE table_schema = '${schema}' AND table_name NOT LIKE 'history\_%'
+        UNION SELECT indexname, replace(indexdef, '${schema}.', '') FROM pg_indexes
+          WHERE schemaname = '${schema}' AND tablename NOT LIKE 'history\_%'
+        UNION SELECT conname, replace(pg_get_constraintdef(oid), '${schema}.', '') FROM pg_constraint
+          WHERE connamespace = '${schema}'::regnamespace AND contype <> 'n'
         UNION SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = '${schema}'::regnamespace ORDER BY 1, 2`);
     assert.deepEqual(await shapeOf('ippool'), await shapeOf('fresh'));
   });
