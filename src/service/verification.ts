@@ -149,8 +149,8 @@ export class Verification {
 
   async #contradiction(network: Network, { offset, allocated_at, vm_id }: Allocation): Promise<string | undefined> {
     const types = ['ip_allocated', 'ip_released', 'ip_adopted'];
-    const { vrf } = network;
-    for await (const { event } of this.#options.history.search({ ip: network.ipAt(offset), vrf, types })) {
+    const { id } = network; // the history then skips the records of other networks
+    for await (const { event } of this.#options.history.search({ ip: network.ipAt(offset), network: id, types })) {
       const now = network.byOffset(offset);
       const isSame = now?.allocated_at === allocated_at && isSameVm(now.vm_id, vm_id);
       // What came before the network in its present form may be about another one.
