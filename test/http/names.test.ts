@@ -50,7 +50,7 @@ describe('an unknown name', () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a' }).expect(201);
     const [allocation] = (await api.get(ALLOCATIONS)).body as [{ id: string }];
-    for (const name of ['netwrok_id', 'color', 'owner']) {
+    for (const name of ['netwrok_id', 'color', 'customer']) {
       for (const path of [ALLOCATIONS, '/api/v1/ip/allocations', NETWORKS, '/api/v1/audit', '/api/v1/history']) {
         assertError(await api.get(`${path}?${name}=a`), 400, 'invalid_request', name);
       }
