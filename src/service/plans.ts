@@ -123,7 +123,7 @@ export class Plans {
   }
 
   /** What was planned before a tenant had the VRF belongs to others. */
-  #canSee(scope: Scope, { set: { plan: id, vrf, at } }: SavedPlan): boolean {
+  #canSee(scope: Scope, { set: { plan: id, vrf }, created_at: at }: SavedPlan): boolean {
     return this.#options.visibility.canSee(scope, { id, vrf, at });
   }
 

@@ -143,9 +143,10 @@ describe('a plan that is kept', () => {
       identify: (request, id) => ({ ...anonymous(request, id), ...scope }),
     });
     const inGreen = { container: '10.0.0.0/16', vrf: 'green' };
-    await keep([{ min_hosts: 5 }], inGreen);
+    const { id } = await keep([{ min_hosts: 5 }], inGreen);
     pass(1000);
     assert.equal((await post('/tenants', { name: 'acme', vrfs: ['green'] })).status, 200);
+    assert.equal((await post(`/plans/${id}/rebase`)).status, 200);
     scope = { tenant: 'acme' };
     assert.deepEqual((await get('/plans')).body, []);
     for (let count = 0; count < MOST_PLANS; count++) await keep([{ min_hosts: 5 }], inGreen);
