@@ -51,7 +51,11 @@ export class Recommendations {
       if (isAbandoned()) break;
       planned.push({ ...each, plan: await this.#planOf(scope, each, pinned) });
     }
-    return planned;
+    // For a network that cannot grow, a further one is the advice.
+    const further = new Set(planned.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
+    return planned.filter(
+      ({ kind, plan, objects }) => kind !== 'resize' || plan.length > 0 || !further.has(objects[0]?.id),
+    );
   }
 
   async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {

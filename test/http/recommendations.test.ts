@@ -28,11 +28,11 @@ describe('the plan of a recommendation', () => {
     assert.deepEqual(await children(), ['10.0.0.0/27']);
   });
 
-  it('is empty if the network cannot grow, and another one adds a network like it', async () => {
+  it('adds a similar network instead if it cannot grow', async () => {
     const { add, give, get, apply } = await start();
     await give({ network: (await add('10.0.0.0/28', { site: 'ams1', vlan: 7 })).id, count: 13 });
     await add('10.0.0.16/28');
-    assert.deepEqual(await apply('resize'), []);
+    assert.doesNotMatch((await get('/recommendations')).text, /resize/);
     await apply('allocate');
     const { body } = await get<Network>('/networks/10.0.0.32%2F28');
     assert.deepEqual([body.site, body.vlan], ['ams1', 7]);
