@@ -60,6 +60,21 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
       assert.match(await allocate(c, { network: 'default', vm_id: 'vm-0' }), /^10\.2\./);
     });
 
+    it('apply one of three plans for the same block, and all of that one', async (t) => {
+      const all = await nodes(t);
+      await all[0].networks.add({ cidr: '10.8.0.0/16', kind: 'container', name: 'site' });
+      const plans: string[] = [];
+      for (const [n, client] of all.entries()) {
+        const requirements = [{ name: `plan${n}`, prefix_length: 24, count: 5 }];
+        plans.push((await client.plans.create({ container: 'site', requirements })).id);
+      }
+      const outcomes = await Promise.allSettled(all.map((client, n) => client.plans.apply(plans[n]!)));
+      const refusals = outcomes.flatMap((each) => ('reason' in each ? [(each.reason as ApiError).code] : []));
+      assert.deepEqual(refusals, ['plan_outdated', 'plan_outdated']);
+      const winner = outcomes.findIndex(({ status }) => status === 'fulfilled');
+      for (const client of all) assert.equal((await client.networks.get('10.8.4.0/24')).name, `plan${winner}-5`);
+    });
+
     it('give a pool no more than its quota', async (t) => {
       const all = await nodes(t);
       const pools = [{ name: 'vip', range: '10.2.0.100-10.2.0.199', max_addresses: 20 }];
