@@ -10,7 +10,8 @@ const CASE = 0x20;
  * memory is read as a whole.
  */
 export class BytePattern {
-  readonly #bytes: Uint8Array;
+  /** In lower case. */
+  readonly bytes: Uint8Array;
   /** How far the pattern may move when its last byte lies on a byte. */
   readonly #moves = new Int32Array(CODES);
 
@@ -18,18 +19,18 @@ export class BytePattern {
   constructor(text: string) {
     const codes = Array.from({ length: text.length }, (_, at) => text.charCodeAt(at));
     const isWide = codes.some((code) => code >= CODES);
-    this.#bytes = Uint8Array.from((isWide ? codes.flatMap((code) => [code & 0xff, code >>> 8]) : codes).map(fold));
-    const { length } = this.#bytes;
+    this.bytes = Uint8Array.from((isWide ? codes.flatMap((code) => [code & 0xff, code >>> 8]) : codes).map(fold));
+    const { length } = this.bytes;
     this.#moves.fill(length);
     for (let code = 0; code < CODES; code++) {
-      const at = this.#bytes.lastIndexOf(fold(code), length - 2);
+      const at = this.bytes.lastIndexOf(fold(code), length - 2);
       if (length > 1 && at >= 0) this.#moves[code] = length - 1 - at;
     }
   }
 
   /** Where it begins first between two places; -1: nowhere. */
   indexIn(bytes: Uint8Array, from: number, until = bytes.length): number {
-    const pattern = this.#bytes;
+    const pattern = this.bytes;
     const moves = this.#moves;
     const last = pattern.length - 1;
     const end = pattern[last];
@@ -42,7 +43,7 @@ export class BytePattern {
   }
 
   #isAt(bytes: Uint8Array, start: number): boolean {
-    const pattern = this.#bytes;
+    const pattern = this.bytes;
     for (let at = 0; at < pattern.length; at++) if (fold(bytes[start + at] as number) !== pattern[at]) return false;
     return true;
   }

@@ -1,4 +1,5 @@
 import type { BytePattern } from './byte-pattern.ts';
+import { GramFilter } from './gram-filter.ts';
 
 const UNIT = 8;
 /** A block has 64 KiB, so that growing never delays a request. */
@@ -6,6 +7,8 @@ const BLOCK_BITS = 13;
 const BLOCK_UNITS = 1 << BLOCK_BITS;
 /** Up to this many units, slots have the exact size; above, there are eight sizes between two powers of two. */
 const EXACT = 16;
+/** Skipping this many blocks takes about as long as reading one. */
+const SKIPPED = 256;
 
 /**
  * Allocates slots of 8 bytes or more, for many millions of records. All slots of a block have the same size. Freed slots are reused
@@ -40,6 +43,7 @@ export class SlabAllocator {
     const end = start + units * UNIT;
     for (let at = 0; at < length; at++) bytes[start + at] = source[at] ?? 0;
     for (let at = start + length; at < end; at++) bytes[at] = 0;
+    block.filter?.add(bytes, start, end);
     return block.number * BLOCK_UNITS + place;
   }
 
@@ -84,11 +88,12 @@ export class SlabAllocator {
     return this.#blocks[Math.floor(slot / BLOCK_UNITS)] !== undefined;
   }
 
-  /** Slots that contain a pattern, block by block. */
+  /** Slots that contain a pattern behind their first eight bytes, and perhaps others. Each step reads one block at most. */
   *containing(pattern: BytePattern): Generator<number[], void, void> {
     for (let number = 1; number < this.#blocks.length; number++) {
       const block = this.#blocks[number];
-      yield block ? slotsWith(pattern, block) : [];
+      if (block && (block.filter?.mayContain(pattern.bytes) ?? true)) yield slotsWith(pattern, block);
+      else if (number % SKIPPED === 0) yield [];
     }
   }
 
@@ -112,6 +117,7 @@ export function byteAt(slot: number): number {
 
 function slotsWith(pattern: BytePattern, block: Block): number[] {
   const { bytes, number, units } = block;
+  block.refreshFilter();
   const places: number[] = [];
   const size = units * UNIT;
   for (let at = pattern.indexIn(bytes, 0); at >= 0;) {
@@ -134,6 +140,8 @@ class Block {
   used = 0;
   /** Its index among the blocks with free slots. */
   index = 0;
+  /** Made by the first search, so that it costs nothing where nobody searches. */
+  filter: GramFilter | undefined;
   readonly #slots: number;
   /** The number of slots that have ever been used; they are the first ones. */
   #touched = 0;
@@ -149,6 +157,13 @@ class Block {
 
   get isFull(): boolean {
     return this.used === this.#slots;
+  }
+
+  /** Makes the filter, and makes it again once it has seen the block's size in later records. */
+  refreshFilter(): void {
+    if (this.filter && this.filter.added < 2 * this.bytes.length) return;
+    this.filter = new GramFilter();
+    this.filter.add(this.bytes);
   }
 
   take(): number {

@@ -37,11 +37,11 @@ const READ = 4;
  *
  *     10.1.0.7, 10.1.0.0/24    the networks with these addresses, and the allocation of the address      by index
  *     52:54:00:12:34:56        the allocations with this MAC                                             by index
- *     any other text           a part of an id, a name, a host name, a tag, a label …                    reads all records
+ *     any other text           a part of an id, a name, a host name, a tag, a label …                    by filters
  *
- * The records of ten million allocations are half a gigabyte. To read them takes a fraction of a second, in slices, and an
- * allocation need not maintain an index. A limited caller has only the allocations of its own networks read, one by one: those of
- * others would cost time, which shows that they are there.
+ * The records of ten million allocations are half a gigabyte. The first search reads them all, in slices, and leaves a filter with
+ * each part, by which later ones skip most. A limited caller has only the allocations of its own networks read, one by one: those
+ * of others would cost time, which shows that they are there.
  */
 export class Finding {
   readonly #pool: Pool;

@@ -5,11 +5,13 @@ import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { type CarveFigures, measureCarve } from './carve.ts';
 import { measurePages, type PageFigures, PLACES } from './pages.ts';
+import { measureSearch, type SearchFigures } from './search.ts';
 
 interface Result {
   readonly children: number;
   readonly carve: CarveFigures;
   readonly pages: PageFigures;
+  readonly search: SearchFigures;
 }
 
 async function measure(options: Options, progress: Progress): Promise<Result> {
@@ -18,13 +20,15 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const carve = measureCarve(children, quick ? 1 : 10 * rounds);
   const servers = new Servers(options.folder);
   try {
-    return { children, carve, pages: await measurePages(servers, options, progress) };
+    const pages = await measurePages(servers, options, progress);
+    progress('searching');
+    return { children, carve, pages, search: await measureSearch(quick ? 1000 : 10_000_000, rounds) };
   } finally {
     servers.close();
   }
 }
 
-function tables({ children, carve, pages }: Result): Table[] {
+function tables({ children, carve, pages, search }: Result): Table[] {
   const count = formatNumber(children, 0);
   return [
     {
@@ -57,6 +61,12 @@ function tables({ children, carve, pages }: Result): Table[] {
         ['free blocks', formatSpread(pages.free, 1)],
       ],
       notes: [`The event loop was blocked for ${formatNumber(pages.hold, 0)} ms at most, garbage collection included.`],
+    },
+    {
+      title: `A search among ${formatNumber(search.allocations, 0)} allocations, without HTTP`,
+      head: ['', 'ms'],
+      rows: search.searches.map(({ name, time }) => [name, formatSpread(time, 1)]),
+      notes: ['Until the first 20 results, for a caller that sees all networks.'],
     },
   ];
 }
