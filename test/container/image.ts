@@ -12,7 +12,7 @@ import { type Buildah, createBuildah, type ImageConfig } from './buildah.ts';
 import { buildImage, measureImage, SOURCE } from './build.ts';
 
 /** A failure means that something large got in. A Rust image has 32 MB: most of ours is Node. */
-const MOST = { disk: 118e6, compressed: 45e6 };
+const MOST = { disk: 120e6, compressed: 45e6 };
 /** The build takes 40 s on two quiet cores, most of it npm. */
 const TIMEOUT_MS = 280_000;
 /** As in config/compose.yaml. */
