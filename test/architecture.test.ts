@@ -22,6 +22,7 @@ const TABLE: ImportTable = {
   pool: { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   access: { imports: ['errors.ts', 'claim.ts'] },
   site: { imports: ['errors.ts', 'claim.ts'] },
+  drift: { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
   api: { imports: ['net/', 'errors.ts'], packages: ['typebox'] },
   // the machine and its settings
   host: { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: '' },
@@ -38,6 +39,7 @@ const TABLE: ImportTable = {
     node: 'store/',
   },
   plan: { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
+  provider: { imports: ['net/', 'errors.ts', 'drift/resource.ts'], node: 'provider/' },
   // layer 3
   service: {
     imports: [

@@ -1,0 +1,26 @@
+/**
+ * Why a call failed, which decides what happens next. `throttled` and `transient` are tried again after a back-off. `denied` needs
+ * an operator: credentials, a permission, a setting, or a missing package. `gone`: what was asked for no longer exists.
+ */
+export type Failure = 'throttled' | 'denied' | 'gone' | 'transient';
+
+/** A failed call of a provider. Its message is stored and shown, so it contains no credential; for that reason it has no cause. */
+export class ProviderError extends Error {
+  override readonly name = 'ProviderError';
+  readonly failure: Failure;
+  /** How long the provider asks to wait; milliseconds. */
+  readonly retryAfterMs: number | undefined;
+
+  constructor(failure: Failure, message: string, retryAfterMs?: number) {
+    super(message);
+    this.failure = failure;
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+/** What a status of HTTP means, unless the provider's body says more. RFC 9110 section 15, RFC 6585 section 4. */
+export function failureOfStatus(status: number): Failure {
+  if (status === 429) return 'throttled';
+  if (status === 404 || status === 410) return 'gone';
+  return status >= 500 || status === 408 ? 'transient' : 'denied';
+}
