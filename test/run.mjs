@@ -21,8 +21,8 @@ const LONGEST = [
   'test/store/etcd/all.ts',
   'test/etcd-member/all.ts',
 ];
-/** With a browser, or with several nodes. They take minutes each, and run with `npm run test:e2e` only. */
-const END_TO_END = ['test/web/all.ts', 'test/cli/databases/all.ts'];
+/** With a browser, several nodes, or real providers. They take minutes each: see `npm run test:e2e` and `test:providers`. */
+const END_TO_END = ['test/web/all.ts', 'test/cli/databases/all.ts', 'test/provider/all.ts'];
 /** Of a file: only one that hangs should reach it. The longest all.ts has taken over 15 minutes on a slow, busy machine. */
 const TIMEOUT_MS = 1_800_000;
 

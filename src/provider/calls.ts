@@ -1,0 +1,135 @@
+import { type Failure, ProviderError } from './error.ts';
+
+export interface CallLimits {
+  /** Requests that are under way at the same time. One that waits for its next attempt does not count. */
+  readonly concurrency: number;
+  /** Of one attempt; milliseconds. */
+  readonly timeoutMs: number;
+  /** Including the first. */
+  readonly attempts: number;
+  /** The longest wait after the first attempt; it doubles with each further one. Milliseconds. */
+  readonly backOffMs: number;
+  /** No wait is longer, whatever the provider asks for; milliseconds. */
+  readonly maxBackOffMs: number;
+}
+
+/** How an attempt has ended. */
+export type CallOutcome = 'ok' | 'aborted' | Failure;
+
+export interface CallOptions extends Partial<CallLimits> {
+  /** From 0 to below 1. */
+  readonly random: () => number;
+  /** For metrics and spans: called when an attempt begins, and what it returns when the attempt ends. */
+  readonly observe?: ((operation: string) => (outcome: CallOutcome) => void) | undefined;
+}
+
+const LIMITS: CallLimits = { concurrency: 8, timeoutMs: 60_000, attempts: 8, backOffMs: 250, maxBackOffMs: 30_000 };
+
+/** The requests of one provider: limits them, and repeats those that may succeed later. */
+export class Calls {
+  readonly #options: CallOptions & CallLimits;
+  /** In the order of their arrival. */
+  readonly #waiting = new Set<() => void>();
+  #running = 0;
+
+  constructor(options: CallOptions) {
+    this.#options = { ...LIMITS, ...options };
+  }
+
+  /**
+   * Sends a request, and again while it is `throttled` or `transient`. The waits have full jitter, so that callers that failed
+   * together do not return together (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/).
+   *
+   * @throws ProviderError of the last attempt; the reason of `signal` when that is aborted
+   */
+  async call<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { attempts, backOffMs, maxBackOffMs, random } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      await this.#enter(signal);
+      let waitMs: number;
+      try {
+        return await this.#attempt(operation, signal, send);
+      } catch (error) {
+        if (!isTemporary(error) || attempt >= attempts) throw error;
+        const jitter = random() * Math.min(maxBackOffMs, backOffMs * 2 ** (attempt - 1));
+        waitMs = Math.min(maxBackOffMs, (error.retryAfterMs ?? 0) + jitter);
+      } finally {
+        this.#leave();
+      }
+      await sleep(waitMs, signal);
+    }
+  }
+
+  async #attempt<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    const { timeoutMs, observe } = this.#options;
+    const attempt = new AbortController();
+    const abort = () => attempt.abort(signal.reason);
+    const timer = setTimeout(() => {
+      attempt.abort(new ProviderError('transient', `${operation} got no response within ${timeoutMs / 1000} s`));
+    }, timeoutMs);
+    signal.addEventListener('abort', abort);
+    const end = observe?.(operation);
+    try {
+      // The attempt ends with its signal, even if the request does not heed that.
+      const result = await new Promise<T>((resolve, reject) => {
+        attempt.signal.addEventListener('abort', () => reject(attempt.signal.reason as Error));
+        send(attempt.signal).then(resolve, reject);
+      });
+      end?.('ok');
+      return result;
+    } catch (error) {
+      end?.(signal.aborted ? 'aborted' : error instanceof ProviderError ? error.failure : 'denied');
+      throw error;
+    } finally {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', abort);
+    }
+  }
+
+  async #enter(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    if (this.#running < this.#options.concurrency) {
+      this.#running++;
+      return;
+    }
+    await new Promise<void>((resolve, reject) => {
+      const abort = () => {
+        this.#waiting.delete(admit);
+        reject(signal.reason as Error);
+      };
+      const admit = () => {
+        signal.removeEventListener('abort', abort);
+        resolve();
+      };
+      this.#waiting.add(admit);
+      signal.addEventListener('abort', abort, { once: true });
+    });
+  }
+
+  /** Passes the place on to the request that has waited longest. */
+  #leave(): void {
+    const [admit] = this.#waiting;
+    if (admit) {
+      this.#waiting.delete(admit);
+      admit();
+    } else this.#running--;
+  }
+}
+
+function isTemporary(error: unknown): error is ProviderError {
+  return error instanceof ProviderError && (error.failure === 'throttled' || error.failure === 'transient');
+}
+
+/** Resolves after so many milliseconds, or as soon as the signal is aborted. */
+export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal.aborted ? 0 : ms);
+    signal.addEventListener('abort', end);
+  });
+}

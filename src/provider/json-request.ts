@@ -1,0 +1,121 @@
+import { type IncomingHttpHeaders, type IncomingMessage, request as sendHttp } from 'node:http';
+import { request as sendHttps } from 'node:https';
+import { type Failure, failureOfStatus, ProviderError } from './error.ts';
+
+export interface JsonRequest {
+  /** Default: GET, or POST with a body. */
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Sent as JSON, or as a form if it is `URLSearchParams`. */
+  readonly body?: unknown;
+  /** Certificates in PEM to trust in place of those of the system. */
+  readonly ca?: string | undefined;
+  readonly signal: AbortSignal;
+  /**
+   * Reads the body of an error (undefined if it is no JSON), where the API says more than its status. Nothing else of that body
+   * is shown. The message is stored: leave it out where a server might repeat a credential.
+   */
+  readonly explain?: (status: number, body: unknown) => Explanation | undefined;
+}
+
+export interface Explanation {
+  readonly failure?: Failure | undefined;
+  readonly message?: string | undefined;
+}
+
+export interface JsonResponse {
+  readonly headers: IncomingHttpHeaders;
+  /** Undefined if it is empty. */
+  readonly body: unknown;
+}
+
+/** Of a response. A page of a thousand ports of Neutron has about 1 MiB. */
+const MAX_BYTES = 32 * 1024 * 1024;
+const MAX_MESSAGE_LENGTH = 300;
+/** The codes of OpenSSL and Node for a certificate that is not trusted, or for a server that speaks no TLS. */
+const DISTRUST = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS_|ERR_SSL_|EPROTO/;
+
+/**
+ * Sends one request to an API that responds with JSON; call it within `ProviderContext.call`. It follows no redirect, which would
+ * take the credentials elsewhere. Its errors name the origin and the path, but no query, header, or body.
+ *
+ * @throws ProviderError for every status outside of 200 to 299, and for every failure of the connection; the reason of the signal
+ */
+export async function requestJson(url: string | URL, request: JsonRequest): Promise<JsonResponse> {
+  const target = URL.canParse(String(url)) ? new URL(url) : undefined;
+  if (target?.protocol !== 'http:' && target?.protocol !== 'https:') {
+    throw new ProviderError('denied', 'The address of the API is no URL that begins with http:// or https://');
+  }
+  const place = target.origin + target.pathname;
+  try {
+    const response = await send(target, request);
+    const text = await read(response, place);
+    const { statusCode: status = 0, headers } = response;
+    const body = parse(text);
+    if (status >= 300) throw refusal(place, response, request.explain?.(status, body));
+    if (body === undefined && text !== '') throw new ProviderError('transient', `${place} responds with no JSON`);
+    return { headers, body };
+  } catch (error) {
+    request.signal.throwIfAborted();
+    if (error instanceof ProviderError) throw error;
+    const { code = 'unknown error' } = error as NodeJS.ErrnoException;
+    if (DISTRUST.test(code)) {
+      throw new ProviderError(
+        'denied',
+        `${place} is not trusted (${code}): check the URL and the certificate of its CA`,
+      );
+    }
+    if (code === 'ERR_INVALID_CHAR') {
+      throw new ProviderError('denied', `A header for ${place} has a line break or a like character: check the secret`);
+    }
+    throw new ProviderError('transient', `${place} cannot be reached (${code})`);
+  }
+}
+
+function send(target: URL, { method, headers, body, ca, signal }: JsonRequest): Promise<IncomingMessage> {
+  const isForm = body instanceof URLSearchParams;
+  const text = isForm ? body.toString() : (JSON.stringify(body) as string | undefined);
+  const type = isForm ? 'application/x-www-form-urlencoded' : 'application/json';
+  const options = {
+    method: method ?? (text === undefined ? 'GET' : 'POST'),
+    headers: { accept: 'application/json', ...(text !== undefined && { 'content-type': type }), ...headers },
+    signal,
+    ...(ca !== undefined && { ca }),
+  };
+  return new Promise((resolve, reject) => {
+    (target.protocol === 'https:' ? sendHttps : sendHttp)(target, options, resolve).on('error', reject).end(text);
+  });
+}
+
+async function read(response: IncomingMessage, place: string): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > MAX_BYTES) throw new ProviderError('denied', `${place} responds with more than ${MAX_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function refusal(place: string, response: IncomingMessage, { failure, message }: Explanation = {}): ProviderError {
+  const { statusCode: status = 0, headers } = response;
+  const reason = status < 400 ? 'redirects are not followed, so set the final URL' : message;
+  const detail = reason ? `: ${reason.slice(0, MAX_MESSAGE_LENGTH)}` : '';
+  // RFC 9110 section 10.2.3. Its other form, a date, is of no use if the clocks differ.
+  const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0];
+  const retryAfterMs = seconds === undefined ? undefined : Number(seconds) * 1000;
+  return new ProviderError(
+    failure ?? failureOfStatus(status),
+    `${place} responds with ${status}${detail}`,
+    retryAfterMs,
+  );
+}

@@ -1,0 +1,23 @@
+import type { ResourceKind } from '../drift/resource.ts';
+import type { Capability, Listing, Page, Provider } from './provider.ts';
+
+/** The capability of listing each kind. What others refer to comes first. */
+export const CAPABILITY_OF = {
+  network: 'networks',
+  subnet: 'subnets',
+  vm: 'vms',
+  address: 'addresses',
+} as const satisfies Record<ResourceKind, Capability>;
+
+/** The kinds of resources that a provider can list, in the order in which to list them. */
+export function kindsOf({ capabilities }: Provider): ResourceKind[] {
+  return (Object.keys(CAPABILITY_OF) as ResourceKind[]).filter((kind) => capabilities.includes(CAPABILITY_OF[kind]));
+}
+
+/** The pages of the resources of one kind in one location. */
+export async function* listPages(provider: Provider, kind: ResourceKind, listing: Listing): AsyncIterable<Page> {
+  if (kind === 'network') yield* provider.listNetworks(listing);
+  else if (kind === 'subnet') yield* provider.listSubnets(listing);
+  else if (kind === 'address') yield* provider.listAddresses(listing);
+  else if (provider.listVms) yield* provider.listVms(listing);
+}

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { Calls } from '../../src/provider/calls.ts';
+import { type Failure, ProviderError } from '../../src/provider/error.ts';
+import { testContext } from './context.ts';
+import { never } from './reading.ts';
+
+const hang = () => new Promise<never>(() => undefined);
+
+describe('calls of a provider', () => {
+  const attempts: Record<Failure, number> = { throttled: 4, transient: 4, denied: 1, gone: 1 };
+  for (const [failure, count] of Object.entries(attempts) as [Failure, number][]) {
+    it(`attempts a ${failure} call ${count} times`, async () => {
+      const context = testContext();
+      const call = context.call('List', never(), () => Promise.reject(new ProviderError(failure, 'no')));
+      await assert.rejects(call, { failure });
+      assert.deepEqual(context.attempts, Array(count).fill({ operation: 'List', outcome: failure }));
+    });
+  }
+
+  it('waits longer each time, within its bounds, and for as long as the provider asks', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const calls = new Calls({ random: () => 0.5, backOffMs: 100, maxBackOffMs: 300, attempts: 6 });
+    const retryAfter = [undefined, undefined, undefined, 100, 9000];
+    const times: number[] = [];
+    let now = 0;
+    const call = calls.call('List', never(), () =>
+      Promise.reject(new ProviderError('throttled', 'no', retryAfter[times.push(now) - 1])),
+    );
+    const refused = assert.rejects(call, { failure: 'throttled' });
+    for (await turn(); now < 1000; await turn()) {
+      now += 50;
+      t.mock.timers.tick(50);
+    }
+    assert.deepEqual(times, [0, 50, 150, 300, 550, 850]);
+    await refused;
+  });
+
+  it('ends an attempt that takes too long', async () => {
+    const context = testContext({ limits: { timeoutMs: 1 } });
+    await assert.rejects(context.call('List', never(), hang), { failure: 'transient' });
+  });
+
+  it('limits the requests that are under way, and frees the place of one that is aborted', async () => {
+    const context = testContext({ limits: { concurrency: 2 } });
+    const begun: number[] = [];
+    const controllers = [0, 1, 2, 3].map(() => new AbortController());
+    const calls = controllers.map(({ signal }, at) =>
+      context.call('List', signal, () => (begun.push(at), hang())).catch((reason: unknown) => reason),
+    );
+    await turn();
+    assert.deepEqual(begun, [0, 1]);
+    for (const at of [2, 0]) controllers[at]?.abort(at);
+    await turn();
+    assert.deepEqual(begun, [0, 1, 3]);
+    for (const at of [1, 3]) controllers[at]?.abort(at);
+    assert.deepEqual(await Promise.all(calls), [0, 1, 2, 3]);
+  });
+
+  it('ends its back-off when it is aborted', async () => {
+    const controller = new AbortController();
+    const context = testContext({ limits: { maxBackOffMs: 1e9 } });
+    const call = context.call('List', controller.signal, () => Promise.reject(new ProviderError('throttled', '', 1e9)));
+    await turn();
+    controller.abort('cancelled');
+    await assert.rejects(call, (reason) => reason === 'cancelled');
+  });
+});
