@@ -1,0 +1,157 @@
+import type { Location, Resource, ResourceKind } from '../../drift/resource.ts';
+import { type Failure, ProviderError } from '../error.ts';
+import type { Page, ProviderAccount } from '../provider.ts';
+
+/** What is wrong with a fake site. Each may be changed at any time. */
+export interface Faults {
+  /** Every n-th request is throttled. */
+  throttleEvery?: number;
+  /** Called for each request, which waits for it, and fails if it returns a failure. */
+  intercept?: (request: FakeRequest) => Failure | undefined | Promise<Failure | undefined>;
+  /** Pages in turn are empty, full, and half full, and each repeats the last resource of the one before. */
+  hasRaggedPages?: boolean;
+  /** Ids of resources on a host that is down: listings that would have one lack it, and say that they are partial. */
+  unreadable?: readonly string[];
+  /** Eventual consistency: so many listings of its kind and location do not show a change yet. */
+  lag?: number;
+  /** By how much the site's clock is ahead; milliseconds. */
+  skewMs?: number;
+}
+
+export interface FakeRequest extends Partial<Location> {
+  readonly operation: string;
+  /** When it was signed; milliseconds since 1970. */
+  readonly time: number;
+  /** The id behind which a listing continues. */
+  readonly after?: string | undefined;
+}
+
+/** The resources of one kind in one location. */
+interface Shelf {
+  readonly resources: Map<string, Resource>;
+  /** Changes that listings do not show yet; without a resource, it is removed. */
+  changes: { readonly id: string; readonly resource: Resource | undefined; lag: number }[];
+}
+
+/** A request that was signed longer ago, or ahead, is refused, as by AWS; milliseconds. */
+const MAX_SKEW_MS = 5 * 60_000;
+
+/** A fake cloud in RAM, with the faults of real ones. It is for tests, and for trying discovery without a cloud. */
+export class FakeSite {
+  faults: Faults = {};
+  pageSize = 100;
+  accounts: ProviderAccount[] = [];
+  /** How many it has received. */
+  requests = 0;
+  readonly #now: () => number;
+  readonly #initial: (location: Location) => readonly Resource[];
+  readonly #shelves = new Map<string, Shelf>();
+  readonly #changed = new Set<string>();
+  #wake: (() => void) | undefined;
+
+  /** @param initial what a location has until it is changed; it is computed for each request, and so takes no RAM */
+  constructor(now: () => number, initial: (location: Location) => readonly Resource[] = () => []) {
+    this.#now = now;
+    this.#initial = initial;
+  }
+
+  /** Creates or replaces resources, and their account and region. A subnet without CIDRs is half created. */
+  put(location: Location, ...resources: readonly Resource[]): void {
+    const { account: key, region } = location;
+    const account = this.accounts.find((each) => each.key === key) ?? { key, regions: [] };
+    if (!account.regions.includes(region)) {
+      const others = this.accounts.filter((each) => each !== account);
+      this.accounts = [...others, { ...account, regions: [...account.regions, region] }];
+    }
+    for (const resource of resources) this.#change(location, resource.kind, resource.id, resource);
+  }
+
+  remove(location: Location, kind: ResourceKind, id: string): void {
+    this.#change(location, kind, id, undefined);
+  }
+
+  /** The site's clock; milliseconds since 1970. */
+  time(): number {
+    return this.#now() + (this.faults.skewMs ?? 0);
+  }
+
+  /** Admits a request. @throws ProviderError as the faults say */
+  async receive(request: FakeRequest): Promise<void> {
+    const { throttleEvery, intercept } = this.faults;
+    if (++this.requests % (throttleEvery ?? Infinity) === 0) throw new ProviderError('throttled', 'Rate exceeded');
+    if (Math.abs(request.time - this.time()) > MAX_SKEW_MS) throw new ProviderError('transient', 'Request has expired');
+    const failure = await intercept?.(request);
+    if (failure) throw new ProviderError(failure, `${request.operation} is ${failure}`);
+  }
+
+  /**
+   * The page behind an id, or the first one.
+   *
+   * @param number of the page, from 0
+   * @returns as its checkpoint, the id behind which the next one begins
+   * @throws ProviderError `gone` if there is no such account or region
+   */
+  page(location: Location, kind: ResourceKind, number: number, after = ''): Page {
+    if (!this.accounts.some(({ key, regions }) => key === location.account && regions.includes(location.region))) {
+      throw new ProviderError('gone', `${location.account} has no region "${location.region}"`);
+    }
+    const { hasRaggedPages, unreadable = [] } = this.faults;
+    const shelf = this.#shelfOf(location, kind);
+    if (number === 0) settle(shelf);
+    const all = [...shelf.resources.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    const readable = all.filter(({ id }) => !unreadable.includes(id));
+    const rest = readable.filter(({ id }) => id > after);
+    const size = Math.ceil(this.pageSize * (hasRaggedPages ? ([0, 1, 0.5][number % 3] ?? 1) : 1));
+    const resources = rest.slice(0, size);
+    const repeated = hasRaggedPages && size > 0 ? readable.filter(({ id }) => id === after) : [];
+    return {
+      resources: [...repeated, ...resources],
+      checkpoint: rest.length > size ? (resources.at(-1)?.id ?? after) : undefined,
+      isPartial: readable.length < all.length,
+    };
+  }
+
+  /** Resolves with the accounts that were changed since the last call, as soon as there is one, or when the signal is aborted. */
+  async changes(signal: AbortSignal): Promise<string[]> {
+    if (this.#changed.size === 0 && !signal.aborted) {
+      await new Promise<void>((resolve) => {
+        const wake = () => {
+          signal.removeEventListener('abort', wake);
+          resolve();
+        };
+        this.#wake = wake;
+        signal.addEventListener('abort', wake);
+      });
+    }
+    const accounts = [...this.#changed];
+    this.#changed.clear();
+    return accounts;
+  }
+
+  #change(location: Location, kind: ResourceKind, id: string, resource: Resource | undefined): void {
+    const shelf = this.#shelfOf(location, kind);
+    this.#shelves.set(keyOf(location, kind), shelf);
+    shelf.changes.push({ id, resource, lag: this.faults.lag ?? 0 });
+    this.#changed.add(location.account);
+    this.#wake?.();
+  }
+
+  #shelfOf(location: Location, kind: ResourceKind): Shelf {
+    const changed = this.#shelves.get(keyOf(location, kind));
+    if (changed) return changed;
+    const resources = this.#initial(location).filter((resource) => resource.kind === kind);
+    return { resources: new Map(resources.map((resource) => [resource.id, resource])), changes: [] };
+  }
+}
+
+/** Shows the changes that have waited long enough, in their order. */
+function settle(shelf: Shelf): void {
+  const waiting = shelf.changes.findIndex(({ lag }) => lag > 0);
+  for (const { id, resource } of shelf.changes.splice(0, waiting < 0 ? Infinity : waiting)) {
+    if (resource) shelf.resources.set(id, resource);
+    else shelf.resources.delete(id);
+  }
+  for (const change of shelf.changes) change.lag--;
+}
+
+const keyOf = ({ account, region }: Location, kind: ResourceKind): string => `${account} ${region} ${kind}`;

@@ -1,0 +1,9 @@
+import type { ProviderType } from './provider.ts';
+
+/** Loads a type of providers. */
+export type ProviderTypes = Readonly<Record<string, () => Promise<ProviderType>>>;
+
+/** All types of providers, by name. The code of each is loaded when it is first needed, so that it does not delay the start. */
+export const PROVIDER_TYPES: ProviderTypes = {
+  fake: async () => (await import('./fake/type.ts')).FAKE,
+};
