@@ -1,0 +1,23 @@
+import { KeyedHash } from '../../collections/keyed-hash.ts';
+import { hex32 } from '../../net/hex.ts';
+import type { Location, ResourceKind } from '../resource.ts';
+import type { ListingId } from './events.ts';
+
+/**
+ * The key of an observation: `res-` and a hash of 64 bits. Among a million resources, two have the same with a probability of
+ * 3e-8. Links store it, so it never changes.
+ */
+export function observationKey(
+  provider: string,
+  { account, region }: Location,
+  kind: ResourceKind,
+  id: string,
+): string {
+  const text = [provider, account, region, kind, id].join('\0');
+  return ['res-', hex32(new KeyedHash(1).of(text)), hex32(new KeyedHash(2).of(text))].join('');
+}
+
+/** Identifies a listing among those of its provider. Keys sort by account, region, and kind. */
+export function listingKey({ account, region, kind }: ListingId): string {
+  return `${account}\0${region}\0${kind}`;
+}

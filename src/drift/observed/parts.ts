@@ -1,0 +1,54 @@
+import type { ListingBlock, ListingId } from './events.ts';
+
+/** Characters of JSON in the list of one event, so that no event delays other requests, or is too large for etcd. */
+const PART_LENGTH = 32 * 1024;
+
+/** Divides a list into those of several events. An item that is too large for a part is alone in its own. */
+export function* partsOf<T>(items: Iterable<T>): Generator<T[]> {
+  let part: T[] = [];
+  let length = 0;
+  for (const item of items) {
+    const more = JSON.stringify(item).length + 1;
+    if (length + more > PART_LENGTH && part.length > 0) {
+      yield part;
+      [part, length] = [[], 0];
+    }
+    part.push(item);
+    length += more;
+  }
+  if (part.length > 0) yield part;
+}
+
+/** Exactly these listings as few blocks. The result does not depend on their order. */
+export function* blocksOf(listings: Iterable<ListingId>): Generator<ListingBlock> {
+  const locations = groupsOf(listings, ({ account, region }) => `${account}\0${region}`).map((group) => {
+    return { ...group[0], kinds: group.map(({ kind }) => kind).sort() };
+  });
+  const accounts = groupsOf(locations, ({ account, kinds }) => `${account}\0${kinds.join()}`).map((group) => {
+    return { ...group[0], regions: group.map(({ region }) => region) };
+  });
+  for (const group of groupsOf(accounts, ({ regions, kinds }) => JSON.stringify([regions, kinds]))) {
+    for (const regions of partsOf(group[0].regions)) {
+      for (const some of partsOf(group.map(({ account }) => account))) {
+        yield { accounts: some, regions, kinds: group[0].kinds };
+      }
+    }
+  }
+}
+
+/** The items that have the same key, in the order of the keys. */
+export function groupsOf<T>(items: Iterable<T>, keyOf: (item: T) => string): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group) group.push(item);
+    else groups.set(key, [item]);
+  }
+  return inOrder(groups);
+}
+
+/** The values of a map in the order of their keys. */
+export function inOrder<T>(map: ReadonlyMap<string, T>): T[] {
+  return [...map.keys()].sort().map((key) => map.get(key) as T);
+}

@@ -1,0 +1,123 @@
+import type { Resource } from '../resource.ts';
+import type { ListingEvent, ListingId, ResourcesMarked } from './events.ts';
+import { listingKey } from './key.ts';
+import { partsOf } from './parts.ts';
+import { type KnownListing, lastSeenIn, type Sighting, type Source } from './source.ts';
+
+/** How long a resource stays stale before it is forgotten; milliseconds. */
+export const FORGET_MS = 30 * 86_400_000;
+/** By how much `last_seen` may be behind for a resource of partial listings, each of which has to name it; milliseconds. */
+export const SEEN_MS = 3_600_000;
+
+/** An event of a sync, and what it adds to the counts of that sync. */
+export interface Finding {
+  readonly event: ListingEvent;
+  readonly created?: number;
+  readonly updated?: number;
+  readonly stale?: number;
+}
+
+/** Compares the pages of one listing with what is known, and decides the events. Times are milliseconds since 1970. */
+export class Reading {
+  /** Behind which the listing continues; undefined: at its beginning. */
+  checkpoint: string | undefined;
+  /** Whether what it lacks may still exist. */
+  isPartial: boolean;
+  readonly listing: ListingId;
+  readonly #source: Source;
+  readonly #ids: Set<string>;
+  /** Those that no `listing_advanced` has yet. */
+  #unrecorded: string[] = [];
+
+  /** It continues where the running sync has got, in whichever process. */
+  constructor(source: Source, { account, region, kind }: ListingId) {
+    this.#source = source;
+    this.listing = { account, region, kind };
+    const progress = source.progress.get(listingKey(this.listing));
+    this.checkpoint = progress?.checkpoint;
+    this.isPartial = progress?.isPartial ?? false;
+    this.#ids = new Set(progress?.ids);
+  }
+
+  /** Records the resources of a page that are new, different, or back. One that an earlier page had is left out. */
+  *add(resources: readonly Resource[], at: number): Generator<Finding> {
+    const known = this.#known?.sightings;
+    const changed: Resource[] = [];
+    for (const resource of resources) {
+      if (this.#ids.has(resource.id)) continue;
+      this.#ids.add(resource.id);
+      this.#unrecorded.push(resource.id);
+      const before = known?.get(resource.id);
+      if (!isPresent(before) || !isSame(before.resource, resource)) changed.push(resource);
+    }
+    for (const part of partsOf(changed)) {
+      const updated = part.filter(({ id }) => isPresent(known?.get(id))).length;
+      const event = { type: 'resources_observed', ...this.#subject(at), resources: part } as const;
+      yield { event, created: part.length - updated, updated };
+    }
+  }
+
+  /** Records the checkpoint, with the ids before it: without those, another process could not tell what the listing lacks. */
+  *advance(at: number): Generator<Finding> {
+    const { checkpoint, isPartial } = this;
+    if (checkpoint === undefined) return;
+    const event = { type: 'listing_advanced', ...this.#subject(at) } as const;
+    for (const ids of partsOf(this.#unrecorded)) yield { event: { ...event, ids } };
+    this.#unrecorded = [];
+    yield { event: { ...event, ids: [], checkpoint, ...(isPartial && { is_partial: true }) } };
+  }
+
+  /** Ends a listing that is complete: what it lacks becomes stale, and what has been stale for long is forgotten. */
+  *complete(at: number): Generator<Finding> {
+    const [missed, forgotten]: [string[], string[]] = [[], []];
+    for (const [id, { stale_since }] of this.#known?.sightings ?? []) {
+      if (this.#ids.has(id)) continue;
+      if (stale_since === undefined) missed.push(id);
+      else if (at - stale_since >= FORGET_MS) forgotten.push(id);
+    }
+    for (const ids of partsOf(missed)) yield { event: this.#marked('resources_missed', ids, at), stale: ids.length };
+    for (const ids of partsOf(forgotten)) yield { event: this.#marked('resources_forgotten', ids, at) };
+  }
+
+  /** Ends a listing that is partial or has failed: what it has was seen, and nothing follows for the rest. */
+  *abandon(at: number): Generator<Finding> {
+    const listing = this.#known;
+    const seen = [...this.#ids].filter((id) => {
+      const known = listing?.sightings.get(id);
+      return listing && isPresent(known) && at - lastSeenIn(listing, known) >= SEEN_MS;
+    });
+    for (const ids of partsOf(seen)) yield { event: this.#marked('resources_seen', ids, at) };
+  }
+
+  /** Ends the listing of an account or a region that the provider no longer has. It is forgotten with its last resource. */
+  *vanish(at: number): Generator<Finding> {
+    if (this.#known?.sightings.size === 0) yield { event: this.#marked('resources_forgotten', [], at) };
+    else yield* this.complete(at);
+  }
+
+  get #known(): KnownListing | undefined {
+    return this.#source.listings.get(listingKey(this.listing));
+  }
+
+  #subject(at: number) {
+    return { at, provider: this.#source.spec.provider, ...this.listing };
+  }
+
+  #marked(type: ResourcesMarked['type'], ids: readonly string[], at: number): ResourcesMarked {
+    return { type, ...this.#subject(at), ids };
+  }
+}
+
+function isPresent(sighting: Sighting | undefined): sighting is Sighting {
+  return sighting !== undefined && sighting.stale_since === undefined;
+}
+
+/** Whether two values are the same as JSON, in whichever order their members are. */
+export function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  const [left, right] = [a, b] as [Record<string, unknown>, Record<string, unknown>];
+  for (const name in left) if (!isSame(left[name], right[name])) return false;
+  for (const name in right) if (right[name] !== undefined && !Object.hasOwn(left, name)) return false;
+  return true;
+}

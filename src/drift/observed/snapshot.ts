@@ -1,0 +1,62 @@
+import type { ListingId, ProviderEvent } from './events.ts';
+import type { Observed } from './observed.ts';
+import { blocksOf, groupsOf, inOrder, partsOf } from './parts.ts';
+import type { KnownListing, Sighting, Source } from './source.ts';
+
+/**
+ * The shortest history that leads to the state of the moment of the call. Equal states give equal events, whatever led to them.
+ * Only references are copied at once: sorting and dividing happen while the events are read.
+ */
+export function snapshotOf({ sources }: Observed): Iterable<ProviderEvent> {
+  const parts = inOrder(sources).map(snapshotOfSource);
+  return (function* () {
+    for (const part of parts) yield* part;
+  })();
+}
+
+function snapshotOfSource({ spec, syncs, ...source }: Source): Iterable<ProviderEvent> {
+  const { provider } = spec;
+  const listings = inOrder(source.listings).map((each) => ({ ...each, sightings: [...each.sightings.values()] }));
+  const progress = inOrder(source.progress).map((each) => ({ ...each, ids: [...each.ids] }));
+  return (function* () {
+    yield spec;
+    yield* syncs;
+    for (const listing of listings) yield* sightingEvents(provider, listing, listing.sightings);
+    yield* completionEvents(provider, listings);
+    for (const { ids, checkpoint, isPartial, ...listing } of progress) {
+      const event = { type: 'listing_advanced', at: syncs.at(-1)?.at ?? spec.at, provider, ...listing } as const;
+      for (const part of partsOf(ids.sort())) yield { ...event, ids: part };
+      yield {
+        ...event,
+        ids: [],
+        ...(checkpoint !== undefined && { checkpoint }),
+        ...(isPartial && { is_partial: true }),
+      };
+    }
+  })();
+}
+
+function* sightingEvents(provider: string, listing: ListingId, sightings: Sighting[]): Generator<ProviderEvent> {
+  const { account, region, kind } = listing;
+  sightings.sort((a, b) => (a.resource.id < b.resource.id ? -1 : 1));
+  for (const group of groupsOf(sightings, (each) => `${each.first_seen} ${each.seen_at} ${each.stale_since ?? ''}`)) {
+    const [{ first_seen, seen_at: at, stale_since }] = group;
+    const times = { at, first_seen, ...(stale_since !== undefined && { stale_since }) };
+    for (const resources of partsOf(group.map(({ resource }) => resource))) {
+      yield { type: 'resources_observed', ...times, provider, account, region, kind, resources };
+    }
+  }
+}
+
+function* completionEvents(
+  provider: string,
+  listings: readonly Omit<KnownListing, 'sightings'>[],
+): Generator<ProviderEvent> {
+  for (const group of groupsOf(listings, ({ completed }) => `${completed?.sync ?? ''} ${completed?.listed_at ?? ''}`)) {
+    const [{ completed }] = group;
+    if (!completed) continue;
+    for (const block of blocksOf(group)) {
+      yield { type: 'listings_completed', at: completed.listed_at, provider, ...completed, ...block };
+    }
+  }
+}
