@@ -32,6 +32,9 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   renumbering_set: (id, { target, status }) =>
     `Renumbering of network ${id}${text(' into ', target)}${text(': ', status)}`,
   renumbering_removed: (id) => `Deleted the renumbering of network ${id}`,
+  provider_set: (name, { provider_type }) => `Set up provider ${name}${text(' of the type ', provider_type)}`,
+  provider_removed: (name) => `Removed provider ${name}`,
+  provider_synced: (name, { status }) => `Synced provider ${name}${text(': ', status)}`,
   webhook_added: (url) => `Added webhook ${url}`,
   webhook_removed: (url) => `Removed webhook ${url}`,
   node_joined: (name) => `Node ${name} joined`,

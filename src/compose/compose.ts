@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { TokenTable } from '../access/token-table.ts';
 import { type Config, OFFLINE } from '../config/config.ts';
 import { isAlone, sharedPlace } from '../config/shared-place.ts';
+import { Observed } from '../drift/observed/observed.ts';
 import type { PoolError } from '../errors.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
@@ -130,8 +131,8 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
   const searchOrigin = sharedPlace(config)
     ? new SearchOrigin(pool, isAlone(config) ? () => 0 : Math.random)
     : undefined;
-  const [tokens, site, plans] = [new TokenTable(), new Site(), new PlanTable()];
-  const families = allFamilies(pool, tokens, site, plans);
+  const [tokens, site, plans, observed] = [new TokenTable(), new Site(), new PlanTable(), new Observed()];
+  const families = allFamilies(pool, tokens, site, plans, observed);
   const applier = new Applier(families, searchOrigin);
   const defaultNetwork = new DefaultNetwork(config, pool);
   const accept = () => {
@@ -162,6 +163,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     tokens,
     site,
     plans,
+    observed,
     families,
     position: () => feed.position,
     store,

@@ -1,5 +1,7 @@
 import { AccessFamily, limitsOf } from '../access/family.ts';
 import { TokenTable } from '../access/token-table.ts';
+import { ProviderFamily } from '../drift/observed/family.ts';
+import { Observed } from '../drift/observed/observed.ts';
 import { PlanFamily } from '../plan/family.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import { PoolFamily } from '../pool/family.ts';
@@ -14,11 +16,13 @@ export function allFamilies(
   tokens = new TokenTable(),
   site = new Site(),
   plans = new PlanTable(),
+  observed = new Observed(),
 ): Families {
   return new Families([
     new PoolFamily(pool, limitsOf(tokens)),
     new AccessFamily(tokens),
     new SiteFamily(site),
     new PlanFamily(plans),
+    new ProviderFamily(observed),
   ]);
 }

@@ -16,6 +16,8 @@ interface Subject {
   readonly plan?: string;
   /** The id of a network that is renumbered. */
   readonly source?: string;
+  /** The name of a provider. */
+  readonly provider?: string;
   /** Of a webhook. */
   readonly url?: string;
 }
@@ -32,10 +34,11 @@ export function resourceOf({
   plan,
   source,
   name,
+  provider,
   url,
 }: Subject): string {
   if (ip !== undefined) return end_ip === undefined || end_ip === '' ? ip : `${ip}-${end_ip}`;
-  return range ?? cidr ?? network ?? account ?? recommendation ?? plan ?? source ?? name ?? hostOf(url);
+  return range ?? cidr ?? network ?? account ?? recommendation ?? plan ?? source ?? name ?? provider ?? hostOf(url);
 }
 
 /** The path of a webhook is often a secret, by which its receiver knows the sender. */

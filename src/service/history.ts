@@ -9,6 +9,7 @@ import type { Pool } from '../pool/pool.ts';
 import { AllocationIds, isAllocationId, parseAllocationId } from '../pool/allocation-id.ts';
 import { invalidAddress, notFound } from './allocations.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
+import { isSyncDetail } from '../drift/observed/family.ts';
 import { isUpkeep } from '../site/family.ts';
 import type { Scope } from './scope.ts';
 import type { ListFilter, Listing } from './listing.ts';
@@ -185,7 +186,12 @@ export class HistoryService {
   async *#search(scope: Scope, query: HistoryQuery): AsyncGenerator<Recorded> {
     const within = this.#visibility.within(scope);
     for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }))
-      if (!isUpkeep(recorded.event) && this.#visibility.canSeeEvent(scope, recorded.event)) yield recorded;
+      if (
+        !isUpkeep(recorded.event) &&
+        !isSyncDetail(recorded.event) &&
+        this.#visibility.canSeeEvent(scope, recorded.event)
+      )
+        yield recorded;
   }
 
   /** How an allocation goes on whose network has moved to another VRF. */

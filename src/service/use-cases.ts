@@ -1,4 +1,5 @@
 import type { TokenTable } from '../access/token-table.ts';
+import type { Observed } from '../drift/observed/observed.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { Pool } from '../pool/pool.ts';
 import type { Families } from '../store/families.ts';
@@ -100,6 +101,7 @@ export interface UseCasesOptions {
   readonly tokens: TokenTable;
   readonly site?: Site;
   readonly plans?: PlanTable;
+  readonly observed?: Observed;
   /** Everything that exports and backups include; the state of `pool` is in it. */
   readonly families: Pick<Families, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */

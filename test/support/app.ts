@@ -12,6 +12,7 @@ import { decideAddNetwork, type NetworkSpec } from '../../src/pool/decide/networ
 import { Deliveries } from '../../src/http/webhooks/deliveries.ts';
 import { Sender } from '../../src/http/webhooks/sender.ts';
 import { Targets } from '../../src/http/webhooks/target.ts';
+import { Observed } from '../../src/drift/observed/observed.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import { Site } from '../../src/site/site.ts';
 import { Pool } from '../../src/pool/pool.ts';
@@ -81,6 +82,7 @@ export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob'> {
   readonly families: Families;
   readonly health: Health;
   readonly site: Site;
+  readonly observed: Observed;
   readonly feed: Feed;
   /** Call its `start` for webhooks. */
   readonly deliveries: Deliveries;
@@ -120,7 +122,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const clock = { now: NOW, elapsed: 0 };
   const now = () => clock.now;
   const site = new Site();
-  const families = familiesOf(pool, tokens, site, plans);
+  const observed = new Observed();
+  const families = familiesOf(pool, tokens, site, plans, observed);
   const feed = feedOf(store);
   await store.open((batch) => {
     for (const event of batch.events) families.apply(event);
@@ -138,6 +141,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     tokens,
     site,
     plans,
+    observed,
     families,
     position: () => feed.position,
     store,
@@ -200,7 +204,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.now += ms;
     clock.elapsed += ms;
   };
-  return { handler, app, pool, site, families, health, feed, deliveries, ...cases, clock, pass, log };
+  return { handler, app, pool, site, observed, families, health, feed, deliveries, ...cases, clock, pass, log };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */

@@ -2,6 +2,8 @@ import { SiteFamily } from '../../src/site/family.ts';
 import { Site } from '../../src/site/site.ts';
 import { AccessFamily } from '../../src/access/family.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
+import { ProviderFamily } from '../../src/drift/observed/family.ts';
+import { Observed } from '../../src/drift/observed/observed.ts';
 import { PlanFamily } from '../../src/plan/family.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
@@ -15,8 +17,15 @@ export function familiesOf(
   tokens = new TokenTable(),
   site = new Site(),
   plans = new PlanTable(),
+  observed = new Observed(),
 ): Families {
-  return new Families([new PoolFamily(pool), new AccessFamily(tokens), new SiteFamily(site), new PlanFamily(plans)]);
+  return new Families([
+    new PoolFamily(pool),
+    new AccessFamily(tokens),
+    new SiteFamily(site),
+    new PlanFamily(plans),
+    new ProviderFamily(observed),
+  ]);
 }
 
 /** A registry that accepts every event of the pool whatever came before it, and has a given snapshot. */

@@ -8,8 +8,9 @@ import type { Document } from './engine.ts';
  *   1  networks and addresses
  *   2  the same rule and records; events of containers, tokens, tenants, and sessions
  *   3  the same; events of webhooks, of the cluster itself, of plans and renumberings, and of networks in the place of others
+ *   4  the same; events of providers and of what they report
  */
-export const FORMAT = 3;
+export const FORMAT = 4;
 
 /** The value of the document that begins a segment. @param word of the process that put it */
 export function segmentText(word: string, format: number): string {

@@ -1,6 +1,7 @@
 import { decideAddToken, decideRevokeToken, decideRotateToken } from '../../../src/access/decide.ts';
 import { decideRemoveTenant, decideSetTenant } from '../../../src/access/decide-tenant.ts';
 import type { TokenTable } from '../../../src/access/token-table.ts';
+import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/site/decide.ts';
 import type { Site } from '../../../src/site/site.ts';
@@ -55,6 +56,7 @@ export class RandomLog {
     try {
       if (this.#format > 1 && this.#random.below(4) === 0) return this.#decideAccess(node.access.tokens, at);
       if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.site, at);
+      if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
       node.family.pool.advance(at);
       return decideAny(node.family.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
     } catch (error) {
@@ -89,6 +91,20 @@ export class RandomLog {
     const nodes = ['a', 'b', 'c'].filter(() => random.below(2) === 0);
     const members = nodes.map((node) => ({ id: `m-${node}`, node, address: `${node}:1` }));
     return decideSeen(site, { nodes, members, leader: nodes[0] }, origin);
+  }
+
+  #decideProvider(at: number): ProviderEvent[] {
+    const origin = { provider: this.#random.pick(['a', 'b']), at, actor: 'test', request_id: `q${this.#steps}` };
+    const listing = { provider: origin.provider, at, account: 'onprem:a', region: '', kind: 'vm' } as const;
+    const id = this.#random.pick(['vm-1', 'vm-2']);
+    return [
+      this.#random.pick<ProviderEvent>([
+        { type: 'provider_set', provider_type: 'push', settings: {}, ...origin },
+        { type: 'resources_observed', ...listing, resources: [{ kind: 'vm', id }] },
+        { type: 'resources_missed', ...listing, ids: [id] },
+        { type: 'provider_removed', ...origin },
+      ]),
+    ];
   }
 
   #begin(): void {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AccessFamily } from '../../../src/access/family.ts';
+import { ProviderFamily } from '../../../src/drift/observed/family.ts';
 import { PoolFamily } from '../../../src/pool/family.ts';
 import { SiteFamily } from '../../../src/site/family.ts';
 import { Families, type DomainEvent } from '../../../src/store/families.ts';
@@ -23,7 +24,7 @@ export class Reader {
   readonly family = new PoolFamily();
   readonly access = new AccessFamily();
   readonly site = new SiteFamily();
-  readonly families = new Families([this.family, this.access, this.site]);
+  readonly families = new Families([this.family, this.access, this.site, new ProviderFamily()]);
   readonly replica: Replica;
   /** Positions of the units that took effect. */
   readonly admitted: number[] = [];
