@@ -33,6 +33,8 @@ export async function createLog(level: LevelWithSilent, format?: 'json' | 'text'
     translateTime: 'SYS:HH:MM:ss',
     ignore: FACTS,
     singleLine: true,
+    // Messages quote what clients have sent. JSON escapes a line break; as text, it would begin a forged line.
+    messageFormat: ({ msg }) => String(msg).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   });
   return pino(options, { write: (line: string) => stdout.write(pretty(line)) });
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
 import { spawnCli } from '../support/spawn-cli.ts';
@@ -47,6 +48,27 @@ describe('the log', () => {
   it('is text for people on demand', async () => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-format', 'text'], {});
     await server.printed(/^\[\d\d:\d\d:\d\d\] INFO: ready on http/m).finally(() => server.kill());
+  });
+
+  it('has no line or escape sequence that a client has written, also as text', async (t) => {
+    const server = spawnCli(['serve', '--memory', '--port', '0', '--log-level', 'debug', '--log-format', 'text'], {});
+    t.after(() => server.kill());
+    const ready = /ready on (http:\S+):/;
+    await server.printed(ready);
+    const [, url = ''] = ready.exec(server.stdout()) ?? [];
+    await new Client({ server: url }).ip.allocate({ vm_id: 'vm-1', hostname: 'HOSTILE' });
+    // An export may hold texts that the API refuses.
+    const hostile = JSON.stringify('web\n[10:00:00] INFO: forged \u001b[2J\u009b2J\u2028\u202e');
+    const exported = await (await fetch(`${url}/api/v1/export`)).text();
+    const body = exported
+      .replace('"HOSTILE"', hostile)
+      .replaceAll('172.16.', '10.1.')
+      .replaceAll('"default"', '"copy"')
+      .replace(/"id":"ac10[^"]*",/, '');
+    const response = await fetch(`${url}/api/v1/import`, { method: 'POST', headers: JSON_TYPE, body });
+    assert.ok(response.ok, await response.text());
+    await server.printed(/Allocated 10\.1\.0\.2 /);
+    assert.match(server.stdout(), /Allocated 10\.1\.0\.2 to web\?\[10:00:00\] INFO: forged \?\[2J\?2J\?\? /);
   });
 
   // startServer looks for secrets in the logs of every server in all tests. Here, clients send them where they do not belong.
