@@ -8,7 +8,7 @@ import { warnOfColumns } from './exchange/headings.ts';
 import { readImportFile } from './exchange/import-file.ts';
 import { EXIT_REFUSED } from './exit.ts';
 import { startProgress } from './progress.ts';
-import { printable } from './table.ts';
+import { printable } from './printable.ts';
 
 /** Requests of one call: enough to share a write to the disk, few enough for a progress bar that moves. */
 const SLICE = 500;

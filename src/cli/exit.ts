@@ -1,5 +1,6 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
+import { printable } from './printable.ts';
 
 /**
  * Exit codes, after sysexits.h where it has one. They depend on the fault alone, not on whether the command line, a data
@@ -67,7 +68,7 @@ function lineOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // a bug
 }
 
-/** A message may quote a file or a path with line breaks. */
+/** A message may quote a file, a path, or the name of a VM, with line breaks and escape sequences. */
 function oneLine(text: string): string {
-  return text.replaceAll(/\s*[\r\n]\s*/g, ' ');
+  return printable(text.replaceAll(/\s*[\r\n]\s*/g, ' '));
 }

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
+import { printable } from './printable.ts';
 import type { Listed } from './table.ts';
 import type { View } from './view.ts';
 
@@ -47,8 +48,8 @@ export class Output {
     if (this.isJson) return this.json(value);
     const known = facts.filter(([, text]) => text !== undefined && text !== '');
     const width = Math.max(12, ...known.map(([name]) => name.length + 1));
-    await this.line(known.length === 0 ? title : `${title}:`);
-    for (const [name, text] of known) await this.line(`  ${`${name}:`.padEnd(width)} ${text ?? ''}`);
+    await this.line(printable(known.length === 0 ? title : `${title}:`));
+    for (const [name, text] of known) await this.line(`  ${`${name}:`.padEnd(width)} ${printable(text ?? '')}`);
   }
 
   /** A list, in the format, order, and number of rows that the user chose. A long list is printed while it arrives. */

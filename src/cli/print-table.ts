@@ -1,5 +1,6 @@
 import colors from 'picocolors';
-import { cellOf, type Color, type Column, fit, layOut, type Listed, printable } from './table.ts';
+import { printable } from './printable.ts';
+import { cellOf, type Color, type Column, fit, layOut, type Listed } from './table.ts';
 
 /** Rows that determine the widths of the columns. The cells of later rows are shortened at a terminal, and stick out in a pipe. */
 const MEASURED = 1000;

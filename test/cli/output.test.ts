@@ -128,6 +128,11 @@ describe('output.value', () => {
     assert.equal(await written((out) => out.value({}, 'Done.')), 'Done.\n');
   });
 
+  it('lets no text move the cursor', async () => {
+    const text = await written((out) => out.value({}, 'a\u001B[2J', [['Name', 'b\nc\u202E']]));
+    assert.equal(text, 'a?[2J:\n  Name:        b?c?\n');
+  });
+
   it('prints the value as JSON', async () => {
     const text = await written((out) => out.value({ id: 'x' }, 'Done', [['ID', 'x']]), { format: 'json' });
     assert.deepEqual(JSON.parse(text), { id: 'x' });

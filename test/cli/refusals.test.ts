@@ -13,6 +13,10 @@ async function refused(args: readonly string[], exit: number, env: Readonly<Reco
   return stderr;
 }
 
+it('an error lets no text that it quotes move the cursor', async () => {
+  assert.match(await refused(['import', 'a\u001B[2Jb'], 2), /a\?\[2Jb/);
+});
+
 describe('exit code 2 means a wrong command line:', () => {
   const lines: readonly [line: string, names: RegExp][] = [
     ['network', /needs a verb: add, list/],

@@ -3,7 +3,7 @@ import { secondOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
 import { newIn, summaryOf } from '../details.ts';
 import { printError } from '../exit.ts';
-import { printable } from '../table.ts';
+import { printable } from '../printable.ts';
 
 /** `reservation_removed` */
 const TYPE_WIDTH = 19;

@@ -1,6 +1,6 @@
 import colors from 'picocolors';
 import { type Output, plural } from '../output.ts';
-import { printable } from '../table.ts';
+import { printable } from '../printable.ts';
 import { wrap } from '../wrap.ts';
 import type { Finding, Level } from './finding.ts';
 
