@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { Text } from './networks.ts';
 
 // What an operator should look at.
 
@@ -69,6 +70,6 @@ export type Recommendation = Static<typeof Recommendation>;
 export const RecommendationList = Type.Array(Recommendation);
 
 export const DismissRequest = Type.Object(
-  { reason: Type.String({ minLength: 1, maxLength: 1000, description: 'a text of 1 to 1000 letters' }) },
+  { reason: Type.String({ ...Text(1000, 'a non-empty text'), minLength: 1 }) },
   { description: 'a JSON object such as {"reason":"kept for the next rack"}' },
 );
