@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { missingEtcd } from '../support/etcd-binary.ts';
 import { tableRows } from '../support/page.ts';
 import { missingPrometheus, promtool, startPrometheus } from '../support/prometheus.ts';
+import { startSample } from '../web/sample-server.ts';
 import { type Monitored, startMonitored } from './site.ts';
 
 const ALERTS = fileURLToPath(new URL('../../config/monitoring/alerts.yaml', import.meta.url));
@@ -47,7 +50,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     }
   });
 
-  it('answer every query of the dashboard in a live Prometheus, which also accepts the alerts', async (context) => {
+  it('answer every query of the dashboard in a live Prometheus', async (context) => {
     const prometheus = await startPrometheus({ folder: site.folder, targets: site.urls, rules: ALERTS });
     context.after(() => prometheus.stop());
     const { panels } = JSON.parse(readFileSync(DASHBOARD, 'utf8')) as {
@@ -62,7 +65,28 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
       open = open.filter((_, index) => !found[index]?.some((value) => Number.isFinite(value)));
     }
     assert.deepEqual(open, [], 'queries without data');
-    assert.deepEqual(await prometheus.brokenRules(), []);
+  });
+
+  it('make a live Prometheus alert for a network that is full, and for one that will be', async (context) => {
+    const folder = mkdtempSync(join(site.folder, 'alerts-'));
+    const { server, client } = await startSample(Date.now());
+    context.after(() => server.kill('SIGKILL'));
+    await client.networks.add({ cidr: '192.168.0.1/32', name: 'full' });
+    await client.allocations.create({ network: 'full' });
+    // The tests of the rules cover how long each alert waits.
+    const rules = join(folder, 'alerts.yaml');
+    writeFileSync(rules, readFileSync(ALERTS, 'utf8').replaceAll(/^ +for: .*\n/gm, ''));
+    const prometheus = await startPrometheus({ folder, targets: [server.url], rules });
+    context.after(() => prometheus.stop());
+    const firing = (name: string, cidr: string) => `ALERTS{alertstate="firing",alertname="${name}",cidr="${cidr}"}`;
+    const missing = async () => {
+      const all = [firing('IppoolNetworkExhausted', '192.168.0.1/32'), firing('IppoolNetworkFullSoon', '10.20.2.0/23')];
+      const found = await Promise.all(all.map(prometheus.query));
+      return [...all.filter((_, index) => found[index]?.length === 0), ...(await prometheus.openRules())];
+    };
+    for (const late = Date.now() + LIVE_MS; (await missing()).length > 0 && Date.now() < late;) await setTimeout(100);
+    assert.deepEqual(await missing(), []);
+    assert.deepEqual(await prometheus.query('ALERTS{cidr="10.41.0.0/22"}'), [], 'a network with room');
   });
 });
 

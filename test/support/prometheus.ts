@@ -21,12 +21,12 @@ interface PrometheusOptions {
   readonly rules: string;
 }
 
-/** Starts a Prometheus that scrapes twice a second. It exits with this process, however that exits. */
+/** Starts a Prometheus that scrapes and evaluates its rules twice a second. It exits with this process, however that exits. */
 export async function startPrometheus({ folder, targets, rules }: PrometheusOptions) {
   const [port = 0] = await freePorts(1);
   const config = join(folder, 'prometheus.yaml');
   const static_configs = [{ targets: targets.map((url) => new URL(url).host) }];
-  const settings = { global: { scrape_interval: '500ms' }, rule_files: [rules] };
+  const settings = { global: { scrape_interval: '500ms', evaluation_interval: '500ms' }, rule_files: [rules] };
   // JSON is YAML.
   writeFileSync(config, JSON.stringify({ ...settings, scrape_configs: [{ job_name: 'ippool', static_configs }] }));
   const flags = [`--web.listen-address=127.0.0.1:${port}`, `--storage.tsdb.path=${join(folder, 'prometheus')}`];
@@ -56,11 +56,11 @@ export async function startPrometheus({ folder, targets, rules }: PrometheusOpti
       const { result } = await ask<{ result: { value: [number, string] }[] }>(path);
       return result.map(({ value }) => Number(value[1]));
     },
-    /** The alerts that could not be evaluated. */
-    brokenRules: async (): Promise<string[]> => {
-      const { groups } = await ask<{ groups: { rules: { name: string; lastError?: string }[] }[] }>('rules');
+    /** The alerts that have not been evaluated yet, or only with an error. */
+    openRules: async (): Promise<string[]> => {
+      const { groups } = await ask<{ groups: { rules: { name: string; health: string }[] }[] }>('rules');
       if (groups.length === 0) throw new Error('no rules are loaded');
-      return groups.flatMap(({ rules: all }) => all.flatMap(({ name, lastError = '' }) => (lastError ? [name] : [])));
+      return groups.flatMap(({ rules: all }) => all.flatMap(({ name, health }) => (health === 'ok' ? [] : [name])));
     },
     stop: async (): Promise<void> => {
       const exit = once(child, 'exit');
