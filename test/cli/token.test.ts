@@ -32,6 +32,20 @@ describe('ippool token', () => {
     assert.match((await on('list')).stdout, /nobody needs one/);
   });
 
+  it('rotates a secret, and accepts the old one only for the grace period', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.kill('SIGKILL'));
+    const secretOf = async (env: Record<string, string>, ...args: string[]) =>
+      (await runCli(['token', ...args, '-q', '--server', server.url], { env })).stdout.trim();
+    const statusOf = async (secret: string) =>
+      (await fetch(`${server.url}/api/v1/networks`, { headers: { Authorization: `Bearer ${secret}` } })).status;
+    const first = await secretOf({}, 'create', 'root', '--role', 'admin');
+    const second = await secretOf({ IPPOOL_TOKEN: first }, 'rotate', 'root', '--grace', '1h');
+    assert.deepEqual(await Promise.all([first, second].map(statusOf)), [200, 200]);
+    const third = await secretOf({ IPPOOL_TOKEN: second }, 'rotate', 'root');
+    assert.deepEqual(await Promise.all([first, second, third].map(statusOf)), [401, 401, 200]);
+  });
+
   it('takes a secret that was made elsewhere, as often as a setup is repeated', async () => {
     const db = join(dir, 'setup');
     const secret = 'x'.repeat(40);

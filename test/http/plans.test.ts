@@ -56,6 +56,22 @@ describe('a plan', () => {
     }
   });
 
+  it('ends the prefixes of IPv6 between two hexadecimal digits', async () => {
+    const { blocks } = await (await start()).plan(exampleOf('ipv6.yaml'));
+    const lengths = blocks.map(({ kind, cidr }) => `${kind} /${cidr.split('/')[1]}`);
+    // 21 networks would fit into a /59.
+    assert.deepEqual([...new Set(lengths)].sort(), ['container /32', 'container /40', 'container /56', 'network /64']);
+  });
+
+  it('has no text that a spreadsheet or Terraform would evaluate', async () => {
+    const { api } = await start();
+    const requirements = [{ name: 'web', prefix_length: 24, purpose: '=1+1 "${file("a")}" %{if}' }];
+    const textOf = async (format: string) =>
+      (await api.post('/api/v1/plans').query({ format }).send({ container: '10.0.0.0/16', requirements })).text;
+    assert.ok((await textOf('csv')).includes(`,"'=1+1 ""$\{file(""a"")}"" %{if}",`));
+    assert.ok((await textOf('tfvars')).includes('purpose = "=1+1 \\"$${file(\\"a\\")}\\" %%{if}"'));
+  });
+
   it('repeats the requirements for each region, environment, and account, in the order of the blueprint', async () => {
     const { plan } = await start();
     const blueprint = [{ account: ['aws:1', 'aws:2'] }, { region: ['eu'] }];

@@ -48,6 +48,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
+  readonly site?: Site;
   readonly schedules?: UseCasesOptions['schedules'];
   /** The cluster that this node belongs to; absent: a single node. */
   readonly cluster?: Cluster;
@@ -110,6 +111,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     keepDeletedMs,
     checks,
     schedules,
+    site = new Site(),
     webhookAllow = [],
     apis = [],
     revisions,
@@ -121,7 +123,6 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   } = options;
   const clock = { now: NOW, elapsed: 0 };
   const now = () => clock.now;
-  const site = new Site();
   const observed = new Observed();
   const families = familiesOf(pool, tokens, site, plans, observed);
   const feed = feedOf(store);
