@@ -130,6 +130,7 @@ const TREE: readonly Expected[] = [
     rows: ['the tree, at its beginning', 'the tree, at its middle', 'the tree, at its end', 'free blocks'],
     columns: 2,
   },
+  { heading: 'A scrape of /metrics', rows: ['100'], columns: 3 },
 ];
 
 const LISTS = ['tree of networks', 'table of networks, fullest first'];

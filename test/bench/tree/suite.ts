@@ -5,12 +5,14 @@ import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { type CarveFigures, measureCarve } from './carve.ts';
 import { measurePages, type PageFigures, PLACES } from './pages.ts';
+import { measureScrapes, type ScrapeCost } from './scrapes.ts';
 import { measureSearch, type SearchFigures } from './search.ts';
 
 interface Result {
   readonly children: number;
   readonly carve: CarveFigures;
   readonly pages: PageFigures;
+  readonly scrapes: readonly ScrapeCost[];
   readonly search: SearchFigures;
 }
 
@@ -21,14 +23,16 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const servers = new Servers(options.folder);
   try {
     const pages = await measurePages(servers, options, progress);
+    progress('scraping metrics');
+    const scrapes = await measureScrapes(servers, quick ? [100] : [1000, 10_000], quick ? 1 : 4 * rounds);
     progress('searching');
-    return { children, carve, pages, search: await measureSearch(quick ? 1000 : 10_000_000, rounds) };
+    return { children, carve, pages, scrapes, search: await measureSearch(quick ? 1000 : 10_000_000, rounds) };
   } finally {
     servers.close();
   }
 }
 
-function tables({ children, carve, pages, search }: Result): Table[] {
+function tables({ children, carve, pages, scrapes, search }: Result): Table[] {
   const count = formatNumber(children, 0);
   return [
     {
@@ -61,6 +65,16 @@ function tables({ children, carve, pages, search }: Result): Table[] {
         ['free blocks', formatSpread(pages.free, 1)],
       ],
       notes: [`The event loop was blocked for ${formatNumber(pages.hold, 0)} ms at most, garbage collection included.`],
+    },
+    {
+      title: 'A scrape of /metrics',
+      head: ['networks', 'CPU ms of the server', 'KiB'],
+      rows: scrapes.map(({ networks, cpu, bytes }) => [
+        formatNumber(networks, 0),
+        formatSpread(cpu, 1),
+        formatNumber(bytes / 1024, 0),
+      ]),
+      notes: ['Above 1,000 networks, addresses are counted by tenant.'],
     },
     {
       title: `A search among ${formatNumber(search.allocations, 0)} allocations, without HTTP`,
