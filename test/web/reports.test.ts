@@ -21,6 +21,17 @@ describe('the page of reports', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('charts when networks were created', async () => {
+    const { page, problems } = await (await sampleSite()).open('#/reports');
+    // A fake response: the legend shows the last day, which for real changes would be another one after midnight.
+    const steps = [{ time: '2026-01-01T00:00:00Z', allocated: 9, added: 5, created: 2 }];
+    await page.route(/usage\?by=site/, (route) => route.fulfill({ json: [{ name: 'oslo', steps }] }));
+    await page.getByLabel('Group by').selectOption('site');
+    const entry = page.getByLabel('Legend: New networks per day').locator('li', { hasText: 'oslo' });
+    assert.equal(await entry.locator('b').innerText(), '2');
+    assert.deepEqual(problems, []);
+  });
+
   it('saves the filtered utilization report as CSV', async () => {
     const { page } = await (await sampleSite()).open('#/reports/utilization?text=berlin');
     assert.match(await tablePage(page).csv(), /^cidr,.*\r\n10\.40\.0\.0\/26,office-berlin,default,\w*,64,58,.*\r\n$/);

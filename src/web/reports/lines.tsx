@@ -20,7 +20,7 @@ const DASHES = [[], [8, 3], [2, 3], [10, 3, 2, 3], [4, 4], [1, 5]] as const;
 interface LinesProps {
   readonly title: string;
   readonly groups: readonly Group[];
-  readonly count: 'allocated' | 'added';
+  readonly count: 'allocated' | 'added' | 'created';
 }
 
 /** One count over time, with a line for each group. The legend has the values of the day under the pointer, or of the last one. */

@@ -68,6 +68,9 @@ export function Usage({ client, route }: PageProps) {
         ) : (
           <Pending error={error} />
         )}
+        {usage.value && usage.error === undefined && (
+          <Lines title="New networks per day" groups={usage.value} count="created" />
+        )}
       </div>
       <Command path={`/api/v1/usage?${new URLSearchParams(query).toString()}`} />
     </>
