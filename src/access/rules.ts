@@ -98,6 +98,7 @@ export const RULES = {
 
   'GET /api/v1/accounts': READ,
   'POST /api/v1/accounts': ADMIN,
+  'GET /api/v1/accounts/{account}': READ,
   'DELETE /api/v1/accounts/{account}': ADMIN,
 
   'GET /api/v1/webhooks': ADMIN,

@@ -29,14 +29,17 @@ export const CarveRequest = Type.Object(
     hosts: Type.Optional(
       nullable(
         Type.Integer({ minimum: 1, maximum: 2 ** 32 }),
-        'instead of prefix_length: how many addresses for hosts each network has at least; in IPv6, a /64 is the smallest',
+        'the least number of hosts in each network, from 1 to 2^32, instead of prefix_length; in IPv6, a /64 is the smallest',
       ),
     ),
     cidr: Type.Optional(
       nullable(CidrText, 'this block, such as 10.1.4.0/24, instead of one that the strategy chooses'),
     ),
     count: Type.Optional(
-      nullable(Type.Integer({ minimum: 1, maximum: CARVE_LIMIT }), `how many: from 1 to ${CARVE_LIMIT}; all or none`),
+      nullable(
+        Type.Integer({ minimum: 1, maximum: CARVE_LIMIT }),
+        `a number of networks from 1 to ${CARVE_LIMIT}; all of them are carved, or none`,
+      ),
     ),
     kind: Type.Optional(Kind),
     name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, followed by -1, -2 …`)),

@@ -15,6 +15,10 @@ export class AccountsClient {
     return this.#transport.json('GET', PATH);
   }
 
+  get(key: string): Promise<Account> {
+    return this.#transport.json('GET', `${PATH}/${encodeURIComponent(key)}`);
+  }
+
   /** Adds an account, or replaces what is known about it. */
   set(request: AccountRequest): Promise<Account> {
     return this.#transport.json('POST', PATH, { body: request });

@@ -1,4 +1,4 @@
-import { type AccountSpec, decideRemoveAccount, decideSetAccount } from '../site/decide-account.ts';
+import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../site/decide-account.ts';
 import { PoolError } from '../errors.ts';
 import type { AccountSet, Origin } from '../site/events.ts';
 import type { Site } from '../site/site.ts';
@@ -29,6 +29,13 @@ export class Accounts {
     if (!isLimited(scope)) return all;
     const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
     return all.filter(({ account }) => used.has(account));
+  }
+
+  /** @throws PoolError `account_not_found`, also for one that the caller does not see */
+  get(scope: Scope, key: string): AccountSet {
+    const found = this.list(scope).find(({ account }) => account === key);
+    if (!found) throw accountNotFound(key);
+    return found;
   }
 
   /** Adds an account, or replaces what is known about it. */

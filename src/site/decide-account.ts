@@ -30,8 +30,13 @@ export function decideSetAccount(
 /** Networks keep its key. @throws PoolError `account_not_found` */
 export function decideRemoveAccount({ accounts }: Site, key: string, origin: Origin): AccountRemoved[] {
   if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
+  throw accountNotFound(key);
+}
+
+/** The error for a key that no account has. */
+export function accountNotFound(key: string): PoolError {
   const account = key.slice(0, 128);
-  throw new PoolError('account_not_found', `There is no account ${account}: see ippool account list`, { account });
+  return new PoolError('account_not_found', `There is no account ${account}: see ippool account list`, { account });
 }
 
 function textOf({ at: _, actor: __, request_id: ___, created_at: ____, ...facts }: AccountSet): string {

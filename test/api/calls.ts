@@ -177,6 +177,8 @@ export const RUNNING: readonly Call[] = [
   ['post /api/v1/accounts', 200, '', { key: 'aws:1', regions: ['eu-west-1'] }],
   ['post /api/v1/accounts', 400, '', { key: 'aws' }],
   ['get /api/v1/accounts', 200],
+  ['get /api/v1/accounts/{account}', 200, 'aws:1'],
+  ['get /api/v1/accounts/{account}', 404, 'aws:2'],
   ['delete /api/v1/accounts/{account}', 404, 'aws:2'],
   ['delete /api/v1/accounts/{account}', 204, 'aws:1'],
   ['get /api/v1/search', 200, '?q=vm'],

@@ -309,6 +309,7 @@ export const SCOPED_REQUESTS: Table = {
 
   'GET /api/v1/accounts': one('/accounts'),
   'POST /api/v1/accounts': () => [{ at: '/accounts', body: { key: 'aws:1' } }],
+  'GET /api/v1/accounts/{account}': one('/accounts/aws:1'),
   'DELETE /api/v1/accounts/{account}': one('/accounts/aws:1'),
 
   'GET /api/v1/webhooks': one('/webhooks'),

@@ -166,6 +166,8 @@ describe('a tenant', () => {
     ];
     for (const { status, text } of attempts) assert.ok(status >= 400 && text.includes('aws:1'), text);
     await send('red', 'post', '/import', { networks: [{ cidr: '10.3.0.0/24', vrf: 'r', ...named }] });
+    assert.equal((await send('red', 'get', '/accounts/aws:1')).status, 404);
+    assert.match((await send('red', 'get', '/accounts/aws:2')).text, /"name":"own"/);
     const { text } = await send('red', 'get', '/accounts');
     assert.deepEqual([/secret/.test(text), /own/.test(text)], [false, true]);
     assert.equal(

@@ -20,6 +20,12 @@ export const ACCOUNT_OPERATIONS = {
     },
   },
   '/api/v1/accounts/{account}': {
+    get: {
+      summary: 'Get an account',
+      parameters: [path('account', 'the key of the account', TEXT)],
+      responses: { 200: Account },
+      errors: [400, 404, 503],
+    },
     delete: {
       summary: 'Forget an account; networks keep its key',
       parameters: [path('account', 'the key of the account', TEXT), ACTOR],

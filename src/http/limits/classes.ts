@@ -91,6 +91,7 @@ export const CLASS_OF: Readonly<Record<OperationId, LimitClass | undefined>> = {
 
   'GET /api/v1/accounts': 'read',
   'POST /api/v1/accounts': 'network',
+  'GET /api/v1/accounts/{account}': 'read',
   'DELETE /api/v1/accounts/{account}': 'network',
 
   'GET /api/v1/webhooks': 'read',

@@ -19,6 +19,10 @@ export function accountHandlers({ accounts }: UseCases): Handlers<typeof ACCOUNT
       respondJson(ctx, 200, viewAccount(await accounts.set(scopeOf(ctx), accountSpecOf(body))));
     },
 
+    'GET /api/v1/accounts/{account}': (ctx, { params }) => {
+      respondJson(ctx, 200, viewAccount(accounts.get(scopeOf(ctx), params.account)));
+    },
+
     'DELETE /api/v1/accounts/{account}': async (ctx, { params }) => {
       await accounts.remove(scopeOf(ctx), params.account);
       respondEmpty(ctx);
