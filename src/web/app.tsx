@@ -35,6 +35,7 @@ const PAGES = [
 ] as const satisfies readonly (readonly [string, string, OperationId])[];
 /** What the palette offers beside the pages. */
 const ACTIONS = [
+  ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'GET /api/v1/summary/forecast'],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'POST /api/v1/networks'],
   [
     'Reserve a range',

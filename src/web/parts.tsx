@@ -29,20 +29,25 @@ export function Command({ method = 'GET', path, body }: { method?: string; path:
   );
 }
 
-/** A time in the reader's time zone; the exact one is in the tooltip. */
-export function Time({ at }: { readonly at: string }) {
+/**
+ * A time in the reader's time zone; the exact one is in the tooltip.
+ *
+ * @param props.hasDay names the day even if it is today, as the end of a period must
+ */
+export function Time({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
   const date = new Date(at);
   const isToday = date.toDateString() === new Date().toDateString();
-  const text = isToday
-    ? date.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' })
-    : date.toLocaleString([], {
-        weekday: 'short',
-        day: 'numeric',
-        month: 'short',
-        ...(date.getFullYear() !== new Date().getFullYear() && { year: 'numeric' }),
-        hour: '2-digit',
-        minute: '2-digit',
-      });
+  const text =
+    isToday && !hasDay
+      ? date.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' })
+      : date.toLocaleString([], {
+          weekday: 'short',
+          day: 'numeric',
+          month: 'short',
+          ...(date.getFullYear() !== new Date().getFullYear() && { year: 'numeric' }),
+          hour: '2-digit',
+          minute: '2-digit',
+        });
   return (
     <time dateTime={at} title={at}>
       {text}
@@ -107,7 +112,10 @@ export function Dialog(props: {
   const dialog = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    dialog.current?.showModal();
+    dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // those before it are filled in
+  }, []);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     setBusy(true);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible, openPage } from '../support/chromium.ts';
 import { startServer } from '../support/server.ts';
-import { consoleSite } from './site.ts';
+import { consoleSite, MARKUP } from './site.ts';
 
 describe('the page for access', () => {
   it('creates the first token, and then tokens, tenants, and webhooks', async () => {
@@ -57,5 +57,22 @@ describe('the page for access', () => {
     } finally {
       await server.stop();
     }
+  });
+
+  it('lists the dead letters of a webhook as text, and sends them again', async () => {
+    const { page, problems } = await (await consoleSite()).open('#/api');
+    // Fake responses: the service gives up on an event only after a day.
+    const webhook = { id: 'hook-1', url: MARKUP, types: null, problem: MARKUP, failed: 7 };
+    const failed = { id: '1-0', failed_at: '2026-01-02T03:04:05.678Z', reason: MARKUP };
+    await page.route('**/webhooks', (route) => route.fulfill({ json: [webhook] }));
+    await page.route('**/hook-1/failed', (route) => route.fulfill({ json: [failed] }));
+    await page.route('**/hook-1/resend', (route) => route.fulfill({ json: { left: 1, problem: 'still down' } }));
+    await page.goto(new URL('#/access/webhooks', page.url()).href);
+    await page.getByRole('button', { name: '7' }).click();
+    await page.getByRole('dialog').getByText(MARKUP).waitFor();
+    await page.getByRole('button', { name: 'Send them again' }).click();
+    await page.getByText('1 event could not be sent: still down').waitFor();
+    assert.equal(await page.locator('img').count(), 0);
+    assert.deepEqual(problems, []);
   });
 });

@@ -56,6 +56,29 @@ describe('a session with a token', () => {
     await page.getByLabel('Token').waitFor();
   });
 
+  it('offers a viewer no action that its role does not permit', async () => {
+    const admin = new Client({ server: local, token: SECRET });
+    const { secret } = await admin.tokens.create({ name: 'reader', role: 'viewer' });
+    await admin.networks.add({ cidr: '10.0.0.0/8', kind: 'container' });
+    const { id } = await admin.allocations.create({ network: 'default', vm_id: 'seen' });
+    const { page } = await openPage((await consoleSite()).browser, local);
+    await page.getByLabel('Token').fill(secret);
+    await page.getByRole('button', { name: 'Sign in with the token' }).click();
+    await page.getByText('Fullest networks').waitFor();
+    for (const [hash, selector] of [
+      ['#/networks', '.tree'],
+      ['#/networks/default', '.legend'],
+      ['#/allocations', '.list tbody'],
+      [`#/allocations/${id}`, '.facts'],
+    ] as const) {
+      await page.goto(`${local}/${hash}`);
+      await page.locator(selector).waitFor();
+      const actions = page.getByRole('button', { name: /^(?:Add|Allocate|Carve|Delete|Edit|Release|Reserve)/ });
+      assert.deepEqual(await actions.allInnerTexts(), [], hash);
+      assert.equal(await page.getByRole('checkbox').count(), 0, hash);
+    }
+  });
+
   it('does not begin on a page that came over plain HTTP from another machine', async () => {
     const addresses = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
     const address = addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;

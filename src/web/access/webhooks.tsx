@@ -3,7 +3,7 @@ import type { EVENT_TYPES } from '../../api/events.ts';
 import type { FailedEvent, Webhook } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Field, Problem, Time } from '../parts.tsx';
+import { Command, counted, Dialog, Field, Problem, Time } from '../parts.tsx';
 import { TEXT_FILTER } from '../table/filter.ts';
 import type { Column } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
@@ -123,7 +123,7 @@ function Failed({ client, webhook, onClose }: FormProps & { readonly webhook: We
   ]);
   const resend = async () => {
     const { left, problem } = await client.webhooks.resend(webhook.id);
-    if (left > 0) throw new Error(`${left} are left: ${problem ?? 'try again later'}`);
+    if (left > 0) throw new Error(`${counted(left, 'event')} could not be sent: ${problem ?? 'try again later'}`);
   };
   return (
     <Dialog title="Events that were not delivered" action="Send them again" onClose={onClose} onSubmit={resend}>

@@ -11,7 +11,7 @@ import { addressesOf } from '../allocations/addresses.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 
 /** One allocation: what is known about it, who had the address before, and what else its VM had. */
-export function AllocationPage({ client, live, id }: PageProps & { readonly id: string }) {
+export function AllocationPage({ client, live, id, can }: PageProps & { readonly id: string }) {
   const { value: allocation, error } = useLoaded(
     live,
     () => client.allocations.get(id),
@@ -22,6 +22,8 @@ export function AllocationPage({ client, live, id }: PageProps & { readonly id: 
   if (!allocation) return <Problem error={error} />;
   const { ip, vrf, vm_id, status, expires_at } = allocation;
   const isLive = status === 'allocated';
+  const canEdit = isLive && can('PATCH /api/v1/allocations/{id}');
+  const canRelease = isLive && can('POST /api/v1/allocations/{id}/release');
   const props = { client, onClose: () => setForm(undefined) };
   return (
     <>
@@ -30,10 +32,10 @@ export function AllocationPage({ client, live, id }: PageProps & { readonly id: 
           <span class="address">{addressesOf(allocation)}</span>{' '}
           <span class="text">{vm_id ?? allocation.hostname}</span> {!isLive && <small class="tag">{status}</small>}
         </h1>
-        {isLive && <button onClick={() => setForm('edit')}>Edit</button>}
-        {isLive && <button onClick={() => setForm('give')}>Give to a VM</button>}
-        {isLive && expires_at !== null && <button onClick={() => setForm('renew')}>Renew</button>}
-        {isLive && <button onClick={() => setForm('release')}>Release</button>}
+        {canEdit && <button onClick={() => setForm('edit')}>Edit</button>}
+        {canEdit && <button onClick={() => setForm('give')}>Give to a VM</button>}
+        {canRelease && expires_at !== null && <button onClick={() => setForm('renew')}>Renew</button>}
+        {canRelease && <button onClick={() => setForm('release')}>Release</button>}
       </div>
       <Problem error={error} />
       <Facts allocation={allocation} />

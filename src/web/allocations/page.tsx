@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
+import { idsMatching } from '../networks/matching.ts';
 import type { PageProps } from '../page.ts';
 import { Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -16,8 +17,6 @@ import { Timeline } from './timeline.tsx';
 
 /** Most matches of a search. */
 const MATCHES = 100;
-/** The largest page of the API. */
-const NETWORKS = 10_000;
 
 const FILTERS: readonly Filter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
@@ -32,9 +31,16 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
     title: 'Address',
     value: addressesOf,
     cell: (allocation) => (
-      <a class="address" href={linkTo('allocations', allocation.id)}>
-        {addressesOf(allocation)}
-      </a>
+      <>
+        <a class="address" href={linkTo('allocations', allocation.id)}>
+          {addressesOf(allocation)}
+        </a>{' '}
+        {allocation.vrf !== 'default' && (
+          <small class="tag" title="VRF">
+            {allocation.vrf}
+          </small>
+        )}
+      </>
     ),
   },
   { name: 'vm_id', title: 'VM', value: ({ vm_id }) => vm_id, look: 'text' },
@@ -67,11 +73,12 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
 ];
 
 /** What is allocated, and to which VM. */
-export function AllocationsPage({ client, live, route }: PageProps) {
+export function AllocationsPage({ client, live, route, can }: PageProps) {
   const [form, setForm] = useState<{ name: 'release' | 'renew' | 'tag'; of: readonly NetworkAllocation[] }>();
   const [isAllocating, setAllocating] = useState(false);
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
+  const canAllocate = can('POST /api/v1/allocations');
   const close = () => setForm(undefined);
   const props = { client, allocations: form?.of ?? [], onClose: close };
   return (
@@ -92,33 +99,42 @@ export function AllocationsPage({ client, live, route }: PageProps) {
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('ip_')}
         path={text.length < 2 ? '/api/v1/allocations' : `/api/v1/search?${new URLSearchParams({ q: text }).toString()}`}
+        {...(parseAddress(text) && route.query.size === 1 && { noMatch: `Nobody has ${text} now.` })}
         empty={
           <>
             No VM has an address yet.{' '}
-            <button type="button" onClick={() => setAllocating(true)}>
-              Allocate the first one
-            </button>
-          </>
-        }
-        actions={(of) => (
-          <>
-            <button type="button" onClick={() => setForm({ name: 'release', of })}>
-              Release
-            </button>
-            {of.every(({ expires_at }) => expires_at !== null) && (
-              <button type="button" onClick={() => setForm({ name: 'renew', of })}>
-                Renew
+            {canAllocate && (
+              <button type="button" onClick={() => setAllocating(true)}>
+                Allocate the first one
               </button>
             )}
-            <button type="button" onClick={() => setForm({ name: 'tag', of })}>
-              Tag
-            </button>
           </>
-        )}
+        }
+        actions={
+          canAllocate
+            ? (of) => (
+                <>
+                  <button type="button" onClick={() => setForm({ name: 'release', of })}>
+                    Release
+                  </button>
+                  {of.every(({ expires_at }) => expires_at !== null) && (
+                    <button type="button" onClick={() => setForm({ name: 'renew', of })}>
+                      Renew
+                    </button>
+                  )}
+                  <button type="button" onClick={() => setForm({ name: 'tag', of })}>
+                    Tag
+                  </button>
+                </>
+              )
+            : undefined
+        }
       >
-        <button type="button" class="primary" onClick={() => setAllocating(true)}>
-          Allocate
-        </button>
+        {canAllocate && (
+          <button type="button" class="primary" onClick={() => setAllocating(true)}>
+            Allocate
+          </button>
+        )}
       </Table>
       {live && text.length >= 2 && (
         <Timeline
@@ -146,8 +162,7 @@ async function search(client: Client, text: string, request: RowsRequest) {
       return range !== undefined && range.first <= address.value && address.value <= range.last;
     });
   if ((account ?? platform ?? tier ?? region) !== undefined) {
-    const { rows } = await client.networks.page({ account, platform, tier, region, limit: NETWORKS });
-    const ids = new Set(rows.map(({ id }) => id));
+    const ids = await idsMatching(client, { account, platform, tier, region });
     allocations = allocations.filter(({ network_id }) => ids.has(network_id));
   }
   return pageOf(allocations, COLUMNS, { ...request, filters, sort: 'ip' });

@@ -62,6 +62,7 @@ export function Timeline({ client, live, of }: TimelineProps) {
             onInput={({ currentTarget }) => setDay(currentTarget.value)}
           />
         </label>
+        <Weekdays day={day} onChoose={setDay} />
       </div>
       <Problem error={error} />
       <ol>
@@ -69,7 +70,7 @@ export function Timeline({ client, live, of }: TimelineProps) {
           <li key={`${tenure.ip} ${tenure.from}`} class={tenure.until === null ? 'now' : ''}>
             <Subject tenure={tenure} isVm={ip !== undefined} />
             <small>
-              <Time at={tenure.from} /> to {tenure.until === null ? 'now' : <Time at={tenure.until} />}
+              <Time at={tenure.from} hasDay /> to {tenure.until === null ? 'now' : <Time at={tenure.until} hasDay />}
               {tenure.reason !== null && tenure.reason !== 'released' && `, ${REASONS[tenure.reason] ?? tenure.reason}`}
               {tenure.allocated_by !== null && `, allocated by ${tenure.allocated_by}`}
               {tenure.released_by !== null && `, released by ${tenure.released_by}`}
@@ -82,6 +83,34 @@ export function Timeline({ client, live, of }: TimelineProps) {
       {value.length === SEARCHED && <p class="hint">Only the last {SEARCHED} were searched.</p>}
       <Command path={`/api/v1/history?${query}`} />
     </section>
+  );
+}
+
+/** The seven days before today by their names, because people remember "last Tuesday" rather than its date. */
+function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: (day: string) => void }) {
+  const dates = [7, 6, 5, 4, 3, 2, 1].map((ago) => {
+    const date = new Date();
+    date.setDate(date.getDate() - ago);
+    return date;
+  });
+  return (
+    <span class="weekdays">
+      or last
+      {dates.map((date) => {
+        const text = date.toLocaleDateString('sv'); // Swedish has the format of ISO 8601
+        return (
+          <button
+            type="button"
+            key={text}
+            title={text}
+            aria-pressed={text === day}
+            onClick={() => onChoose(text === day ? '' : text)}
+          >
+            {date.toLocaleDateString('en', { weekday: 'long' })}
+          </button>
+        );
+      })}
+    </span>
   );
 }
 

@@ -33,7 +33,7 @@ interface SectionProps extends PageProps {
 }
 
 /** The map of a network. What it shows is in the URL. */
-export function MapSection({ client, live, route, network, onRange, onOpen }: SectionProps) {
+export function MapSection({ client, live, route, can, network, onRange, onOpen }: SectionProps) {
   const { id } = network;
   const [at, by] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
   const view = {
@@ -69,15 +69,17 @@ export function MapSection({ client, live, route, network, onRange, onOpen }: Se
           onMove={(prefix) => setQuery({ at: prefix, by })}
           onRange={onRange}
           describe={(addresses, isExact) => <About {...{ client, network, map, addresses, isExact }} />}
-          actions={(addresses, count) => (
-            <>
-              <button onClick={() => onOpen('reserve', addresses)}>Reserve</button>
-              <button onClick={() => onOpen('exclude', addresses)}>Exclude</button>
-              <button onClick={() => onOpen('allocate', addresses)} disabled={count > 65_536n}>
-                Allocate
-              </button>
-            </>
-          )}
+          actions={(addresses, count) =>
+            can('POST /api/v1/networks/{network}/reservations') && (
+              <>
+                <button onClick={() => onOpen('reserve', addresses)}>Reserve</button>
+                <button onClick={() => onOpen('exclude', addresses)}>Exclude</button>
+                <button onClick={() => onOpen('allocate', addresses)} disabled={count > 65_536n}>
+                  Allocate
+                </button>
+              </>
+            )
+          }
         />
       )}
       <Command path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />

@@ -25,14 +25,15 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
-  const selection = useSelection();
+  const selection = useSelection(props);
   if (!value) return <Problem error={error} />;
   const { network, stats } = value;
-  const { cidr, name, kind, vrf, gateway, description, drain } = network;
+  const { cidr, name, kind, vrf, gateway, description, status } = network;
   const close = () => setForm(undefined);
+  const isActive = status === 'active';
   const drainOrNot = () => {
     setProblem(undefined);
-    client.networks.update(id, { drain: !drain }).catch(setProblem);
+    client.networks.update(id, { status: isActive ? 'deprecated' : 'active' }).catch(setProblem);
   };
   return (
     <>
@@ -40,20 +41,25 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
         <h1>
           <span class="address">{cidr}</span> <span class="text">{name}</span>
         </h1>
-        {stats && (
-          <button class="primary" onClick={() => setRanged({ form: 'reserve', range: dragged })}>
-            Reserve a range
-          </button>
+        {selection.canChange && (
+          <>
+            {stats && (
+              <button class="primary" onClick={() => setRanged({ form: 'reserve', range: dragged })}>
+                Reserve a range
+              </button>
+            )}
+            {stats && <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>}
+            <button onClick={() => setForm('edit')}>Edit</button>
+            <button onClick={() => setForm('delete')}>Delete</button>
+          </>
         )}
-        {stats && <button onClick={drainOrNot}>{drain ? 'End draining' : 'Drain'}</button>}
-        <button onClick={() => setForm('edit')}>Edit</button>
-        <button onClick={() => setForm('delete')}>Delete</button>
       </div>
       <Problem error={problem ?? error} />
       <p class="text">
         {kind} in VRF {vrf}
         {gateway !== null && `, gateway ${gateway}`}
-        {drain && ', draining: it gives no new addresses'}
+        {!isActive &&
+          `, ${status === 'deprecated' ? 'draining' : status}: it gives no new ${stats ? 'addresses' : 'networks'}`}
         {description !== '' && `. ${description}`}
       </p>
       {stats && (
@@ -77,7 +83,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               </p>
             </section>
             <UseOverTime client={client} network={network} />
-            <Reservations client={client} live={live} network={network} />
+            <Reservations {...props} network={network} />
             <Pools network={network} stats={stats} />
             <Settings network={network} />
           </div>

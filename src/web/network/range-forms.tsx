@@ -17,6 +17,9 @@ interface FormProps {
   readonly onClose: () => void;
 }
 
+/** Free ranges that a form names. */
+const FREE_SHOWN = 4;
+
 const FORMS = { reserve: Reserve, exclude: Exclude, allocate: Allocate } as const;
 
 /** The form for some addresses of a network. */
@@ -31,6 +34,27 @@ function countOf(text: string): string {
   return range.first === range.last
     ? 'This address'
     : `These ${amount(String(range.last - range.first + 1n))} addresses`;
+}
+
+/** Ranges as people write them: with spaces, with "to", and in IPv4 with only the last number of the end. */
+function toRange(text: string): string {
+  return text
+    .trim()
+    .replace(/\s*(?:[-–]|to)\s*/, '-')
+    .replace(/^((?:\d+\.){3})(\d+)-(\d+)$/, '$1$2-$1$3');
+}
+
+/** The first free ranges of a network, for one who reserves without its map in view. */
+function FreeRanges({ client, id }: { readonly client: Client; readonly id: string }) {
+  const { value } = useLoaded(undefined, () => client.networks.stats(id, { freeRanges: true }), [id]);
+  const ranges = value?.free_ranges;
+  if (!ranges) return null;
+  return (
+    <p class="hint">
+      Free: <span class="address">{ranges.slice(0, FREE_SHOWN).join(', ') || 'nothing'}</span>
+      {ranges.length > FREE_SHOWN && ', and more'}
+    </p>
+  );
 }
 
 function Range({ range, onInput }: { readonly range: string; readonly onInput: (range: string) => void }) {
@@ -48,7 +72,7 @@ export function Reserve({
   const [text, setText] = useState(selected);
   const [reason, setReason] = useState('');
   const [chosen, choose] = useState('');
-  const range = text.trim().replace(/\s*(?:[-–]|to)\s*/, '-');
+  const range = toRange(text);
   const body = { range, reason };
   const find = async () =>
     network ? [network] : (await client.networks.page({ kind: 'network', containing: range, limit: 100 })).rows;
@@ -56,6 +80,7 @@ export function Reserve({
     range,
   ]);
   const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
+  const current = pick(candidates);
   const reserve = async () => {
     if (!parseRange(range))
       throw new Error('Addresses is invalid: write a range such as 10.1.0.10-10.1.0.20, a CIDR, or one address');
@@ -73,7 +98,7 @@ export function Reserve({
       {!network && candidates.length > 0 && (
         <label class="field">
           <span>Network</span>
-          <select value={pick(candidates)?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+          <select value={current?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
             {candidates.length > 1 && <option value="">choose one</option>}
             {candidates.map(({ id, cidr, name, vrf }) => (
               <option value={id}>{`${cidr} ${name} in VRF ${vrf}`}</option>
@@ -81,11 +106,12 @@ export function Reserve({
           </select>
         </label>
       )}
+      {!network && current && <FreeRanges key={current.id} client={client} id={current.id} />}
       <p>
         {countOf(range)} will be allocated to nobody until the reservation ends. If one of them is in use, nothing
         changes.
       </p>
-      <Command method="POST" path={`/api/v1/networks/${pick(candidates)?.id ?? 'NETWORK'}/reservations`} body={body} />
+      <Command method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />
     </Dialog>
   );
 }

@@ -1,5 +1,6 @@
-import type { Client, Network, NetworkStats } from '../../client/client.ts';
-import { type Live, useLoaded } from '../live.ts';
+import type { Network, NetworkStats } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
 import { amount, Command, Problem } from '../parts.tsx';
 import { useState } from 'preact/hooks';
 
@@ -75,14 +76,8 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
   );
 }
 
-interface ReservationsProps {
-  readonly client: Client;
-  readonly network: Network;
-  readonly live: Live | undefined;
-}
-
 /** The reservations of a network, each with a button that ends it. */
-export function Reservations({ client, live, network }: ReservationsProps) {
+export function Reservations({ client, live, can, network }: PageProps & { readonly network: Network }) {
   const { value: reservations, error: failure } = useLoaded(
     live,
     () => client.networks.reservations(network.id),
@@ -108,9 +103,11 @@ export function Reservations({ client, live, network }: ReservationsProps) {
                 {vm_id !== null && ` (for ${vm_id})`}
               </span>
             </span>
-            <button aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
-              End
-            </button>
+            {can('DELETE /api/v1/networks/{network}/reservations/{reservation}') && (
+              <button aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
+                End
+              </button>
+            )}
           </li>
         ))}
       </ul>

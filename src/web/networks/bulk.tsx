@@ -14,6 +14,8 @@ const TEXTS = [
   ['environment', 'Environment', 'production'],
   ['region', 'Region', 'eu-west-1'],
   ['site', 'Site', 'ams1'],
+  ['platform', 'Platform', 'kvm'],
+  ['purpose', 'Purpose', 'customer'],
   ['role', 'Role', 'vms'],
   ['owner', 'Owner', 'team-web'],
 ] as const;
@@ -24,7 +26,14 @@ const countOf = (networks: readonly ListedNetwork[]) =>
 
 /** One after the other. The first error ends it, and says which one it is about; what is done stays done. */
 async function forEach(networks: readonly ListedNetwork[], act: (network: ListedNetwork) => Promise<unknown>) {
-  for (const network of networks) await act(network);
+  for (const network of networks) {
+    try {
+      await act(network);
+    } catch (error) {
+      if (error instanceof Error) error.message = `${network.cidr}: ${error.message}`;
+      throw error;
+    }
+  }
 }
 
 /** Changes the same fields of several networks; those that are left empty stay as they are. */
@@ -90,13 +99,18 @@ export function Drain({ client, networks, onClose }: BulkProps) {
 }
 
 export function Delete({ client, networks, onClose, onDone }: BulkProps & { readonly onDone: () => void }) {
+  const [deleted] = useState(new Set<string>()); // a second attempt goes on where the first one has failed
+  const remove = async ({ id }: ListedNetwork) => {
+    if (!deleted.has(id)) await client.networks.remove(id);
+    deleted.add(id);
+  };
   return (
     <Dialog
       title={`Delete ${countOf(networks)}?`}
       action="Delete"
       isDangerous
       onClose={onClose}
-      onSubmit={() => forEach(networks, ({ id }) => client.networks.remove(id)).then(onDone)}
+      onSubmit={() => forEach(networks, remove).then(onDone)}
     >
       <p>What is in a container stays. A network with allocations is not deleted: drain it first.</p>
       <ul class="changes preview">

@@ -39,20 +39,26 @@ interface FormProps {
 }
 
 export function EditNetwork({ client, network, onClose }: FormProps) {
-  const [name, setName] = useState(network.name);
-  const [description, setDescription] = useState(network.description);
-  const [tags, setTags] = useState(network.tags.join(', '));
-  const list = tags.split(',').map((tag) => tag.trim());
-  const body = { name, description, tags: list.filter((tag) => tag !== '') };
-  const save = async () => {
-    const { etag } = await client.networks.getTagged(network.id);
-    await client.networks.update(network.id, body, { ifMatch: etag });
+  // Only what is typed is sent, so that what others change meanwhile stays.
+  const [name, setName] = useState<string>();
+  const [description, setDescription] = useState<string>();
+  const [tags, setTags] = useState<string>();
+  const body = {
+    ...(name !== undefined && { name }),
+    ...(description !== undefined && { description }),
+    ...(tags !== undefined && {
+      tags: tags
+        .split(',')
+        .map((tag) => tag.trim())
+        .filter((tag) => tag !== ''),
+    }),
   };
+  const save = async () => Object.keys(body).length > 0 && client.networks.update(network.id, body);
   return (
     <Dialog title={`Edit ${network.cidr}`} action="Save" onClose={onClose} onSubmit={save}>
-      <Field label="Name" value={name} onInput={setName} />
-      <Field label="Description" value={description} onInput={setDescription} />
-      <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
+      <Field label="Name" value={name ?? network.name} onInput={setName} />
+      <Field label="Description" value={description ?? network.description} onInput={setDescription} />
+      <Field label="Tags" value={tags ?? network.tags.join(', ')} onInput={setTags} placeholder="web, rack-7" />
       <Command method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
     </Dialog>
   );

@@ -29,7 +29,8 @@ function field(name: keyof ListedNetwork, title: string): Column<Row> {
   };
 }
 
-const COLUMNS: readonly Column<Row>[] = [
+/** All that a table of networks can show. */
+export const COLUMNS: readonly Column<Row>[] = [
   {
     ...field('cidr', 'Network'),
     look: '',
@@ -50,6 +51,7 @@ const COLUMNS: readonly Column<Row>[] = [
   field('site', 'Site'),
   field('platform', 'Platform'),
   field('role', 'Role'),
+  field('purpose', 'Purpose'),
   field('owner', 'Owner'),
   field('vlan', 'VLAN'),
   { ...field('tags', 'Tags'), value: ({ tags }) => tags.join(', ') },

@@ -1,11 +1,13 @@
 import { Reserve } from '../network/range-forms.tsx';
+import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
+import { Export } from '../table/export.tsx';
 import { filtersIn } from '../table/filter.ts';
 import { ActiveFilters, changeQuery, FilterBar } from '../table/filter-bar.tsx';
-import { FILTERS } from './filters.ts';
+import { FILTERS, toQuery } from './filters.ts';
 import { AddNetwork } from './forms.tsx';
-import { NetworkList } from './list.tsx';
+import { COLUMNS, NetworkList } from './list.tsx';
 import { PagedTree } from './paged-tree.tsx';
 import { SelectionBar } from './selection-bar.tsx';
 import { useSelection } from './selection.ts';
@@ -13,7 +15,7 @@ import { useSelection } from './selection.ts';
 /** Containers and networks, as a tree or as a table, and what one can do with them. */
 export function NetworksPage(props: PageProps) {
   const { client, route } = props;
-  const selection = useSelection();
+  const selection = useSelection(props);
   const isTable = route.query.get('view') === 'table';
   const filters = filtersIn(route.query, FILTERS);
   const views = [
@@ -29,12 +31,16 @@ export function NetworksPage(props: PageProps) {
           </a>
         ))}
       </span>
-      <button type="button" onClick={() => changeQuery(route.query, { reserve: '1' })}>
-        Reserve a range
-      </button>
-      <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
-        Add a network
-      </button>
+      {selection.canChange && (
+        <>
+          <button type="button" onClick={() => changeQuery(route.query, { reserve: '1' })}>
+            Reserve a range
+          </button>
+          <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
+            Add a network
+          </button>
+        </>
+      )}
     </>
   );
   return (
@@ -48,7 +54,13 @@ export function NetworksPage(props: PageProps) {
         <>
           <div class="tools">
             <h1>Networks</h1>
+            <ForecastLink />
             <FilterBar filters={FILTERS} query={route.query} />
+            <Export
+              title="Networks"
+              columns={COLUMNS}
+              load={(place) => client.networks.page({ ...toQuery(filters), ...place })}
+            />
             {tools}
           </div>
           <ActiveFilters filters={FILTERS} query={route.query} />

@@ -6,6 +6,7 @@ import type { Selection } from './selection.ts';
 
 /** Selects a row. */
 export function Pick({ network, selection }: { readonly network: ListedNetwork; readonly selection: Selection }) {
+  if (!selection.canChange) return null;
   return (
     <input
       type="checkbox"

@@ -1,19 +1,22 @@
 import { useState } from 'preact/hooks';
 import type { ListedNetwork } from '../../client/client.ts';
+import type { PageProps } from '../page.ts';
 
 /** The networks and containers that somebody has selected, by id, as they were then. */
 export interface Selection {
+  /** Whether the role of the caller permits changes, which are the only reason to select anything. */
+  readonly canChange: boolean;
   readonly networks: ReadonlyMap<string, ListedNetwork>;
   readonly toggle: (network: ListedNetwork) => void;
   readonly clear: () => void;
 }
 
-export function useSelection(): Selection {
+export function useSelection({ can }: Pick<PageProps, 'can'>): Selection {
   const [networks, setNetworks] = useState<ReadonlyMap<string, ListedNetwork>>(new Map());
   const toggle = (network: ListedNetwork) => {
     const next = new Map(networks);
     if (!next.delete(network.id)) next.set(network.id, network);
     setNetworks(next);
   };
-  return { networks, toggle, clear: () => setNetworks(new Map()) };
+  return { canChange: can('PATCH /api/v1/networks/{network}'), networks, toggle, clear: () => setNetworks(new Map()) };
 }

@@ -75,7 +75,7 @@ function Row({ network, spaces, closed, selection, onToggle, onCarve }: RowProps
           <a class="address" href={linkTo('networks', id)}>
             {cidr}
           </a>
-          {isContainer && (
+          {isContainer && selection.canChange && (
             <button type="button" class="small" aria-label={`Carve from ${cidr}`} onClick={() => onCarve(network)}>
               Carve
             </button>

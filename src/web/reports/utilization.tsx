@@ -1,11 +1,17 @@
 import type { UseOfNetwork } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
+import { idsMatching } from '../networks/matching.ts';
+import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, Pending, percent } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { LocalTable } from '../table/table.tsx';
+import { pageOf, type RowsRequest } from '../table/rows.ts';
+import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
 import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
+
+/** The report rounds to hundredths of a percent, and a network with an allocation must not look empty. */
+const ROUNDED_AWAY = 0.001;
 
 function count(name: keyof UseOfNetwork, title: string): Column<UseOfNetwork> {
   return {
@@ -40,29 +46,43 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
   count('available', 'Free'),
   count('recent_allocations', 'New in 24 h'),
   count('expiring_soon', 'Expire in 7 d'),
-  { ...count('utilization_percent', 'Full'), look: 'number', cell: (row) => percent(row.utilization_percent) },
+  {
+    ...count('utilization_percent', 'Full'),
+    look: 'number',
+    cell: (row) => percent(row.utilization_percent || (Number(row.allocated) > 0 ? ROUNDED_AWAY : 0)),
+  },
 ];
 const FILTERS = [
   TEXT_FILTER,
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'tenant', title: 'Tenant', example: 'acme' },
-  ...NETWORK_FILTERS.filter(({ name }) => name === 'within' || name === 'containing'),
+  ...NETWORK_FILTERS,
 ] as const;
 
 /** The utilization report, as of the moment when it is opened. */
 export function Utilization({ client, route }: PageProps) {
   const { value, error } = useLoaded(undefined, () => client.jobs.report(), [client]);
   if (!value) return <Pending error={error} />;
+  const load = async ({ filters: { text, vrf, tenant, ...ofNetworks }, ...request }: RowsRequest) => {
+    const ids = Object.keys(ofNetworks).length === 0 ? undefined : await idsMatching(client, ofNetworks);
+    const rows = value.filter(({ network_id }) => ids?.has(network_id) ?? true);
+    const filters = { ...(text && { text }), ...(vrf && { vrf }), ...(tenant && { tenant }) };
+    return pageOf(rows, COLUMNS, { ...request, filters });
+  };
   return (
-    <LocalTable
+    <Table
       title="Utilization"
       route={route}
-      rows={value}
+      live={undefined}
+      version={value}
+      load={load}
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ network_id }) => network_id}
       path="/api/v1/report"
       empty="There is no network yet."
-    />
+    >
+      <ForecastLink />
+    </Table>
   );
 }

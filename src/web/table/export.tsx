@@ -2,13 +2,16 @@ import { useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
 import { Problem } from '../parts.tsx';
 import { csvHead, csvOf } from './csv.ts';
-import type { Valued } from './rows.ts';
+import type { RowsRequest, Valued } from './rows.ts';
 import { save } from './save.ts';
+
+/** Rows in a response. */
+const PAGE = 10_000;
 
 interface ExportProps<Row> {
   readonly title: string;
   readonly columns: readonly Valued<Row>[];
-  readonly load: (cursor: string | undefined) => Promise<Page<Row>>;
+  readonly load: (place: Pick<RowsRequest, 'cursor' | 'limit'>) => Promise<Page<Row>>;
 }
 
 /** Saves all rows that match the filters, not only those on the page: as a table, or as the API has them. */
@@ -19,7 +22,7 @@ export function Export<Row>({ title, columns, load }: ExportProps<Row>) {
     const parts: BlobPart[] = [head];
     let cursor: string | undefined;
     do {
-      const { rows, next } = await load(cursor);
+      const { rows, next } = await load({ cursor, limit: PAGE });
       parts.push(new Blob([textOf(rows)])); // the browser moves large ones out of its memory
       cursor = next;
     } while (cursor !== undefined);

@@ -13,8 +13,6 @@ import { pageOf, type RowsRequest } from './rows.ts';
 
 /** Two pages are shown at a time, so that the list goes on without a jump, and the page never has more than 200 rows. */
 const PAGE = 100;
-/** Rows in a response to an export. */
-const EXPORT_PAGE = 10_000;
 
 interface TableProps<Row> {
   /** Its heading, and what the file of an export is called. */
@@ -36,8 +34,10 @@ interface TableProps<Row> {
   readonly path: string;
   /** Shown if there is no row at all: the first step. */
   readonly empty: ComponentChildren;
+  /** Shown if the filters leave no row. */
+  readonly noMatch?: string;
   /** What one can do with the selected rows. Absent: rows are not selected. */
-  readonly actions?: (selected: readonly Row[]) => ComponentChildren;
+  readonly actions?: ((selected: readonly Row[]) => ComponentChildren) | undefined;
   /** Buttons beside the heading. */
   readonly children?: ComponentChildren;
 }
@@ -55,6 +55,7 @@ interface TableProps<Row> {
  */
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
+  const { noMatch = 'Nothing matches these filters.' } = props;
   const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? undefined };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
@@ -77,7 +78,7 @@ export function Table<Row>(props: TableProps<Row>) {
         <Export
           title={title}
           columns={columns.filter((column) => column.title !== '')}
-          load={(cursor) => load({ ...request, cursor, limit: EXPORT_PAGE })}
+          load={(place) => load({ ...request, ...place })}
         />
         {children}
       </div>
@@ -92,7 +93,7 @@ export function Table<Row>(props: TableProps<Row>) {
       {rows.length > 0 && (
         <Grid columns={columns} rows={rows} keyOf={keyOf} query={route.query} {...(actions && { marked, mark })} />
       )}
-      {value?.rows.length === 0 && <div class="empty">{search === '' ? empty : 'Nothing matches these filters.'}</div>}
+      {value?.rows.length === 0 && <div class="empty">{search === '' ? empty : noMatch}</div>}
       {value?.next !== undefined && (
         <button type="button" class="more" onClick={() => setPlace({ key, starts: [...starts, value.middle] })}>
           More

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { submit, tablePage } from './pages.ts';
+import { consoleSite } from './site.ts';
+
+describe('the forms for networks', () => {
+  it('keep what somebody else has changed while they were open', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.72.0.0/24', name: 'edited' });
+    const { page } = await open(`#/networks/${id}`);
+    await page.getByRole('button', { name: 'Edit' }).click();
+    await page.getByLabel('Description').fill('mine');
+    await client.networks.update(id, { tags: ['theirs'] });
+    await page.getByText('theirs').first().waitFor();
+    await submit(page, 'Save');
+    const { description, tags } = await client.networks.get(id);
+    assert.deepEqual({ description, tags }, { description: 'mine', tags: ['theirs'] });
+  });
+
+  it('do not take a blocked network for one that drains', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.72.1.0/24', status: 'blocked' });
+    const { page } = await open(`#/networks/${id}`);
+    await page.getByText('blocked: it gives no new addresses').waitFor();
+    await page.getByRole('button', { name: 'Make active' }).click();
+    await page.getByRole('button', { name: 'Drain' }).waitFor();
+  });
+
+  it('name the one of several that fails, and go on from there', async () => {
+    const { client, open } = await consoleSite();
+    for (const cidr of ['10.73.0.0/24', '10.73.1.0/24']) await client.networks.add({ cidr });
+    const { id } = await client.allocations.create({ network: '10.73.1.0/24', vm_id: 'stays' });
+    const { page } = await open('#/networks?within=10.73.0.0/16');
+    for (const cidr of ['10.73.0.0/24', '10.73.1.0/24']) await page.getByLabel(`Select ${cidr}`).click();
+    await page.getByRole('button', { name: 'Delete' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+    assert.match(await page.getByRole('alert').innerText(), /^10\.73\.1\.0\/24: .*request \w+/s);
+    await client.allocations.release(id);
+    await submit(page, 'Delete');
+    await page.getByText('No network matches').waitFor();
+  });
+});
+
+describe('the lists of networks', () => {
+  it('are saved from the tree, and filtered by metadata in the utilization report', async () => {
+    const { client, open } = await consoleSite();
+    await client.networks.add({ cidr: '10.74.0.0/24', platform: 'exported' });
+    await client.networks.add({ cidr: '10.74.1.0/24' });
+    for (const hash of ['#/networks', '#/reports/utilization']) {
+      const { page } = await open(`${hash}?platform=exported`);
+      const [, ...lines] = (await tablePage(page).csv()).trim().split('\r\n');
+      const cidrs = lines.map((line) => line.split(',')[0]);
+      assert.deepEqual(cidrs, ['10.74.0.0/24'], hash);
+    }
+  });
+});
