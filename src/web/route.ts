@@ -31,6 +31,7 @@ export function useRoute(): Route {
   useEffect(() => {
     const update = () => setHash(location.hash);
     addEventListener('hashchange', update);
+    update(); // effects run after the first paint, and the URL may have changed since
     return () => removeEventListener('hashchange', update);
   }, []);
   return routeOf(hash);
