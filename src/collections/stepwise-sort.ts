@@ -1,0 +1,25 @@
+/** Entries that are sorted at once, and merged between two steps: some tens of microseconds. */
+const RUN = 64;
+
+/** A stable merge sort in small steps, between which its caller can do other things. Each step yields about how many entries it has handled. */
+export function* sortStepwise<T extends object>(
+  entries: readonly T[],
+  compare: (a: T, b: T) => number,
+): Generator<number, T[], void> {
+  if (entries.length <= RUN) {
+    yield entries.length;
+    return [...entries].sort(compare);
+  }
+  const half = entries.length >>> 1;
+  const left = yield* sortStepwise(entries.slice(0, half), compare);
+  const right = yield* sortStepwise(entries.slice(half), compare);
+  const merged: T[] = [];
+  for (let [l, r] = [0, 0]; ;) {
+    const [a, b] = [left[l], right[r]];
+    if (!a || !b) return merged.concat(left.slice(l), right.slice(r));
+    const isRight = compare(b, a) < 0;
+    if (isRight) r++;
+    else l++;
+    if (merged.push(isRight ? b : a) % RUN === 0) yield RUN;
+  }
+}
