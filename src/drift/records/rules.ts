@@ -1,0 +1,32 @@
+import type { DriftKind } from '../kind.ts';
+import type { Resource } from '../resource.ts';
+import type { DriftRule, Effects } from './events.ts';
+
+/** What rules are matched against. */
+export interface RuleSubject {
+  readonly provider?: string | undefined;
+  readonly account?: string | undefined;
+  readonly region?: string | undefined;
+  readonly resource?: Pick<Resource, 'tags'> | undefined;
+}
+
+/** One effect of the first rule that has it and matches; undefined: there is none. @param kind of the drift, if it is about one */
+export function findEffect<Name extends keyof Effects>(
+  rules: readonly DriftRule[],
+  effect: Name,
+  subject: RuleSubject,
+  kind?: DriftKind,
+): Effects[Name] | undefined {
+  for (const rule of rules) {
+    if (rule[effect] !== undefined && (rule.kind ?? kind) === kind && matches(rule, subject)) return rule[effect];
+  }
+  return undefined;
+}
+
+function matches({ provider, account, region, tag }: DriftRule, subject: RuleSubject): boolean {
+  if ((provider ?? subject.provider) !== subject.provider) return false;
+  if ((account ?? subject.account) !== subject.account) return false;
+  if ((region ?? subject.region) !== subject.region) return false;
+  if (tag === undefined) return true;
+  return Object.entries(subject.resource?.tags ?? {}).some(([name, value]) => [name, `${name}=${value}`].includes(tag));
+}
