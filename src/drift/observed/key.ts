@@ -1,5 +1,4 @@
-import { KeyedHash } from '../../collections/keyed-hash.ts';
-import { hex32 } from '../../net/hex.ts';
+import { digestOf } from '../digest.ts';
 import type { Location, ResourceKind } from '../resource.ts';
 import type { ListingId } from './events.ts';
 
@@ -14,7 +13,7 @@ export function observationKey(
   id: string,
 ): string {
   const text = [provider, account, region, kind, id].join('\0');
-  return ['res-', hex32(new KeyedHash(1).of(text)), hex32(new KeyedHash(2).of(text))].join('');
+  return ['res-', digestOf(text)].join('');
 }
 
 /** Identifies a listing among those of its provider. Keys sort by account, region, and kind. */

@@ -1,0 +1,198 @@
+import { type Address, parseAddress } from '../../net/address.ts';
+import type { Link } from '../records/events.ts';
+import { findEffect } from '../records/rules.ts';
+import type { Observation, ObservedAddress } from '../resource.ts';
+import type { DesiredAllocation, DesiredBlock } from './desired.ts';
+import { isUntouched, type MappedDomain } from './domain.ts';
+import type { Difference, DiffInput, Steps } from './drift.ts';
+
+/** For how long an allocated address may be out of use, unless a rule says otherwise. */
+const UNSEEN_DAYS = 7;
+const DAY_MS = 86_400_000;
+
+/** An address that is in use where the plan has no network. */
+export interface Unplanned {
+  readonly vrf: string;
+  readonly address: Address;
+}
+
+/** What is known of the use of one address of the plan, or of one allocation. */
+interface Use {
+  /** The report that contradicts the plan and tells the most. */
+  difference: Difference | undefined;
+  /** Whether a report has the MAC of the allocation. */
+  isOwnerSeen: boolean;
+  /** Since when nothing reports it; Infinity while something does. Milliseconds since 1970. */
+  unseenSince: number;
+}
+
+/** Compares the addresses that are in use with the allocations of the plan. */
+export class AddressDiff {
+  readonly unplanned: Unplanned[] = [];
+  readonly #input: DiffInput;
+  /** By the id of the network, and by address. */
+  readonly #uses = new Map<string, Map<string, Use>>();
+
+  constructor(input: DiffInput) {
+    this.#input = input;
+  }
+
+  /** Takes note of the addresses of a domain. @param isContested whether it overlaps another domain of its VRF */
+  *collect(domain: MappedDomain, isContested: boolean): Steps {
+    if (domain.addresses.length === 0) return;
+    const { desired, records } = this.#input;
+    const links = new Map<string, Link>();
+    const reserved = new Set<string | undefined>();
+    for (const { key, resource, stale_since } of domain.subnets) {
+      for (const link of records.linksOf(key)) links.set(link.block, link);
+      if (stale_since === undefined)
+        for (const ip of [resource.gateway, ...(resource.reserved ?? [])]) reserved.add(ip);
+      yield;
+    }
+    const vrfs = domain.linkedVrfs.length > 1 ? domain.linkedVrfs : [];
+    for (const observation of domain.addresses) {
+      yield;
+      const address = parseAddress(observation.resource.ip);
+      if (!address) continue;
+      const moved = vrfs.map((vrf) => desired.findNetworkAt(address, vrf)).find((each) => each && links.has(each.id));
+      const block = moved ?? (isUntouched(domain) ? undefined : desired.findNetworkAt(address, domain.vrf));
+      const link = block && links.get(block.id);
+      if (isContested && !link) continue;
+      const isReserved = reserved.has(observation.resource.ip);
+      if (block) this.#note(observation, address, block, link, isReserved);
+      else if (!isReserved && observation.stale_since === undefined) this.unplanned.push({ vrf: domain.vrf, address });
+    }
+  }
+
+  /** Call it after all domains were collected. */
+  *compare(): Steps {
+    const { desired, records } = this.#input;
+    const shown = new Set<Use | undefined>();
+    for (const declined of records.declined) {
+      const [block, address] = [desired.find(declined.block), parseAddress(declined.address)];
+      if (!block || !address || !desired.isExcluded(block, address)) continue;
+      const use = this.#uses.get(block.id)?.get(declined.address);
+      const allocation = desired.findAllocation(block, address);
+      const { observation, link } = use?.difference ?? {};
+      const remedies = observation ? [] : (['release'] as const); // while it is in use, it stays held back
+      shown.add(use);
+      yield {
+        kind: 'declined',
+        vrf: block.vrf,
+        subject: declined.address,
+        remedies,
+        observation,
+        block,
+        allocation,
+        link,
+        declined,
+      };
+    }
+    for (const uses of this.#uses.values()) {
+      for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use);
+    }
+    yield* this.#findUnseen();
+  }
+
+  #note(
+    observation: Observation<ObservedAddress>,
+    address: Address,
+    block: DesiredBlock,
+    link: Link | undefined,
+    isReserved: boolean,
+  ): void {
+    const { observed, desired } = this.#input;
+    const { ip: subject, mac } = observation.resource;
+    const allocation = desired.findAllocation(block, address);
+    const use = this.#useOf(block, allocation?.ip ?? subject);
+    use.unseenSince = Math.max(use.unseenSince, observation.stale_since ?? Infinity);
+    if (observation.stale_since !== undefined || isReserved) return;
+    if (allocation) {
+      if (mac === allocation.mac) use.isOwnerSeen = true;
+      if (mac === undefined || (allocation.mac ?? mac) === mac || allocation.isShared) return;
+      if (observed.lastSeen(observation) < allocation.allocated_at) return; // that was the previous owner
+    }
+    if (use.difference?.observation && !tellsMore(observation, use.difference.observation)) return;
+    const kind = allocation ? 'mac_mismatch' : 'in_use_but_free';
+    use.difference = { kind, vrf: block.vrf, subject, remedies: [], observation, block, allocation, link };
+  }
+
+  #finish({ difference, isOwnerSeen }: Use): Difference | undefined {
+    const address = difference && parseAddress(difference.subject);
+    if (!difference?.block || !address) return undefined;
+    const { desired } = this.#input;
+    if (!difference.allocation)
+      return desired.isFree(difference.block, address) ? { ...difference, remedies: ['import', 'decline'] } : undefined;
+    // While the owner responds too, two machines have the address, and the other one must not get it.
+    const adopt = isOwnerSeen ? [] : (['adopt'] as const);
+    return { ...difference, remedies: desired.isExcluded(difference.block, address) ? adopt : [...adopt, 'decline'] };
+  }
+
+  /** Time is that of the listings: a provider that cannot be reached makes nothing unseen. */
+  *#findUnseen(): Steps {
+    const { observed, desired, records } = this.#input;
+    let vms: Set<string> | undefined;
+    for (const [id, links] of records.links) {
+      yield;
+      for (const link of links) {
+        const listedAt =
+          link.resource_kind === 'subnet' ? observed.listedAt(link.provider, link, 'address') : undefined;
+        const block = listedAt === undefined ? undefined : desired.find(id);
+        if (listedAt === undefined || !block) continue;
+        const subject = observed.find(link.observation) ?? link;
+        const latest = listedAt - (findEffect(records.rules, 'unseen_days', subject, 'unseen') ?? UNSEEN_DAYS) * DAY_MS;
+        for (const allocation of link.at <= latest ? desired.allocations(block) : []) {
+          const since = Math.max(
+            link.at,
+            allocation.allocated_at,
+            this.#uses.get(id)?.get(allocation.ip)?.unseenSince ?? 0,
+          );
+          const isUnseen = since <= latest && !hasVm((vms ??= yield* this.#findVms()), allocation);
+          yield isUnseen
+            ? {
+                kind: 'unseen',
+                vrf: block.vrf,
+                subject: allocation.ip,
+                remedies: ['release'],
+                block,
+                allocation,
+                link,
+                since,
+              }
+            : undefined;
+        }
+        break;
+      }
+    }
+  }
+
+  /** The ids and names of the VMs that exist, in lower case. */
+  *#findVms(): Steps<Set<string>> {
+    const vms = new Set<string>();
+    for (const { resource, stale_since } of this.#input.observed.all()) {
+      if (resource.kind === 'vm' && stale_since === undefined)
+        vms.add(resource.id.toLowerCase()).add((resource.name ?? resource.id).toLowerCase());
+      yield;
+    }
+    return vms;
+  }
+
+  #useOf({ id }: DesiredBlock, ip: string): Use {
+    let uses = this.#uses.get(id);
+    if (!uses) this.#uses.set(id, (uses = new Map<string, Use>()));
+    let use = uses.get(ip);
+    if (!use) uses.set(ip, (use = { difference: undefined, isOwnerSeen: false, unseenSince: 0 }));
+    return use;
+  }
+}
+
+/** A VM that is switched off keeps its address. */
+function hasVm(vms: ReadonlySet<string>, { vm_id }: DesiredAllocation): boolean {
+  return vms.has(vm_id.toLowerCase());
+}
+
+/** Of two reports of one address, the one with a VM, then with a MAC. The choice does not depend on their order. */
+function tellsMore(a: Observation, b: Observation): boolean {
+  const rank = ({ resource }: Observation) => ('vm' in resource ? 2 : 0) + ('mac' in resource ? 1 : 0);
+  return rank(a) === rank(b) ? a.key < b.key : rank(a) > rank(b);
+}

@@ -1,0 +1,113 @@
+import { compareVrfs, DEFAULT_VRF } from '../../net/vrf.ts';
+import { findEffect } from '../records/rules.ts';
+import type { Location, Observation, ObservedAddress, ObservedNetwork, ObservedSubnet } from '../resource.ts';
+import type { DiffInput, Steps } from './drift.ts';
+import { toName } from './naming.ts';
+
+/** An observed network with all that is in it: a routing domain. */
+export interface Domain extends Location {
+  readonly provider: string;
+  /** The provider's id of the network; empty for addresses that name none. */
+  readonly id: string;
+  /** Undefined: it is not observed, or not yet. */
+  network: Observation<ObservedNetwork> | undefined;
+  /** Including those that are stale, as do the addresses. */
+  readonly subnets: Observation<ObservedSubnet>[];
+  readonly addresses: Observation<ObservedAddress>[];
+}
+
+export interface MappedDomain extends Domain {
+  readonly vrf: string;
+  readonly mappedBy: 'link' | 'hand' | 'rule' | 'default';
+  /** Those of its linked blocks: one, unless somebody has moved a part of them. */
+  readonly linkedVrfs: readonly string[];
+}
+
+/** The VRF of a network that the provider has made by itself, often with the same CIDR in every region. */
+const OWN_VRF = '{account}-{region}-{id}';
+
+/** Groups what is observed by its network, and maps each of those to a VRF. */
+export function* findDomains(input: DiffInput): Steps<MappedDomain[]> {
+  const index = new DomainIndex();
+  for (const observation of input.observed.all()) {
+    const { resource, provider, account, region } = observation;
+    if (resource.kind === 'network')
+      index.add(provider, account, region, resource.id).network = observation as Observation<ObservedNetwork>;
+    yield;
+  }
+  for (const observation of input.observed.all()) {
+    const { resource, provider, account, region } = observation;
+    if (resource.kind === 'subnet') {
+      index.near(provider, account, region, resource.network).subnets.push(observation as Observation<ObservedSubnet>);
+    } else if (resource.kind === 'address') {
+      const domain = index.near(provider, resource.network_account ?? account, region, resource.network ?? '');
+      domain.addresses.push(observation as Observation<ObservedAddress>);
+    }
+    yield;
+  }
+  const domains: MappedDomain[] = [];
+  for (const domain of index.all.values()) domains.push(yield* mapDomain(input, domain));
+  return domains;
+}
+
+/** A link is a fact, so it comes before the mapping by hand, and that before the rules. */
+function* mapDomain({ desired, records }: DiffInput, domain: Domain): Steps<MappedDomain> {
+  const { network, subnets, provider, account, region, id } = domain;
+  const linkedVrfs: string[] = [];
+  for (const { key } of network ? [network, ...subnets] : subnets) {
+    for (const link of records.linksOf(key)) {
+      const vrf = desired.find(link.block)?.vrf;
+      if (vrf !== undefined && !linkedVrfs.includes(vrf)) linkedVrfs.push(vrf);
+    }
+    yield;
+  }
+  const mapped = (vrf: string, mappedBy: MappedDomain['mappedBy']) =>
+    Object.assign(domain, { vrf, mappedBy, linkedVrfs });
+  const [linked] = linkedVrfs.sort(compareVrfs);
+  if (linked !== undefined) return mapped(linked, 'link');
+  const byHand = network && records.mappings.get(network.key);
+  if (byHand) return mapped(byHand.to_vrf, 'hand');
+  if (network?.resource.is_default) return mapped(expandVrf(OWN_VRF, { provider, account, region, id }), 'default');
+  const template = findEffect(records.rules, 'to_vrf', { provider, account, region, resource: network?.resource });
+  return template === undefined ? mapped(DEFAULT_VRF, 'default') : mapped(expandVrf(template, domain), 'rule');
+}
+
+function expandVrf(template: string, values: Pick<Domain, 'provider' | 'account' | 'region' | 'id'>): string {
+  const text = template.replace(/\{(provider|account|region|id)\}/g, (_, name: keyof typeof values) => values[name]);
+  return toName(text.replace(/-+/g, '-')) ?? DEFAULT_VRF;
+}
+
+/** Whether a domain is a default network that nobody has linked or mapped. It is one note, and its content no drift. */
+export function isUntouched({ network, mappedBy }: MappedDomain): boolean {
+  return network?.resource.is_default === true && mappedBy === 'default';
+}
+
+class DomainIndex {
+  readonly all = new Map<string, Domain>();
+  /** The resources of one network often follow each other. */
+  #last: Domain | undefined;
+
+  add(provider: string, account: string, region: string, id: string): Domain {
+    const key = keyOf(provider, account, region, id);
+    let domain = this.all.get(key);
+    if (!domain) {
+      domain = { provider, account, region, id, network: undefined, subnets: [], addresses: [] };
+      this.all.set(key, domain);
+    }
+    return domain;
+  }
+
+  /** The network that a resource names is in its region, or in none. */
+  near(provider: string, account: string, region: string, id: string): Domain {
+    const last = this.#last;
+    if (last?.id === id && last.region === region && last.account === account && last.provider === provider)
+      return last;
+    const regional = this.all.get(keyOf(provider, account, region, id));
+    const global = regional ? undefined : this.all.get(keyOf(provider, account, '', id));
+    return (this.#last = regional ?? (global?.network ? global : this.add(provider, account, region, id)));
+  }
+}
+
+function keyOf(provider: string, account: string, region: string, id: string): string {
+  return `${provider}\0${account}\0${region}\0${id}`;
+}

@@ -1,0 +1,56 @@
+import type { DriftKind, Remedy, Severity } from '../kind.ts';
+import type { AddressDeclined, Link } from '../records/events.ts';
+import type { DriftRecords } from '../records/records.ts';
+import type { Observation, ObservedState } from '../resource.ts';
+import type { DesiredAllocation, DesiredBlock, DesiredState } from './desired.ts';
+
+/** What is compared. */
+export interface DiffInput {
+  readonly observed: ObservedState;
+  readonly desired: DesiredState;
+  readonly records: DriftRecords;
+}
+
+/** A difference between the real network and the plan, before rules apply to it. */
+export interface Difference {
+  readonly kind: DriftKind;
+  readonly vrf: string;
+  /** The CIDR or the address; the observed one, if there are two. Empty for a default network without any. */
+  readonly subject: string;
+  /** What may be done about it, the usual first. */
+  readonly remedies: readonly Remedy[];
+  /** The observed side; stale if the difference is that it is gone. */
+  readonly observation?: Observation | undefined;
+  /** The desired side. */
+  readonly block?: DesiredBlock | undefined;
+  readonly allocation?: DesiredAllocation | undefined;
+  /** What ties the two sides together; absent: only their addresses. */
+  readonly link?: Link | undefined;
+  /** Of `overlap`: what it overlaps, unless that is the block. */
+  readonly other?: Pick<Prefix, 'observation' | 'text'> | undefined;
+  /** Of `default_network`: all that an import adds. */
+  readonly prefixes?: readonly Prefix[];
+  readonly declined?: AddressDeclined;
+  /** Of `unseen`: since when; milliseconds since 1970. */
+  readonly since?: number;
+}
+
+export interface Drift extends Difference {
+  /** The same as long as the drift lasts, on every node. */
+  readonly id: string;
+  readonly severity: Severity;
+}
+
+/** One CIDR of an observed network or subnet. */
+export interface Prefix {
+  readonly observation: Observation;
+  readonly text: string;
+}
+
+/** Work in steps, between which the caller may do other things. Each yields what it has found, or how many entries it has handled; one by default. */
+export type Steps<Result = void> = Generator<Difference | number | undefined, Result, void>;
+
+/** What an observed resource is in the plan: a network holds subnets, as a container holds networks. */
+export function blockKindOf({ resource }: Observation): DesiredBlock['kind'] {
+  return resource.kind === 'network' ? 'container' : 'network';
+}

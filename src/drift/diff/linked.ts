@@ -1,0 +1,90 @@
+import { overlaps, parseCidr } from '../../net/cidr.ts';
+import type { Link } from '../records/events.ts';
+import type { Observation } from '../resource.ts';
+import type { DesiredBlock } from './desired.ts';
+import type { Difference, DiffInput } from './drift.ts';
+import { labelsOf, namesOf, toName } from './naming.ts';
+
+/** A link whose block exists. */
+export interface Linked {
+  readonly link: Link;
+  readonly block: DesiredBlock;
+}
+
+const CORRECT = ['correct'] as const;
+
+/** How well a CIDR fits a block, the best first. */
+const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
+  (text, block) => text === block.cidrText,
+  (text, block) => {
+    const cidr = parseCidr(text);
+    return cidr !== undefined && overlaps(cidr, block.cidr);
+  },
+  (text, block) => parseCidr(text)?.family === block.cidr.family,
+];
+
+/** For each CIDR of an observation, the linked block that stands for it; undefined: none does. */
+export function pairCidrs({ desired, records }: DiffInput, key: string, cidrs: readonly string[]) {
+  const pairs: (Linked | undefined)[] = cidrs.map(() => undefined);
+  const rest: Linked[] = [];
+  for (const link of records.linksOf(key)) {
+    const block = desired.find(link.block);
+    if (block) rest.push({ link, block });
+  }
+  for (const fits of FITS) {
+    if (rest.length === 0) break;
+    cidrs.forEach((text, index) => {
+      const at = pairs[index] ? -1 : rest.findIndex(({ block }) => fits(text, block));
+      if (at >= 0) [pairs[index]] = rest.splice(at, 1);
+    });
+  }
+  return pairs;
+}
+
+/** How a block differs from the CIDR of an observation that it is linked to. */
+export function compareLinked(
+  input: DiffInput,
+  observation: Observation,
+  subject: string,
+  linked: Linked,
+): Difference[] {
+  const { block, link } = linked;
+  const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
+  if (isDescribedBy(input, link)) {
+    if (isElsewhere(block, observation)) kinds.push('moved');
+    if (hasOtherName(block, observation, subject)) kinds.push('name_mismatch');
+    if (hasOtherLabels(linked, observation)) kinds.push('tag_mismatch');
+  }
+  return kinds.map((kind) => {
+    const remedies = kind === 'cidr_mismatch' ? (['correct', 'unlink'] as const) : CORRECT;
+    return { kind, vrf: block.vrf, subject, remedies, observation, block, link };
+  });
+}
+
+/** Of several providers that see one block, the one that was linked first describes it. They would never agree on a name. */
+function isDescribedBy({ observed, records }: DiffInput, link: Link): boolean {
+  const isThere = (each: Link) => {
+    const observation = observed.find(each.observation);
+    return observation !== undefined && observation.stale_since === undefined;
+  };
+  return records.links.get(link.block)?.find((each) => each === link || isThere(each)) === link;
+}
+
+/** Whether the plan names another account or region. What it does not name may be anywhere. */
+export function isElsewhere({ settings: { meta } }: DesiredBlock, { account, region }: Observation): boolean {
+  return (meta?.account ?? account) !== account || (region !== '' && (meta?.region ?? region) !== region);
+}
+
+function hasOtherName({ settings: { name }, cidrText }: DesiredBlock, observation: Observation, cidr: string): boolean {
+  const observed = observation.resource.name;
+  if (name === undefined || observed === undefined || name === observed || toName(observed) === undefined) return false;
+  return ![cidr, cidrText].some((text) => namesOf(observation, text).includes(name));
+}
+
+function hasOtherLabels({ block, link }: Linked, { resource }: Observation): boolean {
+  const { tags = {} } = resource;
+  const labels = block.settings.meta?.labels ?? {};
+  if (link.tag_names?.some((name) => Object.hasOwn(labels, name) && !Object.hasOwn(tags, name))) return true;
+  const isAlike = Object.keys(tags).every((name) => labels[name] === tags[name]);
+  return !isAlike && labelsOf(resource).some(([name, value]) => labels[name] !== value);
+}

@@ -1,0 +1,98 @@
+import { sortStepwise } from '../../collections/stepwise-sort.ts';
+import { type Cidr, contains, parseCidr } from '../../net/cidr.ts';
+import type { Observation, ObservedNetwork, ObservedSubnet } from '../resource.ts';
+import { isUntouched, type MappedDomain } from './domain.ts';
+import type { Prefix, Steps } from './drift.ts';
+
+/** A prefix that a domain routes: a CIDR of its network, or one of a subnet that lies in none of those. */
+export interface Routed extends Prefix {
+  readonly cidr: Cidr;
+  readonly domain: MappedDomain;
+  /** A prefix of another domain in the same VRF that overlaps it. */
+  rival: Routed | undefined;
+}
+
+/** The CIDRs of a network or subnet that is there; none if it is stale. */
+export function cidrsOf(observation: Observation<ObservedNetwork | ObservedSubnet> | undefined): readonly string[] {
+  return observation && observation.stale_since === undefined ? observation.resource.cidrs : [];
+}
+
+/** The prefixes that overlap one of another domain in their VRF, by their domain. Pools and untouched default networks overlap nothing. */
+export function* findOverlaps(domains: readonly MappedDomain[]): Steps<Map<MappedDomain, Routed[]>> {
+  const byVrf = new Map<string, MappedDomain[]>();
+  for (const domain of domains) {
+    if (!domain.network?.resource.is_pool && !isUntouched(domain)) append(byVrf, domain.vrf, domain);
+    yield;
+  }
+  const contested = new Map<MappedDomain, Routed[]>();
+  for (const group of byVrf.values()) {
+    if (group.length < 2) continue;
+    const routed: Routed[] = [];
+    for (const domain of group) yield* collectRouted(domain, routed);
+    const sorted = yield* sortStepwise(routed, compareRouted);
+    yield* markRivals(sorted);
+    for (const prefix of sorted) {
+      if (prefix.rival) append(contested, prefix.domain, prefix);
+      yield;
+    }
+  }
+  return contested;
+}
+
+function* collectRouted(domain: MappedDomain, routed: Routed[]): Steps {
+  const { network, subnets } = domain;
+  const own: Cidr[] = [];
+  for (const observation of network ? [network, ...subnets] : subnets) {
+    for (const text of cidrsOf(observation)) {
+      const cidr = parseCidr(text);
+      if (!cidr || (observation !== network && own.some((outer) => contains(outer, cidr)))) continue;
+      if (observation === network) own.push(cidr);
+      routed.push({ observation, text, cidr, domain, rival: undefined });
+    }
+    yield;
+  }
+}
+
+/** Each prefix comes before those in it. Equal ones are in an order that is the same on every node. */
+function compareRouted(a: Routed, b: Routed): number {
+  if (a.cidr.family !== b.cidr.family) return a.cidr.family - b.cidr.family;
+  if (a.cidr.base !== b.cidr.base) return a.cidr.base < b.cidr.base ? -1 : 1;
+  if (a.cidr.prefixLength !== b.cidr.prefixLength) return a.cidr.prefixLength - b.cidr.prefixLength;
+  if (a.domain.provider !== b.domain.provider) return a.domain.provider < b.domain.provider ? -1 : 1;
+  return a.observation.key < b.observation.key ? -1 : 1;
+}
+
+/**
+ * CIDRs nest or are disjoint, so those around a prefix are a stack. As long as one on it has no rival, all of them are of one
+ * domain: neither loop goes deep, even if thousands of networks have the same CIDR.
+ */
+function* markRivals(sorted: readonly Routed[]): Steps {
+  const around: Routed[] = [];
+  let onPremises: Routed | undefined;
+  for (const prefix of sorted) {
+    yield;
+    if (prefix.domain.account.startsWith('onprem:')) {
+      // A hypervisor and the neighbor tables of many hosts all report the same wire. The first provider speaks for it.
+      if (onPremises?.text === prefix.text && onPremises.domain.provider !== prefix.domain.provider) continue;
+      onPremises = prefix;
+    }
+    for (let top = around.at(-1); top && !contains(top.cidr, prefix.cidr); top = around.at(-1)) around.pop();
+    prefix.rival = around.findLast(({ domain }) => !isSameNetwork(domain, prefix.domain));
+    for (let index = around.length - 1, outer = around[index]; prefix.rival && outer && !outer.rival;) {
+      outer.rival = prefix;
+      outer = around[--index];
+    }
+    around.push(prefix);
+  }
+}
+
+/** Also when two providers read the same account. */
+function isSameNetwork(a: MappedDomain, b: MappedDomain): boolean {
+  return a.id === b.id && a.account === b.account && a.region === b.region;
+}
+
+function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
+  const list = lists.get(key);
+  if (list) list.push(value);
+  else lists.set(key, [value]);
+}

@@ -1,0 +1,64 @@
+import type { DriftKind } from '../kind.ts';
+import type { Location, Observation } from '../resource.ts';
+import type { Drift } from './drift.ts';
+
+const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
+  overlap: (drift) => {
+    const { other } = drift;
+    const rival = other && `${nameOf(other.observation)} (${other.text}) in ${placeOf(other.observation)}`;
+    return `${observedOf(drift)} overlaps ${rival ?? `the planned ${blockOf(drift)}`}`;
+  },
+  cidr_mismatch: (drift) => `${observedOf(drift)} is planned as ${drift.block?.cidrText ?? ''}`,
+  mac_mismatch: (drift) =>
+    `${drift.subject} is used by ${userOf(drift)}, but allocated to ${ownerOf(drift)} with ${drift.allocation?.mac ?? ''}`,
+  in_use_but_free: (drift) => `${drift.subject} is used by ${userOf(drift)}, but free in ${blockOf(drift)}`,
+  unmanaged: (drift) => `${observedOf(drift)} is not in the plan`,
+  missing: (drift) => `The planned ${blockOf(drift)} is not in ${placeOf(drift.link ?? drift.block?.settings.meta)}`,
+  moved: (drift) =>
+    `${observedOf(drift)} is in ${placeOf(drift.observation)}, but planned in ${placeOf(drift.block?.settings.meta)}`,
+  unseen: (drift) =>
+    `${drift.subject} of ${ownerOf(drift)} was not seen since ${new Date(drift.since ?? 0).toISOString().slice(0, 10)}`,
+  unlinked: (drift) => `${observedOf(drift)} is in the plan, but not linked`,
+  name_mismatch: (drift) => `${observedOf(drift)} is called ${drift.block?.settings.name ?? ''} in the plan`,
+  tag_mismatch: (drift) => `${observedOf(drift)} has tags that differ from its labels in the plan`,
+  declined: (drift) =>
+    `${drift.subject} is held back: ${drift.observation ? `${userOf(drift)} uses it` : `${drift.declined?.mac ?? 'something'} used it`}`,
+  default_network: ({ observation }) =>
+    `The default ${nameOf(observation)} in ${placeOf(observation)} is not in the plan`,
+};
+
+/** A drift as one sentence for people. */
+export function problemOf(drift: Drift): string {
+  return PROBLEMS[drift.kind](drift);
+}
+
+function observedOf({ observation, subject }: Drift): string {
+  return `The ${nameOf(observation)} (${subject})`;
+}
+
+function nameOf(observation: Observation | undefined): string {
+  if (!observation) return 'resource';
+  const { kind, name, id } = observation.resource;
+  return `${kind} ${name ?? id}`;
+}
+
+function blockOf({ block }: Drift): string {
+  if (!block) return 'network';
+  const { kind, settings, cidrText } = block;
+  return settings.name === undefined ? `${kind} ${cidrText}` : `${kind} ${settings.name} (${cidrText})`;
+}
+
+function placeOf({ account, region }: Partial<Location> = {}): string {
+  return [account, region].filter(Boolean).join(' ');
+}
+
+function userOf({ observation }: Drift): string {
+  if (observation?.resource.kind !== 'address') return 'something';
+  const { hostname, vm, mac, id } = observation.resource;
+  const name = hostname ?? vm;
+  return name !== undefined && mac !== undefined ? `${name} with ${mac}` : (name ?? mac ?? id);
+}
+
+function ownerOf({ allocation }: Drift): string {
+  return allocation?.hostname ?? (allocation?.vm_id ? allocation.vm_id : 'no VM');
+}
