@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { rangesField } from '../../../src/api/fields.ts';
+import type { ObservedAddress } from '../../../src/drift/resource.ts';
+import { DAY, World } from './world.ts';
+
+const [OWN, OTHER] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+
+function address(ip: string, more: Partial<ObservedAddress> = {}): ObservedAddress {
+  return { kind: 'address', id: ip, ip, source: 'neighbor', network: 'vpc', ...more };
+}
+
+function linkedWorld(...excluded: string[]): World {
+  const world = new World();
+  world.plan('network', 'lan', '10.0.0.0/24', { excluded: rangesField('excluded', excluded) });
+  const facts = { cidrs: ['10.0.0.0/24'], gateway: '10.0.0.1', reserved: ['10.0.0.2'] };
+  world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', ...facts }));
+  return world;
+}
+
+describe('the diff of addresses', () => {
+  it('passes over gateways, reserved, excluded, and public addresses', () => {
+    const world = linkedWorld('10.0.0.3');
+    for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.4']) world.see(address(ip));
+    world.see({ kind: 'address', id: 'eip', ip: '203.0.113.7', source: 'static' });
+    assert.deepEqual(world.lines(), ['in_use_but_free 10.0.0.4']);
+  });
+
+  it('makes one drift of several reports, with the one that names the VM', () => {
+    const world = linkedWorld();
+    world.see(address('10.0.0.9', { id: 'a', mac: OWN }));
+    const [first] = world.drifts();
+    world.see(address('10.0.0.9', { id: 'b', mac: OWN, vm: 'vm-1' }));
+    assert.deepEqual(
+      world.drifts().map(({ id, observation }) => [id, observation?.resource.id]),
+      [[first?.id, 'b']],
+    );
+  });
+
+  it('lets nobody adopt an address while its owner responds too', () => {
+    const world = linkedWorld();
+    world.allocate('lan', '10.0.0.9', { mac: OWN });
+    world.see(address('10.0.0.9', { mac: OTHER }));
+    assert.deepEqual(world.drifts()[0]?.remedies, ['adopt', 'decline']);
+    world.see(address('10.0.0.9', { id: 'own', mac: OWN }));
+    assert.deepEqual(world.drifts()[0]?.remedies, ['decline']);
+  });
+
+  it('expects no MAC of a range, of a floating address, or from before the allocation', () => {
+    const world = linkedWorld();
+    world.allocate('lan', '10.0.0.10', { mac: OWN, end_ip: '10.0.0.12' });
+    world.allocate('lan', '10.0.0.20', { mac: OWN, floating: true });
+    world.allocate('lan', '10.0.0.30', { mac: OWN, at: 3 * DAY });
+    for (const ip of ['10.0.0.11', '10.0.0.20', '10.0.0.30']) world.see(address(ip, { mac: OTHER }));
+    assert.deepEqual(world.lines(), []);
+    world.listed = 30 * DAY;
+    assert.deepEqual(world.lines(), ['mac_mismatch 10.0.0.30']);
+  });
+
+  it('calls an address unseen after seven days of listings, or as a rule says, unless its VM exists', () => {
+    const world = linkedWorld();
+    world.allocate('lan', '10.0.0.9');
+    world.allocate('lan', '10.0.0.10', { vm_id: 'Off' });
+    world.see({ kind: 'vm', id: '4711', name: 'off' });
+    world.listed = 8 * DAY - 1;
+    assert.deepEqual(world.lines(), []);
+    world.listed = 8 * DAY;
+    assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
+    world.record({ type: 'drift_rule_set', name: 'slow', account: 'aws:1', unseen_days: 30 });
+    assert.deepEqual(world.lines(), []);
+  });
+
+  it('shows a declined address, which can be released once nothing uses it', () => {
+    const world = linkedWorld('10.0.0.9');
+    for (const ip of ['10.0.0.9', '10.0.0.10'])
+      world.record({ type: 'address_declined', block: 'lan', address: ip, provider: 'aws' });
+    const shown = () => world.drifts().map(({ kind, subject, remedies }) => [kind, subject, ...remedies].join(' '));
+    world.see(address('10.0.0.9'));
+    assert.deepEqual(shown(), ['declined 10.0.0.9']); // somebody has removed the exclusion of the other one
+    world.see(address('10.0.0.9'), { stale_since: 2 * DAY });
+    assert.deepEqual(shown(), ['declined 10.0.0.9 release']);
+  });
+});
