@@ -1,0 +1,25 @@
+// Not in the file of the schemas, so that the command line has them without the schema library.
+
+export const DRIFT_SEVERITIES = ['critical', 'warning', 'info'] as const;
+
+export const DRIFT_KINDS = [
+  'overlap',
+  'cidr_mismatch',
+  'mac_mismatch',
+  'in_use_but_free',
+  'unmanaged',
+  'missing',
+  'moved',
+  'unseen',
+  'unlinked',
+  'name_mismatch',
+  'tag_mismatch',
+  'declined',
+  'default_network',
+] as const;
+
+export const REMEDIES = ['import', 'link', 'unlink', 'correct', 'adopt', 'decline', 'release'] as const;
+export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
+
+/** Maximum number of drifts that one request remedies, and of those that its response lists for each outcome. */
+export const REMEDY_LIMIT = 1000;

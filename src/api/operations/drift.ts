@@ -1,0 +1,156 @@
+import {
+  Drift,
+  DriftList,
+  DriftRule,
+  DriftRuleList,
+  DriftSummary,
+  IgnoreRequest,
+  Link,
+  LinkList,
+  LinkRequest,
+  Mapping,
+  MappingList,
+  MappingRequest,
+  RemedyReport,
+  RemedyRequest,
+} from '../drift.ts';
+import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
+import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import { NAME, oneOf, type ParameterType, path, query, TEXT, VRF } from './parameter.ts';
+
+/** Some of the values, separated by commas. */
+function someOf<const Value extends string>(values: readonly Value[]): ParameterType<Value[]> {
+  const one = oneOf(...values);
+  return { schema: TEXT.schema, parse: (name, text) => text.split(',').map((part) => one.parse(name, part)) };
+}
+
+const FILTERS = [
+  query('kind', `only these, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),
+  query('severity', `only these, separated by commas: ${DRIFT_SEVERITIES.join(', ')}`, someOf(DRIFT_SEVERITIES)),
+  query('provider', 'only of the provider with this name', NAME),
+  query('account', 'only of the account with this key', NAME),
+  query('region', 'only in this region', NAME),
+  query('vrf', 'only in this VRF', VRF),
+  query('network', 'only of this network or container: its id, name, or CIDR', NAME),
+] as const;
+const DRIFT = path('drift', 'the id of the drift', TEXT);
+const WITH_BODY = [400, 404, 413, 415, ...CHANGE] as const;
+
+/** How the real network differs from the plan, and what is done about it. */
+export const DRIFT_OPERATIONS = {
+  '/api/v1/drift': {
+    get: {
+      summary: 'List how the real network differs from the plan, the most severe first',
+      parameters: [...FILTERS, query('status', 'default: open', oneOf(...DRIFT_STATUSES)), ...PAGE],
+      responses: { 200: DriftList },
+      lines: Drift,
+      errors: [400, 404, 409, 503],
+    },
+  },
+  '/api/v1/drift/summary': {
+    get: {
+      summary: 'Count drift by severity and by kind',
+      parameters: FILTERS,
+      responses: { 200: DriftSummary },
+      errors: [400, 404, 409, 503],
+    },
+  },
+  '/api/v1/drift/remedies': {
+    post: {
+      summary: 'Change the plan so that drift ends; a dry run unless dry_run is false',
+      parameters: [...FILTERS, ACTOR],
+      body: RemedyRequest,
+      responses: { 200: RemedyReport },
+      errors: [409, ...WITH_BODY],
+    },
+  },
+  '/api/v1/drift/links': {
+    get: {
+      summary: 'List which observed resources the networks and containers are linked to',
+      responses: { 200: LinkList },
+      lines: Link,
+      errors: [400, 503],
+    },
+    post: {
+      summary: 'Link an observed subnet to a network, or an observed network to a container',
+      parameters: [ACTOR],
+      body: LinkRequest,
+      responses: { 200: Link },
+      errors: [409, ...WITH_BODY],
+    },
+  },
+  '/api/v1/drift/links/{network}': {
+    delete: {
+      summary: 'Remove the links of a network or container',
+      parameters: [
+        path('network', 'its id, name, or CIDR', TEXT),
+        query('vrf', 'its VRF; may be omitted if only one VRF has it', VRF),
+        query('observation', 'only the link to the resource with this key', NAME),
+        ACTOR,
+      ],
+      responses: { 204: null },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/drift/vrfs': {
+    get: {
+      summary: 'List the observed networks with the VRFs that they map to',
+      responses: { 200: MappingList },
+      lines: Mapping,
+      errors: [400, 403, 503],
+    },
+    post: {
+      summary: 'Map an observed network to a VRF by hand, or stop that',
+      parameters: [ACTOR],
+      body: MappingRequest,
+      responses: { 200: Mapping },
+      errors: WITH_BODY,
+    },
+  },
+  '/api/v1/drift/rules': {
+    get: {
+      summary: 'List the rules for VRFs, severities, and unseen addresses, in the order in which they apply',
+      responses: { 200: DriftRuleList },
+      lines: DriftRule,
+      errors: [400, 403, 503],
+    },
+    post: {
+      summary: 'Add a rule, or replace the one with its name',
+      parameters: [ACTOR],
+      body: DriftRule,
+      responses: { 200: DriftRule },
+      errors: [400, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/drift/rules/{rule}': {
+    delete: {
+      summary: 'Remove a rule',
+      parameters: [path('rule', 'its name', TEXT), ACTOR],
+      responses: { 204: null },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
+  '/api/v1/drift/items/{drift}': {
+    get: {
+      summary: 'Show a drift with both of its sides',
+      parameters: [DRIFT],
+      responses: { 200: Drift },
+      errors: [400, 404, 503],
+    },
+  },
+  '/api/v1/drift/items/{drift}/ignore': {
+    post: {
+      summary: 'Ignore a drift for a reason, until a date',
+      parameters: [DRIFT, ACTOR],
+      body: IgnoreRequest,
+      responses: { 200: Drift },
+      errors: WITH_BODY,
+    },
+    delete: {
+      summary: 'Stop ignoring a drift',
+      parameters: [DRIFT, ACTOR],
+      responses: { 204: null },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;
