@@ -56,6 +56,8 @@ describe('a floating address', () => {
     assertError(await take('lb-1'), 409, 'address_taken', 'ip');
     await post('/allocations', { network: 'default', vm_id: 'db', nic: 'eth1', ip: '10.0.0.241' });
     assertError(await take('lb-1', { nic: 'eth1', ip: '10.0.0.241' }), 409, 'address_taken', 'ip');
+    assert.equal((await take('lb-1', { ip: '10.0.0.242' })).status, 201);
+    assertError(await take('lb-2', { nic: 'other', ip: '10.0.0.242' }), 409, 'address_taken', 'ip');
     for (const more of [{ nic: '' }, { nic: undefined }, { vm_id: undefined, nic: undefined }, { ip: undefined }]) {
       assertError(await take('lb-1', more), 400, 'invalid_request', 'floating');
     }
