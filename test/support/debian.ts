@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/debian', import.meta.url));
@@ -12,16 +12,50 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/debian', import.m
  * @throws Error when apt fails
  */
 export function unpacked(packages: readonly string[]): string {
-  const folder = join(CACHE, packages.join('+'));
+  return cached(packages.join('+'), (debs, root) => {
+    apt(['download', ...packages], debs);
+    extract(debs, root);
+  });
+}
+
+/**
+ * Like {@link unpacked}, with all that the packages depend on, so that their programs run under `chroot`. It takes seconds where
+ * debootstrap takes minutes, because no package is configured: there is no user but root, and no link of `update-alternatives`.
+ *
+ * @throws Error when apt fails
+ */
+export function chrootOf(packages: readonly string[]): string {
+  return cached(`chroot+${packages.join('+')}`, (debs, root) => {
+    mkdirSync(join(debs, 'partial'));
+    const nothingInstalled = ['Dir::State::status=/dev/null', 'Dir::Cache::pkgcache=', 'Dir::Cache::srcpkgcache='];
+    const options = [
+      ...nothingInstalled,
+      `Dir::Cache::archives=${debs}`,
+      'Debug::NoLocking=true',
+      'Acquire::Retries=3',
+    ];
+    const install = [
+      'install',
+      '--yes',
+      '--download-only',
+      '--no-install-recommends',
+      ...options.flatMap((each) => ['-o', each]),
+    ];
+    apt([...install, 'base-files', 'dash', 'coreutils', ...packages], debs);
+    extract(debs, root);
+    writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0::/root:/bin/sh\n');
+    writeFileSync(join(root, 'etc/group'), 'root:x:0:\n');
+    writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n');
+  });
+}
+
+function cached(name: string, make: (debs: string, root: string) => void): string {
+  const folder = join(CACHE, name);
   if (existsSync(folder)) return folder;
-  mkdirSync(dirname(folder), { recursive: true });
+  mkdirSync(CACHE, { recursive: true });
   const making = mkdtempSync(join(CACHE, 'making-'));
   try {
-    download(packages, making);
-    const debs = readdirSync(making);
-    for (const deb of debs) {
-      execFileSync('dpkg', ['-x', join(making, deb), join(making, 'root')], { stdio: 'pipe' });
-    }
+    make(making, join(making, 'root'));
     // Another test file may have finished first; its folder has the same content.
     if (!existsSync(folder)) renameSync(join(making, 'root'), folder);
   } catch (error) {
@@ -32,13 +66,20 @@ export function unpacked(packages: readonly string[]): string {
   return folder;
 }
 
-function download(packages: readonly string[], cwd: string): void {
-  const get = () => execFileSync('apt-get', ['download', '-qq', ...packages], { cwd, stdio: 'pipe', timeout: 120_000 });
+function extract(debs: string, root: string): void {
+  for (const deb of readdirSync(debs).filter((name) => name.endsWith('.deb'))) {
+    execFileSync('dpkg', ['-x', join(debs, deb), root], { stdio: 'pipe' });
+  }
+}
+
+function apt(args: readonly string[], cwd: string): void {
+  const run = (each: readonly string[]) =>
+    execFileSync('apt-get', ['-qq', ...each], { cwd, stdio: 'pipe', timeout: 600_000 });
   try {
-    get();
+    run(args);
   } catch {
     // The package lists are missing or outdated.
-    execFileSync('apt-get', ['update', '-qq'], { stdio: 'pipe', timeout: 120_000 });
-    get();
+    run(['update']);
+    run(args);
   }
 }

@@ -1,0 +1,116 @@
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { chrootOf } from './debian.ts';
+import { LIMIT_MS } from './limit.ts';
+import { quoted } from './machine.ts';
+import { missingTools } from './tools.ts';
+
+const PATH = '/usr/sbin:/usr/bin:/sbin:/bin:/run/bin';
+
+/** For `skip`: why a chroot cannot be started, or false. */
+export function missingChroot(): string | false {
+  const missing = missingTools({ unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', 'apt-get': 'apt' });
+  return missing || (process.getuid?.() !== 0 && 'namespaces need root');
+}
+
+interface ChrootOptions {
+  readonly packages: readonly string[];
+  /** `own`: it has nothing but its own loopback interface. `host`: its servers listen on that of the tests. */
+  readonly network: 'own' | 'host';
+}
+
+/**
+ * Programs of Debian that run without being installed, with their own processes and mounts. All of these end with the chroot,
+ * or with the test, even if that is killed.
+ */
+export class Chroot {
+  /** What is /tmp and the working directory inside. */
+  readonly folder: string;
+  readonly #init: ChildProcess;
+  readonly #enter: readonly string[];
+
+  private constructor(folder: string, init: ChildProcess, root: string) {
+    this.folder = folder;
+    this.#init = init;
+    const pid = readFileSync(`/proc/${init.pid}/task/${init.pid}/children`, 'utf8').trim();
+    this.#enter = ['--target', pid, '--net', '--pid', '--mount', '--', 'chroot', root, 'env', '--chdir=/tmp'];
+  }
+
+  static async start({ packages, network }: ChrootOptions): Promise<Chroot> {
+    const root = chrootOf(packages);
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-chroot-'));
+    const script = [
+      `cd ${quoted(root)}`,
+      // What is written to these folders ends with the chroot, so that the cache stays as it was unpacked.
+      `cp -a etc ${quoted(folder)}; mount --bind ${quoted(folder)}/etc etc; mount -t tmpfs none run; mount -t tmpfs none var`,
+      'mkdir run/bin var/cache var/lib var/log var/tmp; ln -s /run var/run',
+      `mount -t proc none proc; mount -t sysfs none sys; mount --rbind /dev dev; mount --bind ${quoted(folder)} tmp`,
+      // Standard input ends with the test, and all processes of a PID namespace end with its first one. That one stays a shell,
+      // which reaps orphans.
+      'echo ready; cat; true',
+    ];
+    const namespaces = [...(network === 'own' ? ['--net'] : []), '--pid', '--mount', '--fork'];
+    const init = spawn('unshare', [...namespaces, 'sh', '-ec', script.join('\n')], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    await once(init.stdout, 'readable');
+    if (init.stdout.read() === null) throw new Error(`The chroot in ${root} did not start`);
+    init.stdout.resume();
+    return new Chroot(folder, init, root);
+  }
+
+  /** Runs lines of shell, and resolves with their output. @throws Error when one of them fails */
+  async run(lines: string): Promise<string> {
+    const options = { env: { PATH }, timeout: LIMIT_MS, maxBuffer: Infinity };
+    return (await promisify(execFile)('nsenter', [...this.#enter, 'sh', '-ec', lines], options)).stdout;
+  }
+
+  /** Starts a line of shell. Its output goes to NAME.log in the folder. */
+  async spawn(name: string, line: string): Promise<void> {
+    await this.run(`${line} > ${name}.log 2>&1 < /dev/null &`);
+  }
+
+  /** Repeats a line of shell, or a function, until it succeeds. @throws Error with the end of all logs */
+  async until(attempt: string | (() => Promise<unknown>)): Promise<void> {
+    const end = Date.now() + LIMIT_MS;
+    for (;;) {
+      try {
+        await (typeof attempt === 'string' ? this.run(attempt) : attempt());
+        return;
+      } catch (cause) {
+        if (Date.now() > end) throw new Error(await this.logs(), { cause });
+        await sleep(100);
+      }
+    }
+  }
+
+  /** The last lines of each program that has been spawned. */
+  logs(): Promise<string> {
+    return this.run('tail -n 30 *.log || true');
+  }
+
+  write(name: string, text: string): void {
+    writeFileSync(join(this.folder, name), text);
+  }
+
+  /** A value for PATH outside, with which a command runs the program of that name inside. */
+  pathWith(program: string): string {
+    const bin = join(this.folder, 'bin');
+    mkdirSync(bin, { recursive: true });
+    const words = ['nsenter', ...this.#enter, program].map(quoted).join(' ');
+    writeFileSync(join(bin, program), `#!/bin/sh\nPATH=${PATH} exec ${words} "$@"\n`, { mode: 0o755 });
+    return bin;
+  }
+
+  async stop(): Promise<void> {
+    const closed = once(this.#init, 'close');
+    this.#init.stdin?.end();
+    await closed;
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
