@@ -1,0 +1,26 @@
+import { PoolError } from '../errors.ts';
+import type { ProviderSettings } from './provider.ts';
+
+/** The error for a setting. It does not quote the value, which may be a secret that was pasted in the wrong place. */
+export function invalidSetting(name: string, rule: string): PoolError {
+  return new PoolError('invalid_request', `settings.${name} must be ${rule}`, { field: `settings.${name}` });
+}
+
+/** A setting; undefined if it is absent. @throws PoolError `invalid_request` with `rule` unless it matches */
+export function textSetting(settings: ProviderSettings, name: string, form: RegExp, rule: string): string | undefined {
+  const value = settings[name];
+  if (value !== undefined && !form.test(value)) throw invalidSetting(name, rule);
+  return value;
+}
+
+/** The same for values with commas between them, each of which has to match. One that is repeated counts once. */
+export function listSetting(
+  settings: ProviderSettings,
+  name: string,
+  form: RegExp,
+  rule: string,
+): string[] | undefined {
+  const values = settings[name]?.split(',').map((value) => value.trim());
+  if (values?.some((value) => !form.test(value))) throw invalidSetting(name, rule);
+  return values && [...new Set(values)];
+}
