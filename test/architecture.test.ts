@@ -39,7 +39,11 @@ const TABLE: ImportTable = {
     node: 'store/',
   },
   plan: { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
-  provider: { imports: ['net/', 'errors.ts', 'drift/resource.ts'], node: 'provider/' },
+  provider: {
+    imports: ['net/', 'errors.ts', 'drift/resource.ts'],
+    packages: ['@rgrove/parse-xml', 'typebox'],
+    node: 'provider/',
+  },
   // layer 3
   service: {
     imports: [

@@ -6,4 +6,5 @@ export type ProviderTypes = Readonly<Record<string, () => Promise<ProviderType>>
 /** All types of providers, by name. The code of each is loaded when it is first needed, so that it does not delay the start. */
 export const PROVIDER_TYPES: ProviderTypes = {
   fake: async () => (await import('./fake/type.ts')).FAKE,
+  libvirt: async () => (await import('./libvirt/type.ts')).LIBVIRT,
 };

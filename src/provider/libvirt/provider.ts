@@ -1,0 +1,50 @@
+import { ownAccount } from '../own-account.ts';
+import type { Provider, ProviderContext } from '../provider.ts';
+import { parseDomain, parseLeases, parseNetwork } from './definition.ts';
+import { toAddresses, toNetwork, toSubnets } from './resources.ts';
+import { Virsh } from './virsh.ts';
+
+/** One host of libvirt. Each listing is one page, because libvirt has no paging. */
+export function libvirtProvider(uri: string, context: ProviderContext): Provider {
+  const virsh = new Virsh(uri, context);
+  const read = async <T>(list: 'net-list' | 'list', dump: string, parse: (xml: string) => T, signal: AbortSignal) => {
+    const { outputs, isPartial } = await virsh.each(dump, await virsh.uuids(list, signal), signal);
+    return { definitions: [...outputs.values()].filter((xml) => xml !== '').map(parse), isPartial };
+  };
+  const readNetworks = (signal: AbortSignal) => read('net-list', 'net-dumpxml', parseNetwork, signal);
+  const readDomains = (signal: AbortSignal) => read('list', 'dumpxml', parseDomain, signal);
+
+  return {
+    name: 'libvirt',
+    capabilities: ['networks', 'subnets', 'addresses', 'vms'],
+    async validate(signal) {
+      const networks = await virsh.uuids('net-list', signal);
+      const domains = await virsh.uuids('list', signal);
+      return `read-only on ${uri}; networks: ${networks.length}, domains: ${domains.length}`;
+    },
+    accounts: () => ownAccount(context),
+    async *listNetworks({ signal }) {
+      const { definitions, isPartial } = await readNetworks(signal);
+      yield { resources: definitions.map(toNetwork), isPartial };
+    },
+    async *listSubnets({ signal }) {
+      const { definitions, isPartial } = await readNetworks(signal);
+      yield { resources: definitions.flatMap(toSubnets), isPartial };
+    },
+    async *listAddresses({ signal }) {
+      const networks = await readNetworks(signal);
+      const domains = await readDomains(signal);
+      const serving = networks.definitions.filter(({ hasDhcp }) => hasDhcp).map(({ uuid }) => uuid);
+      const tables = await virsh.each('net-dhcp-leases', serving, signal);
+      const leases = new Map([...tables.outputs].map(([uuid, table]) => [uuid, parseLeases(table)]));
+      yield {
+        resources: toAddresses(networks.definitions, leases, domains.definitions),
+        isPartial: networks.isPartial || domains.isPartial || tables.isPartial,
+      };
+    },
+    async *listVms({ signal }) {
+      const { definitions, isPartial } = await readDomains(signal);
+      yield { resources: definitions.map(({ uuid, name }) => ({ kind: 'vm', id: uuid, name })), isPartial };
+    },
+  };
+}

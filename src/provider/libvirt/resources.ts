@@ -1,0 +1,69 @@
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { canonicalCidrs } from '../canonical.ts';
+import { present } from '../present.ts';
+import type { DomainDefinition, Host, NetworkDefinition } from './definition.ts';
+
+/** libvirt installs the network `default` on every host, with the same prefix. */
+export function toNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
+  return { kind: 'network', id: uuid, name, cidrs: [], ...(name === 'default' && { is_default: true }) };
+}
+
+/** A prefix has no id in libvirt. Its position among those of its family serves as one, because that outlasts a renumbering. */
+export function toSubnets({ uuid, name, prefixes }: NetworkDefinition): ObservedSubnet[] {
+  const counts = { ipv4: 0, ipv6: 0 };
+  return prefixes.map(({ cidr, gateway }, at) => {
+    const family = cidr.includes(':') ? 'ipv6' : 'ipv4';
+    const position = `${family}-${++counts[family]}`;
+    const names = { id: `${uuid}/${position}`, name: at === 0 ? name : `${name}-${position}` };
+    return { kind: 'subnet', ...names, network: uuid, cidrs: [cidr], gateway };
+  });
+}
+
+/**
+ * The static hosts and the leases of networks, each with the domain that has its MAC address, and the addresses in the
+ * definitions of domains. A static host stands for its lease, so that a VM that starts or stops is no change.
+ *
+ * @param leases by the UUID of their network
+ */
+export function toAddresses(
+  networks: readonly NetworkDefinition[],
+  leases: ReadonlyMap<string, readonly Host[]>,
+  domains: readonly DomainDefinition[],
+): ObservedAddress[] {
+  const addresses = new Map<string, ObservedAddress>();
+  const vms = new Map<string, string>();
+  for (const { uuid: vm, interfaces } of domains) {
+    for (const { mac, ips, network: name, bridge } of interfaces) {
+      const network = networks.find((each) => (name ? each.name === name : bridge && each.bridge === bridge));
+      if (network && mac) vms.set(`${network.uuid}/${mac}`, vm);
+      for (const ip of ips) {
+        const id = `${vm}/${ip}`;
+        addresses.set(id, {
+          kind: 'address',
+          id,
+          ip,
+          source: 'interface',
+          vm,
+          ...placeOf(ip, network),
+          ...present({ mac }),
+        });
+      }
+    }
+  }
+  for (const network of networks) {
+    const add = (source: 'lease' | 'static', { ip, mac, hostname }: Host) => {
+      const id = `${network.uuid}/${ip}`;
+      const known = present({ mac, hostname, vm: vms.get(`${network.uuid}/${mac}`) });
+      addresses.set(id, { kind: 'address', id, ip, source, ...placeOf(ip, network), ...known });
+    };
+    for (const lease of leases.get(network.uuid) ?? []) add('lease', lease);
+    for (const host of network.hosts) add('static', host);
+  }
+  return [...addresses.values()];
+}
+
+function placeOf(ip: string, network: NetworkDefinition | undefined): Pick<ObservedAddress, 'network' | 'subnet'> {
+  const isAround = (cidr: string) => canonicalCidrs([cidr.replace(/^[^/]+/, ip)]).includes(cidr);
+  const subnet = network && toSubnets(network).find(({ cidrs }) => cidrs.some(isAround));
+  return present({ network: network?.uuid, subnet: subnet?.id });
+}

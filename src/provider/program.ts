@@ -1,0 +1,50 @@
+import { execFile } from 'node:child_process';
+import { ProviderError } from './error.ts';
+import type { ProviderContext } from './provider.ts';
+
+export interface ProgramRun {
+  readonly program: string;
+  /** They reach the program as they are, without a shell. */
+  readonly args: readonly string[];
+  /** The Debian package that has the program. */
+  readonly package: string;
+  /** Of this, the program gets only what it needs to be found, and to find the keys of SSH. */
+  readonly environment: ProviderContext['environment'];
+  readonly signal: AbortSignal;
+}
+
+export interface ProgramResult {
+  readonly isSuccess: boolean;
+  readonly stdout: string;
+  /** In English. */
+  readonly stderr: string;
+}
+
+const MAX_BYTES = 64 * 1024 * 1024;
+
+/**
+ * Runs a program until it exits; call it within `ProviderContext.call`.
+ *
+ * @throws ProviderError `denied` if it is not installed, `transient` if it ends without an exit code; the reason of the signal
+ */
+export function runProgram({
+  program,
+  args,
+  package: debian,
+  environment,
+  signal,
+}: ProgramRun): Promise<ProgramResult> {
+  const { PATH = '/usr/sbin:/usr/bin:/sbin:/bin', HOME, SSH_AUTH_SOCK } = environment;
+  const options = { env: { PATH, HOME, SSH_AUTH_SOCK, LC_ALL: 'C' }, signal, maxBuffer: MAX_BYTES };
+  return new Promise((resolve, reject) => {
+    const child = execFile(program, args, options, (error, stdout, stderr) => {
+      if (signal.aborted) reject(signal.reason as Error);
+      else if (error === null || typeof error.code === 'number') resolve({ isSuccess: error === null, stdout, stderr });
+      else if (error.code === 'ENOENT') {
+        reject(new ProviderError('denied', `${program} is not installed: apt-get install ${debian}`));
+      } else reject(new ProviderError('transient', `${program} has not finished (${error.code ?? error.signal})`));
+    });
+    // A program that asks for a password gets none, and does not wait for it.
+    child.stdin?.end();
+  });
+}

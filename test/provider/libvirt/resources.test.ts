@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseDomain, parseNetwork } from '../../../src/provider/libvirt/definition.ts';
+import { toAddresses } from '../../../src/provider/libvirt/resources.ts';
+
+describe('the resources of libvirt', () => {
+  it('include the addresses that the definition of a container has', () => {
+    const network = parseNetwork(
+      `<network><name>lab</name><uuid>n</uuid><ip address='10.1.0.1' prefix='24'/></network>`,
+    );
+    const domain = parseDomain(`<domain type='lxc'><name>box</name><uuid>d</uuid><devices>
+      <interface type='network'><source network='lab'/><ip address='10.1.0.9' prefix='24'/></interface>
+      <interface type='ethernet'><source><ip address='10.2.0.1'/></source><ip address='10.2.0.2'/></interface>
+    </devices></domain>`);
+    const own = { kind: 'address', source: 'interface', vm: 'd' };
+    assert.deepEqual(toAddresses([network], new Map(), [domain]), [
+      { ...own, id: 'd/10.1.0.9', ip: '10.1.0.9', network: 'n', subnet: 'n/ipv4-1' },
+      { ...own, id: 'd/10.2.0.2', ip: '10.2.0.2' },
+    ]);
+  });
+
+  it('are not taken from a definition that is cut off', () => {
+    assert.throws(() => parseDomain('<domain><name>box</name>'), { failure: 'transient' });
+  });
+});
