@@ -7,4 +7,5 @@ export type ProviderTypes = Readonly<Record<string, () => Promise<ProviderType>>
 export const PROVIDER_TYPES: ProviderTypes = {
   fake: async () => (await import('./fake/type.ts')).FAKE,
   libvirt: async () => (await import('./libvirt/type.ts')).LIBVIRT,
+  neighbor: async () => (await import('./neighbor/type.ts')).NEIGHBOR,
 };

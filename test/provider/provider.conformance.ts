@@ -25,8 +25,11 @@ export interface SeededSite extends TestContextOptions {
 
 type Undo = () => unknown;
 
-/** What a site cannot show, each with the reason. `paging`: no listing of `expected` has a second page. */
-export type Gaps = Partial<Record<Fault | 'paging', string>>;
+/**
+ * What a site cannot show, each with the reason. `paging`: no listing of `expected` has a second page. `absence`: its list of
+ * addresses is always partial.
+ */
+export type Gaps = Partial<Record<Fault | 'paging' | 'absence', string>>;
 
 const KINDS = Object.keys(CAPABILITY_OF) as ResourceKind[];
 const FAULTS: readonly Fault[] = ['throttled', 'transient', 'denied'];
@@ -111,7 +114,8 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
         const pages = await pagesOf(create(context), kind, at);
         assert.ok(context.attempts.length > 0, `${kind} is listed without a call`);
         assert.deepEqual(new Set(resourcesOf(pages).map((each) => each.kind)), new Set([kind]));
-        assert.ok(!pages.some(({ isPartial }) => isPartial));
+        const isPartial = pages.some((page) => page.isPartial);
+        assert.equal(isPartial, kind === 'address' && gaps.absence !== undefined);
         assert.equal(pages.at(-1)?.checkpoint, undefined, 'the last page has a checkpoint');
         assertNoSecret([pages, context.attempts]);
       }

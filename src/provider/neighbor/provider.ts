@@ -1,0 +1,59 @@
+import type { Static, TSchema } from 'typebox';
+import { ProviderError } from '../error.ts';
+import { parseJson } from '../json.ts';
+import { ownAccount } from '../own-account.ts';
+import { runProgram } from '../program.ts';
+import type { Provider, ProviderContext } from '../provider.ts';
+import { withShape } from '../shape.ts';
+import { addressesOf, type Link, Links, Neighbors, subnetsOf } from './table.ts';
+
+/**
+ * The interfaces of this machine, and who has responded on them. It sends no packet.
+ *
+ * @param names of the interfaces; undefined: all that have a prefix
+ */
+export function neighborProvider(names: readonly string[] | undefined, context: ProviderContext): Provider {
+  const show = <Schema extends TSchema>(object: string, schema: Schema, signal: AbortSignal): Promise<Static<Schema>> =>
+    context.call(object, signal, async (attempt) => {
+      const run = { program: 'ip', args: ['-json', '-statistics', object, 'show'], package: 'iproute2' };
+      const { isSuccess, stdout, stderr } = await runProgram({
+        ...run,
+        environment: context.environment,
+        signal: attempt,
+      });
+      if (isSuccess) return withShape(schema, parseJson(stdout), `ip ${object}`);
+      const failure = /not (?:permitted|supported)|denied/.test(stderr) ? 'denied' : 'transient';
+      throw new ProviderError(failure, `ip ${object} fails: ${stderr.trim()}`);
+    });
+  const isChosen = (link: Link) =>
+    names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && subnetsOf(link).length > 0);
+  const readLinks = async (signal: AbortSignal) => (await show('address', Links, signal)).filter(isChosen);
+
+  return {
+    name: 'neighbor',
+    capabilities: ['networks', 'subnets', 'addresses'],
+    async validate(signal) {
+      const found = (await readLinks(signal)).map(({ ifname }) => ifname);
+      const absent = names?.find((name) => !found.includes(name));
+      if (absent === undefined) return `on the interfaces ${found.join(', ') || '(none)'}`;
+      throw new ProviderError(
+        'denied',
+        `This machine has no interface ${absent}: see "ip link", and correct settings.interfaces`,
+      );
+    },
+    accounts: () => ownAccount(context),
+    async *listNetworks({ signal }) {
+      const links = await readLinks(signal);
+      yield { resources: links.map(({ ifname }) => ({ kind: 'network', id: ifname, name: ifname, cidrs: [] })) };
+    },
+    async *listSubnets({ signal }) {
+      yield { resources: (await readLinks(signal)).flatMap(subnetsOf) };
+    },
+    async *listAddresses({ signal }) {
+      const links = await readLinks(signal);
+      const neighbors = await show('neighbor', Neighbors, signal);
+      // The kernel knows only those with which this machine has talked lately: an address that it lacks may well be in use.
+      yield { resources: links.flatMap((link) => addressesOf(link, neighbors)), isPartial: true };
+    },
+  };
+}

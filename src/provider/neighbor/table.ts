@@ -1,0 +1,79 @@
+// What `ip -json` prints: ip-address(8), ip-neighbour(8).
+import * as Type from 'typebox';
+import type { Static } from 'typebox';
+import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
+import { parseMac } from '../../net/mac.ts';
+import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
+import { present } from '../present.ts';
+
+const Text = Type.Optional(Type.String());
+const Seconds = Type.Optional(Type.Number());
+
+export const Links = Type.Array(
+  Type.Object({
+    ifname: Type.String(),
+    address: Text,
+    link_type: Text,
+    addr_info: Type.Array(
+      Type.Object({
+        local: Text,
+        prefixlen: Type.Optional(Type.Number()),
+        scope: Text,
+        temporary: Type.Optional(Type.Boolean()),
+      }),
+    ),
+  }),
+);
+export type Link = Static<typeof Links>[number];
+
+export const Neighbors = Type.Array(
+  Type.Object({
+    dst: Type.String(),
+    dev: Type.String(),
+    lladdr: Text,
+    state: Type.Optional(Type.Array(Type.String())),
+    confirmed: Seconds,
+    updated: Seconds,
+  }),
+);
+type Neighbor = Static<typeof Neighbors>[number];
+
+/** The states of an entry that was learned from the wire (RFC 4861 section 7.3.2). The others have failed, or were set by hand. */
+const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
+/** The kernel never removes a stale entry while its table has fewer than 128 (gc_thresh1), so that it may be months old. */
+const MAX_AGE_SECONDS = 3600;
+const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
+
+/** The prefixes of an interface, without those of a single address. */
+export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
+  const cidrs = addr_info
+    .filter(({ scope, local = '', prefixlen }) => scope === 'global' && prefixlen !== (local.includes(':') ? 128 : 32))
+    .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
+  return canonicalCidrs(cidrs).map((cidr) => ({
+    kind: 'subnet',
+    id: `${ifname}/${cidr}`,
+    network: ifname,
+    cidrs: [cidr],
+  }));
+}
+
+/** The addresses of an interface, without the temporary ones of RFC 8981, and those that have responded on it. */
+export function addressesOf({ ifname, address, addr_info }: Link, neighbors: readonly Neighbor[]): ObservedAddress[] {
+  const toAddress = (source: 'interface' | 'neighbor', text: string | undefined, mac = ''): ObservedAddress[] => {
+    const ip = canonicalAddress(text);
+    if (ip === undefined || LINK_LOCAL.test(ip)) return [];
+    return [
+      { kind: 'address', id: `${ifname}/${ip}`, ip, source, network: ifname, ...present({ mac: parseMac(mac) }) },
+    ];
+  };
+  const own = addr_info.filter(({ scope, temporary }) => scope === 'global' && temporary !== true);
+  const others = neighbors.filter((each) => each.dev === ifname && hasResponded(each));
+  return [
+    ...own.flatMap(({ local }) => toAddress('interface', local, address)),
+    ...others.flatMap(({ dst, lladdr }) => toAddress('neighbor', dst, lladdr)),
+  ];
+}
+
+function hasResponded({ state = [], confirmed = 0, updated = 0 }: Neighbor): boolean {
+  return state.some((each) => LEARNED.has(each)) && Math.min(confirmed, updated) <= MAX_AGE_SECONDS;
+}
