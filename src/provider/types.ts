@@ -8,4 +8,5 @@ export const PROVIDER_TYPES: ProviderTypes = {
   fake: async () => (await import('./fake/type.ts')).FAKE,
   libvirt: async () => (await import('./libvirt/type.ts')).LIBVIRT,
   neighbor: async () => (await import('./neighbor/type.ts')).NEIGHBOR,
+  proxmox: async () => (await import('./proxmox/type.ts')).PROXMOX,
 };

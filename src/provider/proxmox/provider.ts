@@ -1,0 +1,74 @@
+import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import { ownAccount } from '../own-account.ts';
+import type { Listing, Page, Provider, ProviderContext } from '../provider.ts';
+import type { Cluster, GuestConfig, Guest } from './cluster.ts';
+import { toAddresses, toNetwork, toSubnets, toVm } from './resources.ts';
+
+/** Each takes a request of its own. */
+const GUESTS_PER_PAGE = 50;
+
+/** A cluster of Proxmox VE, or a single node. */
+export function proxmoxProvider(cluster: Cluster, context: ProviderContext): Provider {
+  return {
+    name: 'proxmox',
+    capabilities: ['networks', 'subnets', 'addresses', 'vms'],
+    async validate(signal) {
+      const { id } = await cluster.readToken();
+      if ((await cluster.canSeeAll('/vms', signal)) && (await cluster.canSeeAll('/sdn', signal))) return id;
+      throw new ProviderError(
+        'denied',
+        `${id} sees only a part: give the token and its user VM.Audit on /vms and SDN.Audit on /sdn`,
+      );
+    },
+    accounts: () => ownAccount(context),
+    async *listNetworks({ signal }) {
+      const isPartial = !(await cluster.canSeeAll('/sdn', signal));
+      yield { resources: (await cluster.vnets(signal)).map(toNetwork), isPartial };
+    },
+    async *listSubnets({ signal }) {
+      let isPartial = !(await cluster.canSeeAll('/sdn', signal));
+      const resources: ObservedSubnet[] = [];
+      for (const vnet of await cluster.vnets(signal)) {
+        const subnets = await cluster.subnets(vnet, signal);
+        if (subnets) resources.push(...subnets.flatMap((subnet) => toSubnets(vnet, subnet)));
+        else isPartial = true;
+      }
+      yield { resources, isPartial };
+    },
+    listAddresses: (listing) => listAddresses(cluster, listing),
+    async *listVms({ signal }) {
+      const { guests, isPartial } = await cluster.guests(signal);
+      yield { resources: guests.map(toVm), isPartial };
+    },
+  };
+}
+
+/** A checkpoint is the id of the last guest that has been read. */
+async function* listAddresses(cluster: Cluster, { checkpoint, signal }: Listing): AsyncIterable<Page<ObservedAddress>> {
+  const { guests, isPartial } = await cluster.guests(signal);
+  const vnets = new Set((await cluster.vnets(signal)).map(({ vnet }) => vnet));
+  // A template never runs, so that nothing uses its addresses.
+  const rest = guests.filter(({ vmid, template }) => vmid > Number(checkpoint ?? 0) && Number(template) !== 1);
+  // A node counts as online for a while after it has failed. Its other guests are not tried: each would wait for all retries.
+  const unreachable = new Set<string>();
+  const readConfig = async (guest: Guest): Promise<GuestConfig | undefined> => {
+    try {
+      return unreachable.has(guest.node) ? undefined : await cluster.config(guest, signal);
+    } catch (error) {
+      if (!(error instanceof ProviderError) || error.failure !== 'transient') throw error;
+      unreachable.add(guest.node);
+      return undefined;
+    }
+  };
+  do {
+    const batch = rest.splice(0, GUESTS_PER_PAGE);
+    const page = { resources: [] as ObservedAddress[], isPartial };
+    for (const guest of batch) {
+      const config = await readConfig(guest);
+      if (config) page.resources.push(...toAddresses(guest, config, vnets));
+      else page.isPartial = true;
+    }
+    yield rest.length === 0 ? page : { ...page, checkpoint: String(batch.at(-1)?.vmid) };
+  } while (rest.length > 0);
+}

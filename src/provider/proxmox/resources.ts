@@ -1,0 +1,58 @@
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, ObservedVm } from '../../drift/resource.ts';
+import { parseMac } from '../../net/mac.ts';
+import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { present } from '../present.ts';
+import type { GuestConfig, Guest, Subnet, Vnet } from './cluster.ts';
+
+export function toNetwork({ vnet, alias }: Vnet): ObservedNetwork {
+  return { kind: 'network', id: vnet, name: alias || vnet, cidrs: [] };
+}
+
+/** None if its prefix is malformed. */
+export function toSubnets({ vnet }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
+  const known = present({ gateway: canonicalAddress(gateway), zone });
+  return canonicalCidrs([cidr]).map((each) => ({ kind: 'subnet', id: subnet, network: vnet, cidrs: [each], ...known }));
+}
+
+/** A tag of Proxmox is a word: it becomes a key without a value. */
+export function toVm({ vmid, name, tags = '' }: Guest): ObservedVm {
+  const words = tags.match(/[^\s;,]+/g) ?? [];
+  return { kind: 'vm', ...named(String(vmid), name, Object.fromEntries(words.map((word) => [word, '']))) };
+}
+
+/**
+ * The static addresses of a guest. A container has them in `netN` (pct.conf(5)), and a VM in `ipconfigN`, for cloud-init
+ * (qm.conf(5)).
+ *
+ * @param vnets their ids; any other bridge belongs to no network
+ */
+export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: ReadonlySet<string>): ObservedAddress[] {
+  const text = (key: string) => (typeof config[key] === 'string' ? config[key] : '');
+  const nics = Object.keys(config).filter((key) => /^net\d+$/.test(key));
+  return nics.sort().flatMap((nic) => {
+    const device = parseProperties(text(nic));
+    const { ip, ip6 } = type === 'lxc' ? device : parseProperties(text(nic.replace('net', 'ipconfig')));
+    const known = present({
+      network: vnets.has(device.bridge ?? '') ? device.bridge : undefined,
+      // Its key is `hwaddr`, `macaddr`, or the model of the device, as in `virtio=BC:24:11:00:00:01`.
+      mac: parseMac(/=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(text(nic))?.[1] ?? ''),
+      hostname: text(type === 'lxc' ? 'hostname' : 'name'),
+    });
+    const ips = [ip, ip6].flatMap((each) => canonicalAddress(each?.split('/')[0]) ?? []);
+    return ips.map((each): ObservedAddress => {
+      return {
+        kind: 'address',
+        id: `${vmid}/${nic}/${each}`,
+        ip: each,
+        source: 'interface',
+        vm: String(vmid),
+        ...known,
+      };
+    });
+  });
+}
+
+/** Parses `key=value,key=value`. */
+function parseProperties(text: string): Partial<Record<string, string>> {
+  return Object.fromEntries([...text.matchAll(/([^,=]+)=([^,]*)/g)].map(([, key = '', value]) => [key, value]));
+}
