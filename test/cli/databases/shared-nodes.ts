@@ -39,7 +39,12 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       return { place, servers: (await Promise.all(starts)) as [Server, Server] };
     }
 
-    const ask = (server: Server, path: string, init?: RequestInit) => fetch(new URL(path, server.url), init);
+    /** On a connection of its own: on a busy machine, a server closes an idle one just as fetch uses it again. */
+    const ask = (server: Server, path: string, init: RequestInit = {}) => {
+      const headers = new Headers(init.headers);
+      headers.set('Connection', 'close');
+      return fetch(new URL(path, server.url), { ...init, headers });
+    };
     const allocate = (server: Server, vm_id: string, more: object = {}) =>
       ask(server, '/api/v1/allocations', {
         method: 'POST',
