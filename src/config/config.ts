@@ -47,6 +47,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly allowedOrigins: readonly string[];
   /** Host names, addresses, and CIDRs outside the public internet that webhooks may reach. */
   readonly webhookAllow: readonly string[];
+  /** The folder with the credentials of providers; undefined: none. */
+  readonly secrets: string | undefined;
   /** Of new networks, by name; checked by http/templates.ts. */
   readonly templates: Readonly<Record<string, unknown>>;
   /** Rules that are off or on, such as `naming=off`; checked by plan/check/switches.ts. */
@@ -100,6 +102,7 @@ export const OFFLINE: Config = {
   allowedHosts: [],
   allowedOrigins: [],
   webhookAllow: [],
+  secrets: undefined,
   templates: {},
   checks: [],
   networkNames: undefined,

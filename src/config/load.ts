@@ -131,6 +131,7 @@ export function loadConfig(
       ...(text('allow-host', parseHosts, 'must be host names, separated by commas, or none') ?? []),
     ],
     webhookAllow: text('webhook-allow', parseTargets, TARGETS_RULE) ?? [],
+    secrets: text('secrets', parsePath, 'must be a folder'),
     templates: text('templates', readObject, 'must be a readable file with a JSON object') ?? {},
     checks: text('checks', parseList, 'must be RULE=off or TENANT/RULE=on, separated by commas, or none') ?? [],
     networkNames: text('network-names', parsePattern, 'must be a regular expression such as ^[a-z]+-[a-z0-9]+$'),

@@ -112,6 +112,7 @@ export const SETTINGS: readonly Setting[] = [
     kind: 'list',
     help: 'Webhooks may reach these hosts in private networks: names, addresses, CIDRs',
   },
+  { name: 'secrets', kind: 'text', help: 'Folder with the credentials of providers, one file each' },
   {
     name: 'checks',
     kind: 'list',

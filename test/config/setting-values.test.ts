@@ -122,6 +122,14 @@ const ROWS: readonly Row[] = [
     expected: [['hooks.internal'], ['10.1.0.0/24', 'fd00::1'], ['10.1.0.9'], []],
   },
   {
+    name: 'secrets',
+    flag: '/a',
+    env: '/b',
+    file: '/c',
+    read: ({ secrets }) => secrets,
+    expected: ['/a', '/b', '/c', undefined],
+  },
+  {
     name: 'checks',
     flag: 'naming=off',
     env: 'overlap=off,acme/overlap=on',

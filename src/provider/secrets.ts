@@ -1,0 +1,32 @@
+import { readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ProviderError } from './error.ts';
+
+/** Neither a path nor a hidden file. */
+const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
+/** The certificates of all public authorities have about 200 KiB. */
+const MAX_BYTES = 1024 * 1024;
+
+/**
+ * The content of a file in the folder of secrets. It may be a symbolic link, as in a volume of Kubernetes.
+ *
+ * @param folder undefined: the server has none
+ * @throws ProviderError `denied`; it does not repeat a name that is none, which may be the secret itself
+ */
+export async function readSecret(folder: string | undefined, name: string): Promise<string> {
+  if (!NAME.test(name)) {
+    throw new ProviderError('denied', 'A secret is named by its file, without a path: letters, digits, and . _ -');
+  }
+  if (folder === undefined) {
+    throw new ProviderError('denied', `There is no folder for the secret ${name}: start ippool with --secrets`);
+  }
+  const path = join(folder, name);
+  let reason = 'it is no file of at most 1 MiB';
+  try {
+    const facts = await stat(path);
+    if (facts.isFile() && facts.size <= MAX_BYTES) return await readFile(path, 'utf8');
+  } catch (error) {
+    reason = (error as NodeJS.ErrnoException).code ?? 'unknown error';
+  }
+  throw new ProviderError('denied', `The secret ${name} cannot be read (${reason}): check the folder of --secrets`);
+}

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { readSecret } from '../../src/provider/secrets.ts';
+
+it('readSecret: reads the files of its folder, and nothing else', async (t) => {
+  const parent = mkdtempSync(join(tmpdir(), 'ippool-secrets-'));
+  t.after(() => rmSync(parent, { recursive: true }));
+  const folder = join(parent, 'secrets');
+  mkdirSync(join(folder, 'inner'), { recursive: true });
+  for (const file of ['outside', 'secrets/token', 'secrets/.hidden', 'secrets/inner/token']) {
+    writeFileSync(join(parent, file), file);
+  }
+  assert.equal(await readSecret(folder, 'token'), 'secrets/token');
+  for (const name of ['../outside', join(parent, 'outside'), '.hidden', 'inner/token', 'inner', 'none', '']) {
+    await assert.rejects(readSecret(folder, name), { failure: 'denied' }, name);
+  }
+  await assert.rejects(readSecret(undefined, 'token'), { failure: 'denied', message: /--secrets/ });
+});
