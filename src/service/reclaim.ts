@@ -19,6 +19,8 @@ export interface ReclaimRequest {
   /** Only VMs whose id has this prefix; only allocations with this tag. */
   readonly vmIdPrefix: string | undefined;
   readonly tag: string | undefined;
+  /** Only VMs that run on one of these hosts, and are not migrating. */
+  readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: ReadonlySet<string>;
   /** Seconds that an allocation must have been missing, and that it must have existed. */
   readonly graceSeconds: number;
@@ -43,6 +45,8 @@ export interface ReclaimResult {
   readonly unsafe?: string | undefined;
 }
 
+/** Unless a request or a provider says otherwise. */
+export const DEFAULT_GRACE_SECONDS = 600;
 /** Allocations that are decided between two turns of the event loop. */
 const SLICE = 500;
 
@@ -104,7 +108,7 @@ export class Reclaim {
     return { checked, missing: found };
   }
 
-  async #compare(scope: Scope, { network: text, vrf, vmIdPrefix = '', tag, live }: ReclaimRequest) {
+  async #compare(scope: Scope, { network: text, vrf, vmIdPrefix = '', tag, hosts, live }: ReclaimRequest) {
     const visibility = this.#visibility;
     const networks =
       text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
@@ -119,6 +123,7 @@ export class Reclaim {
         const { vm_id, attributes } = allocation;
         if (vm_id === '' || !vm_id.startsWith(vmIdPrefix)) continue;
         if (tag !== undefined && !attributes.tags?.includes(tag)) continue;
+        if (!isOnHosts(allocation, hosts)) continue;
         checked++;
         if (!known.has(foldVm(vm_id))) missing.push({ network, allocation });
         else if (attributes.missing_since !== undefined) back.push({ network, allocation });
@@ -132,7 +137,7 @@ export class Reclaim {
       const result: Missing[] = [];
       const events = missing.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
-        if (!allocation) return [];
+        if (!allocation || !isOnHosts(allocation, request.hosts)) return [];
         const judged = judge({ network, allocation }, request, origin.at);
         const released = judged.due && !request.dryRun;
         result.push({ ...judged, released });
@@ -160,6 +165,10 @@ export class Reclaim {
     const now = network.byOffset(offset);
     return now?.offset === offset && now.allocated_at === allocated_at ? now : undefined;
   }
+}
+
+function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {
+  return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
 /** Why a list of live VMs looks incomplete; undefined if it does not. */

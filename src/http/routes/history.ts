@@ -7,7 +7,7 @@ import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../service/located-allocation.ts';
 import { invalidAddress } from '../../service/allocations.ts';
 import { type Recorded, resourceOf } from '../../service/history.ts';
-import type { Missing } from '../../service/reclaim.ts';
+import { DEFAULT_GRACE_SECONDS, type Missing } from '../../service/reclaim.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { respondJson } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
@@ -17,7 +17,6 @@ import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../history-view.ts';
 
 const DEFAULT_LIMIT = 100;
-const DEFAULT_GRACE_SECONDS = 600;
 /** What only the plan itself shows: it may have thousands of networks. */
 const OF_PLANS = ['blocks', 'unplaced', 'shortages', 'request'] as const;
 
