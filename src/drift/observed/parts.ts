@@ -3,13 +3,13 @@ import type { ListingBlock, ListingId } from './events.ts';
 /** Characters of JSON in the list of one event, so that no event delays other requests, or is too large for etcd. */
 const PART_LENGTH = 32 * 1024;
 
-/** Divides a list into those of several events. An item that is too large for a part is alone in its own. */
-export function* partsOf<T>(items: Iterable<T>): Generator<T[]> {
+/** Divides a list into those of several events. An item that is too large for a part is alone in its own. @param most characters */
+export function* partsOf<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T[]> {
   let part: T[] = [];
   let length = 0;
   for (const item of items) {
     const more = JSON.stringify(item).length + 1;
-    if (length + more > PART_LENGTH && part.length > 0) {
+    if (length + more > most && part.length > 0) {
       yield part;
       [part, length] = [[], 0];
     }

@@ -1,0 +1,73 @@
+import { PoolError } from '../../errors.ts';
+import type { Origin, ProviderEvent, ProviderSpec, SyncEvent, SyncProblem, SyncStatus } from './events.ts';
+import type { Observed } from './observed.ts';
+import { isSame } from './reading.ts';
+import { runningSync, type Source } from './source.ts';
+
+/** Enough for one for each hypervisor of a large site. */
+const MOST_PROVIDERS = 1000;
+
+/** @throws PoolError `provider_not_found` */
+export function resolveSource({ sources }: Observed, name: string): Source {
+  const source = sources.get(name);
+  if (source) return source;
+  const provider = name.slice(0, 64);
+  throw new PoolError('provider_not_found', `There is no provider ${provider}: see ippool provider list`, { provider });
+}
+
+/**
+ * Adds a provider, or replaces its spec and cancels its sync; no event if nothing is different.
+ *
+ * @throws PoolError `provider_conflict` if it has another type, or if there are too many
+ */
+export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, origin: Origin): ProviderEvent[] {
+  const event = { type: 'provider_set', ...spec, ...origin } as const;
+  const source = sources.get(spec.provider);
+  if (!source) {
+    if (sources.size < MOST_PROVIDERS) return [event];
+    throw new PoolError('provider_conflict', `There are ${MOST_PROVIDERS} providers already: remove one first`);
+  }
+  requireType(source, spec.provider_type);
+  return isSame({ ...source.spec, ...origin }, event) ? [] : [...decideCancelSync(source, origin.at), event];
+}
+
+/** @throws PoolError `provider_conflict` */
+export function requireType({ spec: { provider, provider_type } }: Source, type: string): void {
+  if (provider_type === type) return;
+  const text = `The provider ${provider} has the type ${provider_type}, not ${type}: choose another name, or remove it first`;
+  throw new PoolError('provider_conflict', text, { provider });
+}
+
+/** Begins a sync in the place of one that is running. @param accounts undefined: all */
+export function decideBeginSync(source: Source, origin: Origin, accounts?: readonly string[]): SyncEvent[] {
+  const begun: SyncEvent = {
+    type: 'sync_recorded',
+    provider: source.spec.provider,
+    sync: (source.syncs.at(-1)?.sync ?? 0) + 1,
+    status: 'running',
+    began_at: origin.at,
+    ...(accounts && { accounts }),
+    counts: { listings: 0, listed: 0, created: 0, updated: 0, stale: 0, reclaimed: 0 },
+    ...origin,
+  };
+  return [...decideCancelSync(source, origin.at), begun];
+}
+
+/** What it has recorded stays. No event if none is running. */
+export function decideCancelSync(source: Source, at: number): SyncEvent[] {
+  const running = runningSync(source);
+  return running ? [{ ...running, type: 'provider_synced', at, status: 'cancelled' }] : [];
+}
+
+/** The end of a sync. People learn of it if it has found a change, or has ended otherwise than the one before. */
+export function decideEndSync(
+  { syncs }: Source,
+  running: SyncEvent,
+  status: SyncStatus,
+  problems: readonly SyncProblem[],
+): SyncEvent {
+  const { created, updated, stale, reclaimed } = running.counts;
+  const isNews = created + updated + stale + reclaimed > 0 || syncs.at(-2)?.status !== status;
+  const type = isNews ? 'provider_synced' : 'sync_recorded';
+  return { ...running, type, status, ...(problems.length > 0 && { problems }) };
+}
