@@ -1,5 +1,5 @@
 import type { TokenTable } from '../access/token-table.ts';
-import type { Observed } from '../drift/observed/observed.ts';
+import { Observed } from '../drift/observed/observed.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { Pool } from '../pool/pool.ts';
 import type { Families } from '../store/families.ts';
@@ -19,6 +19,13 @@ import { Checks, type CheckSettings } from './checks.ts';
 import { Selection } from './selection.ts';
 import { Containers } from './containers.ts';
 import { DeletedNetworks } from './deleted-networks.ts';
+import {
+  type Discovery,
+  discoveryCases,
+  type ProviderAccess,
+  type Providers,
+  type Syncs,
+} from './discovery/use-cases.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
 import type { Feed } from './feed.ts';
@@ -86,6 +93,8 @@ export interface UseCases {
   readonly events: Events;
   readonly webhooks: Webhooks;
   readonly accounts: Accounts;
+  readonly providers: Providers;
+  readonly discovery: Discovery;
 }
 
 /** What the server does and counts by itself, without a request. */
@@ -94,6 +103,7 @@ export interface Upkeep {
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
   readonly renumberingJob: RenumberingJob;
+  readonly syncs: Syncs;
 }
 
 export interface UseCasesOptions {
@@ -102,6 +112,7 @@ export interface UseCasesOptions {
   readonly site?: Site;
   readonly plans?: PlanTable;
   readonly observed?: Observed;
+  readonly providerAccess?: ProviderAccess | undefined;
   /** Everything that exports and backups include; the state of `pool` is in it. */
   readonly families: Pick<Families, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */
@@ -134,6 +145,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     tokens,
     site = new Site(),
     plans = new PlanTable(),
+    observed = new Observed(),
+    providerAccess: access,
     families,
     position,
     store,
@@ -167,6 +180,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
   const checks = new Checks({ transactions, visibility, tenants: tokens.tenants, settings, random });
   const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
+  const reclaim = new Reclaim({ pool, transactions, visibility, atOnce });
+  const { outcomes } = allocations;
   return {
     allocations,
     listing,
@@ -176,7 +191,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     networks,
     containers,
     deleted: new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce }),
-    selection: new Selection(allocating, allocations.outcomes),
+    selection: new Selection(allocating, outcomes),
     waiting: new Waiting({ feed, visibility }),
     carving: new Carving({ pool, transactions, visibility, random, defaultGateway }),
     plans: new Plans({ pool, plans, changes, transactions, visibility, random, defaultGateway }),
@@ -202,13 +217,14 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     verification,
     reports,
     jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),
-    reclaim: new Reclaim({ pool, transactions, visibility, atOnce }),
+    reclaim,
+    ...discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access }),
     imports: new Imports({ pool, transactions, visibility, random, atOnce }),
     exports: new Exports({ families, transactions, visibility }),
     backups: new Backups({ families, history: store.history, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
     addressCounts: new AddressCounts({ visibility, tenants: tokens.tenants }),
-    outcomes: allocations.outcomes,
+    outcomes,
     events,
     accounts: new Accounts({ site, changes, visibility }),
     webhooks: new Webhooks({ site, events, changes, random }),
