@@ -13,6 +13,7 @@ import { NETWORK_OPERATIONS } from './operations/networks.ts';
 import type { Operation, Operations } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { PLAN_OPERATIONS } from './operations/plans.ts';
+import { PROVIDER_OPERATIONS } from './operations/providers.ts';
 import { RENUMBERING_OPERATIONS } from './operations/renumberings.ts';
 import { RESHAPING_OPERATIONS } from './operations/reshaping.ts';
 import { RESERVATION_OPERATIONS } from './operations/reservations.ts';
@@ -35,6 +36,7 @@ export const NODE_ENDPOINTS = {
   ...PLAN_OPERATIONS,
   ...RENUMBERING_OPERATIONS,
   ...ACCOUNT_OPERATIONS,
+  ...PROVIDER_OPERATIONS,
   ...SEARCH_OPERATIONS,
   ...RESERVATION_OPERATIONS,
   ...ALLOCATION_OPERATIONS,

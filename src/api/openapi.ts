@@ -9,6 +9,7 @@ const OPERATIONS: Operations = { ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS };
 const DESCRIPTIONS: Readonly<Record<number, string>> = {
   200: 'success',
   201: 'created',
+  202: 'begun',
   204: 'success, without a body',
   400: 'the request is invalid; details.field names the parameter or member',
   401: 'the service requires a token, and the request has none that is valid',

@@ -15,6 +15,8 @@ import { watchEvents, type WatchOptions } from './events.ts';
 import { ClusterClient } from './cluster.ts';
 import { PlansClient } from './plans.ts';
 import { RenumberingsClient } from './renumberings.ts';
+import { ProvidersClient } from './providers.ts';
+import { DiscoveryClient } from './discovery.ts';
 import { WebhooksClient } from './webhooks.ts';
 import { JobsClient } from './jobs.ts';
 import { RecommendationsClient } from './recommendations.ts';
@@ -46,6 +48,16 @@ export type * from '../api/reservations.ts';
 export type { Summary, SummaryForecast } from '../api/summary.ts';
 export type { UseOfGroup } from '../api/usage.ts';
 export type { Account, AccountRequest } from '../api/accounts.ts';
+export type {
+  Provider,
+  ProviderListing,
+  ProviderRequest,
+  ProviderTest,
+  ProviderTypeHelp,
+  Sync,
+} from '../api/providers.ts';
+export type { DiscoveredResource, ObservationRequest, Resource } from '../api/discovery.ts';
+export type { ResourceFilter } from './discovery.ts';
 export type { AddressReport, SearchResult } from '../api/search.ts';
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/tokens.ts';
 export type { FailedEvent, Webhook } from '../api/webhooks.ts';
@@ -72,6 +84,8 @@ export class Client {
   readonly plans: PlansClient;
   readonly renumberings: RenumberingsClient;
   readonly accounts: AccountsClient;
+  readonly providers: ProvidersClient;
+  readonly discovery: DiscoveryClient;
   readonly tokens: TokensClient;
   readonly webhooks: WebhooksClient;
   readonly jobs: JobsClient;
@@ -90,6 +104,8 @@ export class Client {
     this.plans = new PlansClient(transport);
     this.renumberings = new RenumberingsClient(transport);
     this.accounts = new AccountsClient(transport);
+    this.providers = new ProvidersClient(transport);
+    this.discovery = new DiscoveryClient(transport);
     this.tokens = new TokensClient(transport);
     this.jobs = new JobsClient(transport);
     this.recommendations = new RecommendationsClient(transport);

@@ -1,0 +1,138 @@
+import { DiscoveredResource, DiscoveredResourceList, ObservationRequest } from '../discovery.ts';
+import { BULK_BODY_LIMIT } from '../limits.ts';
+import {
+  Provider,
+  ProviderList,
+  ProviderListing,
+  ProviderListingList,
+  ProviderRequest,
+  ProviderTest,
+  ProviderTypeHelp,
+  ProviderTypeHelpList,
+  RESOURCE_KINDS,
+  Sync,
+  SyncList,
+} from '../providers.ts';
+import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
+
+const provider = path('provider', 'the name of the provider', TEXT);
+
+/** Clouds and hypervisors, and what they report. */
+export const PROVIDER_OPERATIONS = {
+  '/api/v1/provider-types': {
+    get: {
+      summary: 'List the types of providers, with their settings',
+      responses: { 200: ProviderTypeHelpList },
+      lines: ProviderTypeHelp,
+      errors: [400, 503],
+    },
+  },
+  '/api/v1/providers': {
+    get: {
+      summary: 'List providers, with the state of their syncs',
+      responses: { 200: ProviderList },
+      lines: Provider,
+      errors: [400, 503],
+    },
+    post: {
+      summary: 'Add a provider, or replace how it is read',
+      parameters: [ACTOR],
+      body: ProviderRequest,
+      responses: { 200: Provider, 201: Provider },
+      errors: [400, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/providers/{provider}': {
+    get: {
+      summary: 'Get a provider, with the state of its syncs',
+      parameters: [provider],
+      responses: { 200: Provider },
+      errors: [400, 404, 503],
+    },
+    delete: {
+      summary: 'Remove a provider and all that it has reported',
+      parameters: [provider, ACTOR],
+      responses: { 204: null },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
+  '/api/v1/providers/{provider}/test': {
+    post: {
+      summary: 'Try the settings and the credentials of a provider',
+      parameters: [provider, ACTOR],
+      responses: { 200: ProviderTest },
+      errors: [400, 403, 404, 409, 503],
+    },
+  },
+  '/api/v1/providers/{provider}/sync': {
+    post: {
+      summary: 'Begin a sync, unless one is running',
+      parameters: [provider, ACTOR],
+      responses: { 202: Sync },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/providers/{provider}/cancel': {
+    post: {
+      summary: 'End the sync that is running, if there is one',
+      parameters: [provider, ACTOR],
+      responses: { 200: Provider },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
+  '/api/v1/providers/{provider}/syncs': {
+    get: {
+      summary: 'List the last syncs of a provider, newest first',
+      parameters: [provider],
+      responses: { 200: SyncList },
+      lines: Sync,
+      errors: [400, 404, 503],
+    },
+  },
+  '/api/v1/providers/{provider}/listings': {
+    get: {
+      summary: 'List when each kind in each account and region was last read completely',
+      parameters: [provider],
+      responses: { 200: ProviderListingList },
+      lines: ProviderListing,
+      errors: [400, 404, 503],
+    },
+  },
+  '/api/v1/discovery/resources': {
+    get: {
+      summary: 'List what providers have reported, by provider, account, region, kind, and id',
+      parameters: [
+        query('provider', 'only of this provider', NAME),
+        query('account', 'only in the account with this key', NAME),
+        query('region', 'only in this region', NAME),
+        query('kind', 'only of this kind', oneOf(...RESOURCE_KINDS)),
+        query('status', 'only those that are there, or that a complete listing has missed', oneOf('active', 'stale')),
+        query('network', 'only the network with this id of its provider, and what is in it', NAME),
+        query('q', 'only with this text in the id, name, CIDR, address, MAC address, hostname, or a tag', SEARCH_TEXT),
+        ...PAGE,
+      ],
+      responses: { 200: DiscoveredResourceList },
+      lines: DiscoveredResource,
+      errors: [400, 503],
+    },
+  },
+  '/api/v1/discovery/resources/{resource}': {
+    get: {
+      summary: 'Get a resource that a provider has reported',
+      parameters: [path('resource', 'the key of the resource', TEXT)],
+      responses: { 200: DiscoveredResource },
+      errors: [400, 404, 503],
+    },
+  },
+  '/api/v1/discovery/observations': {
+    post: {
+      summary: 'Report resources that the server cannot reach',
+      parameters: [ACTOR],
+      body: ObservationRequest,
+      bodyLimit: BULK_BODY_LIMIT,
+      responses: { 200: Sync },
+      errors: [400, 409, 413, 415, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;

@@ -1,0 +1,51 @@
+import type { DiscoveredResource, ObservationRequest, Resource } from '../api/discovery.ts';
+import type { Sync } from '../api/providers.ts';
+import type { Page, Transport } from './transport.ts';
+
+const RESOURCES = '/api/v1/discovery/resources';
+
+/** A resource must match all members that are set. */
+export interface ResourceFilter {
+  readonly provider?: string | undefined;
+  readonly account?: string | undefined;
+  readonly region?: string | undefined;
+  readonly kind?: Resource['kind'] | undefined;
+  readonly status?: DiscoveredResource['status'] | undefined;
+  /** The provider's id of a network: that network, and what is in it. */
+  readonly network?: string | undefined;
+  /** A part of the id, name, CIDR, address, MAC address, hostname, or of a tag. */
+  readonly q?: string | undefined;
+}
+
+/** A value that is only read, so that its lists may be read-only. */
+type ReadOnly<T> = T extends object ? { readonly [Name in keyof T]: ReadOnly<T[Name]> } : T;
+
+/** What providers have reported. */
+export class DiscoveryClient {
+  readonly #transport: Transport;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** All that match, as they arrive. */
+  async *list(filter: ResourceFilter = {}): AsyncGenerator<DiscoveredResource, void> {
+    for await (const some of this.#transport.lines(RESOURCES, { ...filter })) yield* some as DiscoveredResource[];
+  }
+
+  /** @param query.cursor the `next` of the page before */
+  page(
+    query: ResourceFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
+  ): Promise<Page<DiscoveredResource>> {
+    return this.#transport.page(RESOURCES, { ...query });
+  }
+
+  get(key: string): Promise<DiscoveredResource> {
+    return this.#transport.json('GET', `${RESOURCES}/${encodeURIComponent(key)}`);
+  }
+
+  /** Reports resources that the server cannot reach. Safe to repeat. */
+  push(request: ReadOnly<ObservationRequest>): Promise<Sync> {
+    return this.#transport.json('POST', '/api/v1/discovery/observations', { body: request });
+  }
+}
