@@ -35,6 +35,7 @@ import { networkHandlers } from './routes/networks.ts';
 import { openApiHandlers } from './routes/openapi.ts';
 import { reservationHandlers } from './routes/reservations.ts';
 import { planHandlers } from './routes/plans.ts';
+import { providerHandlers } from './routes/providers.ts';
 import { renumberingHandlers } from './routes/renumberings.ts';
 import { reshapingHandlers } from './routes/reshaping.ts';
 import { searchHandlers } from './routes/search.ts';
@@ -126,6 +127,7 @@ function nodeHandlers({
     ...planHandlers(useCases, templates),
     ...renumberingHandlers(useCases),
     ...accountHandlers(useCases),
+    ...providerHandlers(useCases),
     ...searchHandlers(useCases),
     ...reservationHandlers(useCases),
     ...allocationHandlers(useCases, log, callerIds),

@@ -3,7 +3,9 @@ import { AllocationIds } from '../../src/pool/allocation-id.ts';
 import type { AccessEvent } from '../../src/access/events.ts';
 import type { PlanEvent } from '../../src/plan/events.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
+import type { ProviderEvent } from '../../src/drift/observed/events.ts';
 import { NOW } from '../support/app.ts';
+import { PROVIDER_CALLS, PROVIDER_CALLS_WHEN_FULL, PROVIDER_NAMES, PROVIDER_STATE } from './provider-calls.ts';
 
 const allocationIdOf = (ip: string, allocated_at: number) =>
   new AllocationIds().ofDerived({ vrf: 'default', ip, allocated_at });
@@ -29,6 +31,7 @@ export const NAMES: Readonly<Record<string, string>> = {
   job: 'ip_conflicts',
   recommendation: 'reclaim:net-5',
   plan: 'plan-1',
+  ...PROVIDER_NAMES,
   id,
 };
 
@@ -52,7 +55,8 @@ const renumbered = {
 } as const;
 
 /** vm-1 has the only address of `default`, 10.0.0.2; `vms` has a few; `closed` is drained; `twin` is in two VRFs. */
-export const STATE: readonly (PoolEvent | AccessEvent | SiteEvent | PlanEvent)[] = [
+export const STATE: readonly (PoolEvent | AccessEvent | SiteEvent | PlanEvent | ProviderEvent)[] = [
+  ...PROVIDER_STATE,
   { type: 'token_added', token: 'token-1', name: 'anna', role: 'admin', digest: 'a', ...origin },
   { type: 'token_added', token: 'token-2', name: 'hv-7', role: 'allocator', digest: 'b', ...origin },
   { type: 'webhook_added', webhook: 'hook-1', url: 'http://127.0.0.1:1/', secret: 'whsec_AAAA', ...origin },
@@ -381,6 +385,7 @@ export const RUNNING: readonly Call[] = [
   ['get /api/v1/events', 404, '?network=nowhere'],
   ['get /api/v1/events', 409, '?network=twin'],
   ['get /api/v1/events', 410, '?after=100000'],
+  ...PROVIDER_CALLS,
   [`get ${WEBHOOKS}`, 200],
   [`post ${WEBHOOKS}`, 201, '', { url: 'https://hooks.example/' }],
   [`post ${WEBHOOKS}`, 409, '', { url: 'http://127.0.0.1:1/' }],
@@ -434,6 +439,7 @@ export const FULL: readonly Call[] = [
   ['post /api/v1/reconcile', 507, '', { live: ['vm-2'], force: true }],
   ['post /api/v1/accounts', 507, '', { key: 'aws:3' }],
   ['delete /api/v1/accounts/{account}', 507],
+  ...PROVIDER_CALLS_WHEN_FULL,
   [`post ${WEBHOOKS}`, 507, '', { url: 'https://hooks.example/' }],
   [`post ${WEBHOOK}/resend`, 507],
   [`delete ${WEBHOOK}`, 507],

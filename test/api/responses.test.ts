@@ -112,6 +112,7 @@ const LARGE = new Set([
   'post /api/v1/reconcile',
   'post /api/v1/import',
   'post /api/v1/plans',
+  'post /api/v1/discovery/observations',
 ]);
 
 describe('every response', () => {

@@ -312,6 +312,25 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/accounts/{account}': one('/accounts/aws:1'),
   'DELETE /api/v1/accounts/{account}': one('/accounts/aws:1'),
 
+  'GET /api/v1/provider-types': one('/provider-types'),
+  'GET /api/v1/providers': one('/providers'),
+  'POST /api/v1/providers': () => [{ at: '/providers', body: { name: 'spy', type: 'fake' } }],
+  'GET /api/v1/providers/{provider}': one('/providers/lab'),
+  'DELETE /api/v1/providers/{provider}': one('/providers/lab'),
+  'POST /api/v1/providers/{provider}/test': one('/providers/lab/test'),
+  'POST /api/v1/providers/{provider}/sync': one('/providers/lab/sync'),
+  'POST /api/v1/providers/{provider}/cancel': one('/providers/lab/cancel'),
+  'GET /api/v1/providers/{provider}/syncs': one('/providers/lab/syncs'),
+  'GET /api/v1/providers/{provider}/listings': one('/providers/lab/listings'),
+  'GET /api/v1/discovery/resources': one('/discovery/resources'),
+  'GET /api/v1/discovery/resources/{resource}': one('/discovery/resources/res-1'),
+  'POST /api/v1/discovery/observations': () => [
+    {
+      at: '/discovery/observations',
+      body: { provider: 'spy', listings: [{ kind: 'vm', complete: true, resources: [] }] },
+    },
+  ],
+
   'GET /api/v1/webhooks': one('/webhooks'),
   'POST /api/v1/webhooks': () => [
     { at: '/webhooks', body: { url: 'https://spy.example/', secret: `whsec_${'A'.repeat(43)}=` } },

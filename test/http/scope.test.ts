@@ -68,10 +68,10 @@ function useCasesOf(cases: UseCases): UseCases {
   const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
   const { backups, tokens, addressCounts, events, webhooks, containers, carving, finding, accounts } = cases;
   const { selection, usage, waiting, deleted, plans, reshaping, summaries, filling } = cases;
-  const { checks, verification, reports, jobs, recommendations, renumberings } = cases;
+  const { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery } = cases;
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
-  const health = { checks, verification, reports, jobs, recommendations, renumberings };
+  const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
   return { ...of, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 

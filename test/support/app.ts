@@ -50,6 +50,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly checks?: UseCasesOptions['checks'];
   readonly site?: Site;
   readonly schedules?: UseCasesOptions['schedules'];
+  readonly providerAccess?: UseCasesOptions['providerAccess'];
   /** The cluster that this node belongs to; absent: a single node. */
   readonly cluster?: Cluster;
   /** `any`: as on a Unix socket. */
@@ -73,7 +74,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob'> {
+export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */
@@ -112,6 +113,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     checks,
     schedules,
     site = new Site(),
+    providerAccess,
     webhookAllow = [],
     apis = [],
     revisions,
@@ -154,6 +156,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     keepDeletedMs,
     checks,
     schedules,
+    providerAccess,
   });
   const health = new Health(store, now);
   health.phase = 'ready';
@@ -164,6 +167,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     warn: (facts: object, message: string) => log.push({ level: 'warn', facts: { ...facts }, message }),
     error: (facts: object, message: string) => log.push({ level: 'error', facts: { ...facts }, message }),
   };
+  cases.syncs.start({ isTurn: () => true, log: logger });
   const requests = new Requests();
   const deliveries = new Deliveries({
     webhooks: cases.webhooks,

@@ -1,0 +1,108 @@
+import { invalid } from '../../api/fields.ts';
+import type { PROVIDER_OPERATIONS } from '../../api/operations/providers.ts';
+import type { ProviderRequest } from '../../api/providers.ts';
+import { type Discovered, positionOf } from '../../service/discovery/discovery.ts';
+import { inOrder, type ProviderSpec, PUSH } from '../../service/discovery/providers.ts';
+import { DEFAULT_GRACE_SECONDS } from '../../service/reclaim.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import { scopeOf } from '../access.ts';
+import type { Handlers } from '../endpoints.ts';
+import { listingsOf } from '../observation-body.ts';
+import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
+import { viewListing, viewProvider, viewResource, viewSync } from '../provider-view.ts';
+import { respondEmpty, respondJson } from '../respond.ts';
+
+const DEFAULT_INTERVAL_SECONDS = 900;
+/** Resources in a page, unless the request says otherwise. */
+const PAGE_SIZE = 1000;
+
+/** The handlers of providers, and of what they report. */
+export function providerHandlers({ providers, discovery }: UseCases): Handlers<typeof PROVIDER_OPERATIONS> {
+  return {
+    'GET /api/v1/provider-types': async (ctx) => {
+      const types = await providers.types(scopeOf(ctx));
+      await respondAll(
+        ctx,
+        types.map(({ name, settings }) => ({ name, settings })),
+      );
+    },
+
+    'GET /api/v1/providers': async (ctx) => {
+      await respondAll(ctx, providers.list(scopeOf(ctx)).map(viewProvider));
+    },
+
+    'POST /api/v1/providers': async (ctx, { body }) => {
+      const { source, isNew } = await providers.set(scopeOf(ctx), specOf(body));
+      respondJson(ctx, isNew ? 201 : 200, viewProvider(source));
+    },
+
+    'GET /api/v1/providers/{provider}': async (ctx, { params }) => {
+      respondJson(ctx, 200, viewProvider(await providers.get(scopeOf(ctx), params.provider)));
+    },
+
+    'DELETE /api/v1/providers/{provider}': async (ctx, { params }) => {
+      await providers.remove(scopeOf(ctx), params.provider);
+      respondEmpty(ctx);
+    },
+
+    'POST /api/v1/providers/{provider}/test': async (ctx, { params }) => {
+      const { identity = null, capabilities, problem = null } = await providers.test(scopeOf(ctx), params.provider);
+      respondJson(ctx, 200, { ok: problem === null, identity, capabilities, problem });
+    },
+
+    'POST /api/v1/providers/{provider}/sync': async (ctx, { params }) => {
+      respondJson(ctx, 202, viewSync(await providers.sync(scopeOf(ctx), params.provider)));
+    },
+
+    'POST /api/v1/providers/{provider}/cancel': async (ctx, { params }) => {
+      respondJson(ctx, 200, viewProvider(await providers.cancel(scopeOf(ctx), params.provider)));
+    },
+
+    'GET /api/v1/providers/{provider}/syncs': async (ctx, { params }) => {
+      const { syncs } = await providers.get(scopeOf(ctx), params.provider);
+      await respondAll(ctx, syncs.map(viewSync).reverse());
+    },
+
+    'GET /api/v1/providers/{provider}/listings': async (ctx, { params }) => {
+      const { listings } = await providers.get(scopeOf(ctx), params.provider);
+      await respondAll(ctx, inOrder(listings).map(viewListing));
+    },
+
+    'GET /api/v1/discovery/resources': async (ctx, { query: { limit, cursor, q, ...filter } }) => {
+      const slices = discovery.list(scopeOf(ctx), { ...filter, text: q }, parseCursor(cursor, parsePosition));
+      await respondList(ctx, selectionOf(ctx, limit, PAGE_SIZE), slices, viewResource, formatPosition);
+    },
+
+    'GET /api/v1/discovery/resources/{resource}': (ctx, { params }) => {
+      respondJson(ctx, 200, viewResource(discovery.get(scopeOf(ctx), params.resource)));
+    },
+
+    'POST /api/v1/discovery/observations': async (ctx, { body }) => {
+      respondJson(ctx, 200, viewSync(await discovery.push(scopeOf(ctx), body.provider, listingsOf(body))));
+    },
+  };
+}
+
+function specOf({ name, type, settings, interval_seconds, reclaim }: ProviderRequest): ProviderSpec {
+  const interval = interval_seconds ?? (type === PUSH ? 0 : DEFAULT_INTERVAL_SECONDS);
+  if (type === PUSH && interval > 0)
+    throw invalid('interval_seconds', 'ippool does not call a pushed provider: omit it');
+  return {
+    provider: name,
+    provider_type: type,
+    settings: settings ?? {},
+    ...(interval > 0 && { interval_seconds: interval }),
+    ...(reclaim && {
+      reclaim: { hosts: reclaim.hosts, grace_seconds: reclaim.grace_seconds ?? DEFAULT_GRACE_SECONDS },
+    }),
+  };
+}
+
+/** A cursor has bytes, and an id may have any character. */
+function formatPosition(resource: Discovered): string {
+  return Buffer.from(positionOf(resource)).toString('latin1');
+}
+
+function parsePosition(text: string): string | undefined {
+  return text.includes('\0') ? Buffer.from(text, 'latin1').toString() : undefined;
+}
