@@ -31,13 +31,15 @@ import { Site } from '../site/site.ts';
 import { caseSettings } from './case-settings.ts';
 import { allFamilies } from './families.ts';
 import { DefaultNetwork } from './default-network.ts';
+import { providerAccess } from './discovery.ts';
 import { ChangeLog } from './change-log.ts';
 import { openToCallers } from './callers.ts';
-import { logClock, logClockSet, logReady } from './startup-log.ts';
+import { logClock, logReady } from './startup-log.ts';
 import { listenForScrapes, metricsOf } from './metrics.ts';
 import { signingIn } from './oidc.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
+import { sweepExpired } from './sweep.ts';
 import { telling } from './telling.ts';
 
 // Wiring and nothing else: the only file that names all concrete parts, except those of cluster-node.ts.
@@ -158,12 +160,15 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     () => performance.now(),
   );
   const time = () => clock.now();
+  const spans = await spansTo(config, log);
+  const reach = providerAccess(config, observed, spans, time);
   const cases = useCases({
     pool,
     tokens,
     site,
     plans,
     observed,
+    providerAccess: reach.access,
     families,
     position: () => feed.position,
     store,
@@ -179,7 +184,6 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     profile === 'off'
       ? undefined
       : await (await import('./limits.ts')).rateLimits({ ...config.limits, profile }, tokens, log);
-  const spans = await spansTo(config, log);
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
   const tell = telling({ cases, site, store, cluster: node?.cluster, config, log, now: time });
   const http: AppOptions = {
@@ -203,7 +207,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../web/files.ts')).FILES : undefined,
     requests,
-    metrics: metricsOf({ config, requests, pool, cases, changes, batches, store, cluster, node, searchOrigin }),
+    metrics: metricsOf({ config, requests, pool, cases, changes, batches, store, cluster, node, searchOrigin, reach }),
   };
   const handle = createHandler(http);
   const open = async () => {
@@ -229,12 +233,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     feed.subscribe(levels);
     if (log.isLevelEnabled('debug')) feed.subscribe(new ChangeLog(log, time));
   };
-  const sweep = async () => {
-    if (cluster) clock.follow(); // the clocks of most nodes decide, not this one
-    if (config.readsOnly) return;
-    if (!cluster) logClockSet(log, await cases.clockCorrection.run({ actor: 'ippool', requestId: 'clock' }));
-    await cases.networks.sweep({ actor: 'ippool', requestId: 'expiry' });
-  };
+  const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });
   const close = async () => {
     feed.close();
     await tell.close();

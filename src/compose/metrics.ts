@@ -31,6 +31,8 @@ interface Parts extends Pick<OpenableStore, 'store'> {
   readonly cases: UseCases & Upkeep;
   readonly changes: ChangeCounts;
   readonly batches: Batches;
+  /** Of the calls and the syncs of providers. */
+  readonly reach: { readonly metrics: readonly Metric[] };
   readonly searchOrigin: SearchOrigin | undefined;
 }
 
@@ -57,6 +59,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
             clock: () => performance.now(),
           })
         : []),
+      ...parts.reach.metrics,
       certificateMetric(config),
     ],
   });

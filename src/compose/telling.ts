@@ -28,10 +28,12 @@ const LOOK_MS = 5000;
 const JOB_MS = 10_000;
 /** How often a node checks whether a renumbering can advance; milliseconds. */
 const RENUMBER_MS = 1000;
+/** How often a node checks whether a sync is due, or was begun or cancelled on another node; milliseconds. */
+const SYNC_MS = 1000;
 
 /** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
 export function telling({ cases, site, store, cluster, config, log, now }: TellingOptions) {
-  const { webhooks, events, changes, jobs, renumberingJob } = cases;
+  const { webhooks, events, changes, jobs, renumberingJob, syncs } = cases;
   const clusterLog = cluster && new ClusterLog({ site, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
   const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
@@ -47,6 +49,9 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
     // Any node could, but they would only conflict with each other.
     if (isTurn()) void renumberingJob.run().catch((err: unknown) => log.warn({ err }, 'a renumbering will be retried'));
   };
+  // A command that works on a data folder starts no timer, but may request a sync.
+  syncs.start({ isTurn, log });
+  let syncTimer: NodeJS.Timeout | undefined;
   let renumberTimer: NodeJS.Timeout | undefined;
   let timer: NodeJS.Timeout | undefined;
   let jobTimer: NodeJS.Timeout | undefined;
@@ -58,6 +63,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       work();
       jobTimer = setInterval(work, JOB_MS).unref();
       renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
+      syncTimer = setInterval(() => void syncs.look(), SYNC_MS).unref();
       if (!clusterLog) return;
       look();
       timer = setInterval(look, LOOK_MS).unref();
@@ -67,6 +73,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       clearInterval(timer);
       clearInterval(jobTimer);
       clearInterval(renumberTimer);
+      clearInterval(syncTimer);
+      await syncs.close();
       await renumberingJob.close();
       await deliveries.close();
       sender.close();

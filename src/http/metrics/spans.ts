@@ -15,8 +15,8 @@ interface SpansOptions {
   readonly log: { warn(facts: object, message: string): void };
 }
 
-/** A span of the kind that a server records. */
-const SERVER = 1;
+/** The kinds of spans: of a request that is received, and of one that is sent. */
+const [SERVER, CLIENT] = [1, 2] as const;
 const [UNSET, ERROR] = [0, 2] as const;
 const EXPORT_MS = 1000;
 /** Spans that wait for the collector. While it does not respond, further ones are dropped. */
@@ -43,27 +43,29 @@ export class Spans {
   /** @param began see `performance.now` */
   add(request: IncomingMessage, id: string, route: string, status: number, began: number): void {
     const caller = parseTraceparent(request.headers.traceparent);
-    if (caller?.isSampled === false || this.#waiting.length >= MOST) return;
-    const traceId = caller?.trace ?? randomBytes(16).toString('hex');
-    const context = { traceId, spanId: randomBytes(8).toString('hex'), traceFlags: 1 };
-    const [startTime, endTime] = [timeOf(began), timeOf(performance.now())];
-    const path = route.split(' ')[1] ?? route;
-    this.#waiting.push({
-      name: route,
-      kind: SERVER,
-      spanContext: () => context,
-      ...(caller && { parentSpanContext: { traceId, spanId: caller.parent, traceFlags: 1, isRemote: true } }),
-      ...{ startTime, endTime, ended: true },
-      status: { code: status >= 500 ? ERROR : UNSET },
-      attributes: {
-        'http.request.method': request.method ?? '',
-        'http.route': path,
-        'http.response.status_code': status,
-        'ippool.request_id': id,
-      },
-      ...{ links: [], events: [], droppedAttributesCount: 0, droppedEventsCount: 0, droppedLinksCount: 0 },
-      ...{ resource: this.#resource, instrumentationScope: this.#scope },
-    });
+    if (caller?.isSampled === false) return;
+    const attributes = {
+      'http.request.method': request.method ?? '',
+      'http.route': route.split(' ')[1] ?? route,
+      'http.response.status_code': status,
+      'ippool.request_id': id,
+    };
+    this.#add(
+      { name: route, kind: SERVER, status: { code: status >= 500 ? ERROR : UNSET }, attributes },
+      began,
+      caller,
+    );
+  }
+
+  /** Adds a request to a provider, as a trace of its own. @param outcome `ok`, or why it has failed */
+  addCall(provider: string, operation: string, outcome: string, began: number): void {
+    const isOk = outcome === 'ok';
+    const attributes = {
+      'ippool.provider': provider,
+      'rpc.method': operation,
+      ...(!isOk && { 'error.type': outcome }),
+    };
+    this.#add({ name: operation, kind: CLIENT, status: { code: isOk ? UNSET : ERROR }, attributes }, began);
   }
 
   /** Sends what is left. */
@@ -71,6 +73,20 @@ export class Spans {
     clearInterval(this.#timer);
     await this.#export();
     await this.#options.exporter.shutdown().catch(() => undefined);
+  }
+
+  #add(span: object, began: number, caller?: { readonly trace: string; readonly parent: string }): void {
+    if (this.#waiting.length >= MOST) return;
+    const traceId = caller?.trace ?? randomBytes(16).toString('hex');
+    const context = { traceId, spanId: randomBytes(8).toString('hex'), traceFlags: 1 };
+    this.#waiting.push({
+      ...span,
+      spanContext: () => context,
+      ...(caller && { parentSpanContext: { traceId, spanId: caller.parent, traceFlags: 1, isRemote: true } }),
+      ...{ startTime: timeOf(began), endTime: timeOf(performance.now()), ended: true },
+      ...{ links: [], events: [], droppedAttributesCount: 0, droppedEventsCount: 0, droppedLinksCount: 0 },
+      ...{ resource: this.#resource, instrumentationScope: this.#scope },
+    });
   }
 
   async #export(): Promise<void> {

@@ -1,0 +1,22 @@
+import type { Logger } from 'pino';
+import type { Config } from '../config/config.ts';
+import type { Clock } from '../service/clock.ts';
+import type { Upkeep, UseCases } from '../service/use-cases.ts';
+import { logClockSet } from './startup-log.ts';
+
+interface SweepOptions {
+  readonly config: Config;
+  readonly cases: UseCases & Upkeep;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Whether other nodes share the store. */
+  readonly isShared: boolean;
+}
+
+/** Follows a wall clock that has been set, and releases the leases and reservations that have expired. */
+export async function sweepExpired({ config, cases, clock, log, isShared }: SweepOptions): Promise<void> {
+  if (isShared) clock.follow(); // the clocks of most nodes decide, not this one
+  if (config.readsOnly) return;
+  if (!isShared) logClockSet(log, await cases.clockCorrection.run({ actor: 'ippool', requestId: 'clock' }));
+  await cases.networks.sweep({ actor: 'ippool', requestId: 'expiry' });
+}
