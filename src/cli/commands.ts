@@ -24,16 +24,19 @@ import { migrate, migrateStatus } from './commands/migrate.ts';
 import { networkAdd, networkList, networkShow, networkUpdate } from './commands/network.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
 import { RENUMBER_COMMANDS } from './commands/renumber.ts';
+import { providerAdd, providerList, providerRemove, providerTest, providerTypes } from './commands/provider.ts';
 import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
 import { poolAdd, poolDelete, poolList, poolUpdate } from './commands/pool.ts';
 import { reservationAdd, reservationDelete, reservationList } from './commands/reservation.ts';
 import { networkMerge, networkMove, networkResize, networkSplit } from './commands/reshape.ts';
+import { resourceList } from './commands/resource.ts';
 import { restore } from './commands/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/serve.ts';
 import { stats } from './commands/stats.ts';
+import { providerCancel, providerSync, providerSyncs } from './commands/sync.ts';
 import { tenantDelete, tenantList, tenantSet } from './commands/tenant.ts';
 import { networkBlocks, networkCarve } from './commands/carve.ts';
 import { networkDelete, networkRestore } from './commands/deleted.ts';
@@ -92,6 +95,15 @@ export const COMMANDS: readonly Command[] = [
   accountList,
   accountImport,
   accountDelete,
+  providerAdd,
+  providerList,
+  providerTypes,
+  providerTest,
+  providerSync,
+  providerSyncs,
+  providerCancel,
+  providerRemove,
+  resourceList,
   reservationAdd,
   reservationList,
   reservationDelete,

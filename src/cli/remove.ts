@@ -18,6 +18,7 @@ const MISSING: ReadonlySet<string> = new Set<ErrorCode>([
   'token_not_found',
   'tenant_not_found',
   'webhook_not_found',
+  'provider_not_found',
   'plan_not_found',
 ]);
 

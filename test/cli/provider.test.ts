@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { runCli } from '../support/cli.ts';
+import { startServer } from '../support/server.ts';
+
+describe('ippool provider', () => {
+  it('adds, tests, syncs, lists, and removes a provider', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-provider-'));
+    const server = await startServer({ args: ['--data', folder] });
+    t.after(async () => {
+      await server.kill('SIGKILL');
+      rmSync(folder, { recursive: true });
+    });
+    const output = async (words: string, expected = 0): Promise<string> => {
+      const { code, stdout, stderr } = await runCli(words.split(' '), { env: { IPPOOL_SERVER: server.url } });
+      assert.equal(code, expected, `${words}: ${stderr}`);
+      return stdout + stderr;
+    };
+
+    assert.match(await output('provider types'), /^fake\n {2}accounts +how many/m);
+    assert.match(await output('provider add lab --type fake --set subnets=1,2', 2), /settings\.subnets is "1,2"/);
+    assert.match(await output('provider add lab --type fake --set subnets=2 --set regions=2 --every 0'), /on request/);
+    assert.match(await output('provider test lab'), /a reader of a fake site/);
+    assert.match(await output('provider sync lab'), /^Sync 1 of lab \(succeeded\):\n.* 4 of 4\n.* 6 new\n$/);
+    assert.match(await output('provider list'), /lab +fake +1 +6 +succeeded/);
+    assert.match(await output('provider syncs lab'), /1 +\S+ +succeeded +4\/4 +6 new/);
+    assert.match(
+      await output('resource list 10.1.8.32 --kind subnet'),
+      /^.*\nsubnet +subnet-1-2-2 .* 10\.1\.8\.32\/27 +active.*\n$/,
+    );
+    const metrics = await (await fetch(`${server.url}/metrics`)).text();
+    assert.match(metrics, /^ippool_provider_calls_total\{provider="lab",operation="ListSubnets",outcome="ok"\} 2$/m);
+    assert.match(metrics, /^ippool_provider_lag_seconds\{provider="lab"\} \d/m);
+    await output('provider cancel lab');
+    await output('provider remove lab');
+    assert.equal(await output('resource list'), 'No resources found.\n');
+  });
+});
