@@ -33,7 +33,8 @@ try {
       run('npm', [
         'ci',
         '--no-global',
-        ...(hasAll ? [] : ['--no-workspaces']),
+        // --legacy-peer-deps: without the optional peers, which the lock file has because the tests use them.
+        ...(hasAll ? [] : ['--no-workspaces', '--legacy-peer-deps']),
         '--include=dev',
         '--ignore-scripts',
         '--prefer-offline',

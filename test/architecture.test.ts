@@ -41,7 +41,7 @@ const TABLE: ImportTable = {
   plan: { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   provider: {
     imports: ['net/', 'errors.ts', 'drift/resource.ts'],
-    packages: ['@rgrove/parse-xml', 'typebox'],
+    packages: ['@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
     node: 'provider/',
   },
   // layer 3
