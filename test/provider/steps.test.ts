@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { ObservedVm } from '../../src/drift/resource.ts';
+import { pagesOf, type Step } from '../../src/provider/steps.ts';
+import { collect } from './reading.ts';
+
+/** Has a page for each token and one before them. Its last token is empty, as some APIs send it. */
+const step = (name: string, tokens: readonly string[]): Step<ObservedVm> => ({
+  name,
+  read(token) {
+    const page = token === undefined ? 0 : tokens.indexOf(token) + 1;
+    return Promise.resolve({ resources: [{ kind: 'vm', id: `${name}${page}` }], next: tokens[page] ?? '' });
+  },
+});
+const STEPS = [step('a', ['x:y']), step('ab', []), step('c', ['z'])];
+
+describe('a listing in steps', () => {
+  it('continues behind each of its checkpoints', async () => {
+    const pages = await collect(pagesOf(STEPS, undefined));
+    assert.deepEqual(
+      pages.map(({ resources, checkpoint }) => [resources[0]?.id, checkpoint]),
+      [
+        ['a0', 'a:x:y'],
+        ['a1', 'ab:'],
+        ['ab0', 'c:'],
+        ['c0', 'c:z'],
+        ['c1', undefined],
+      ],
+    );
+    for (const [index, { checkpoint }] of pages.slice(0, -1).entries()) {
+      assert.deepEqual(await collect(pagesOf(STEPS, checkpoint)), pages.slice(index + 1));
+    }
+  });
+
+  it('takes the checkpoint of an unknown step for gone', async () => {
+    await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
+  });
+
+  it('has one empty page if it has no step', async () => {
+    assert.deepEqual(await collect(pagesOf([], undefined)), [{ resources: [] }]);
+  });
+});
