@@ -38,6 +38,7 @@ const NOT_A_NOUN: ReadonlySet<string> = new Set([
 const ALLOWED: ReadonlyMap<string, string> = new Map([
   ['src/store/memory.ts', 'RAM: the store that writes nothing'],
   ['src/store/memory.ts MemoryStore', 'RAM: the store that writes nothing'],
+  ['src/provider/aws/sdk.ts loadOrganizations', 'AWS Organizations, the name of a service'],
   ['src/api/history.ts Tenure', 'history: the time for which an owner had an address'],
   ['src/api/history.ts TenureList', 'history: the time for which an owner had an address'],
   ['src/service/tenure.ts', 'history: the time for which an owner had an address'],

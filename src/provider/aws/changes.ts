@@ -1,0 +1,38 @@
+import { parseJson } from '../json.ts';
+import { loadSqs } from './sdk.ts';
+import type { Session } from './session.ts';
+import type { AwsSettings } from './settings.ts';
+
+/** What matters here of an event of EventBridge. */
+interface Event {
+  readonly account?: unknown;
+}
+
+/**
+ * Waits up to 20 seconds for events in the queue, and deletes them. They are only hints, so one that is deleted and then lost in a
+ * crash does no harm.
+ *
+ * @returns the keys of the accounts that they are about
+ */
+export async function receiveChanges(
+  session: Session,
+  { url: QueueUrl, region }: NonNullable<AwsSettings['queue']>,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { SQS } = await loadSqs();
+  // Otherwise the SDK sends to the host in the URL, whatever endpoint the environment names.
+  const sqs = new SQS({ ...(await session.own(region)), useQueueUrlAsEndpoint: false });
+  const { Messages = [] } = await session.call('sqs:ReceiveMessage', QueueUrl, signal, (options) =>
+    sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 20 }, options),
+  );
+  if (Messages.length === 0) return [];
+  const Entries = Messages.map(({ ReceiptHandle }, index) => ({ Id: String(index), ReceiptHandle }));
+  await session.call('sqs:DeleteMessageBatch', QueueUrl, signal, (options) =>
+    sqs.deleteMessageBatch({ QueueUrl, Entries }, options),
+  );
+  const accounts = Messages.flatMap(({ Body = '' }) => {
+    const { account } = (parseJson(Body) ?? {}) as Event;
+    return typeof account === 'string' && /^\d{12}$/.test(account) ? `aws:${account}` : [];
+  });
+  return [...new Set(accounts)];
+}

@@ -1,0 +1,39 @@
+import { type Failure, failureOfStatus, ProviderError } from '../error.ts';
+
+/** What the SDK throws: an error of AWS with its code as the name, or one of Node. */
+interface SdkError extends NodeJS.ErrnoException {
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: boolean };
+}
+
+// Codes: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html, and "Common Errors" of the other services.
+// The status says little: EC2 throttles with 503, the others with 400.
+const THROTTLED = /^(RequestLimitExceeded|RequestThrottled|Throttling|TooManyRequests)(Exception)?$/;
+const GONE = /^(InvalidPaginationToken|InvalidNextToken|.*\.NotFound)$/;
+const FORBIDDEN = /^(UnauthorizedOperation|AccessDenied(Exception)?)$/;
+const REFUSED = /^(AuthFailure|InvalidClientTokenId|SignatureDoesNotMatch|ExpiredToken|RequestExpired|Unrecognized)/;
+const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
+
+/**
+ * Classifies what the SDK has thrown. The message of AWS is left out: that of a wrong signature quotes the session token.
+ *
+ * @param action as a policy names it, such as `ec2:DescribeVpcs`
+ * @param subject what it was called for, such as an account and a region
+ */
+export function toProviderError(thrown: unknown, action: string, subject: string): ProviderError {
+  const { name, code = name, $metadata: { httpStatusCode: status, clockSkewCorrected } = {} } = thrown as SdkError;
+  const failed = (failure: Failure, reason: string) =>
+    new ProviderError(failure, `${action} for ${subject} failed: ${reason}`);
+  if (status === undefined || code === 'ECONNRESET') {
+    if (UNTRUSTED.test(code)) return failed('denied', `${code}; set AWS_CA_BUNDLE to the certificate of the authority`);
+    return failed('transient', `no complete response (${code})`);
+  }
+  if (THROTTLED.test(name)) return failed('throttled', name);
+  // The client has taken the time of AWS from the response, and signs its next attempt with it.
+  if (clockSkewCorrected) return failed('transient', `${name}; correct the clock of this machine`);
+  if (GONE.test(name)) return failed('gone', name);
+  if (FORBIDDEN.test(name)) return failed('denied', `${name}; allow this action in the policy`);
+  if (REFUSED.test(name)) return failed('denied', `${name}; check the credentials, and that the region is enabled`);
+  if (status < 300) return failed('transient', 'the response is incomplete');
+  // A 404 is from something else than AWS, and says nothing about a resource.
+  return failed(status === 404 ? 'denied' : failureOfStatus(status), `${name} (status ${status})`);
+}

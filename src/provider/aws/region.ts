@@ -1,0 +1,164 @@
+import type { EC2, Vpc } from '@aws-sdk/client-ec2';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import type { Listing } from '../provider.ts';
+import type { Step } from '../steps.ts';
+import { addressesOfInterface, toElasticAddress, toNetwork, toPool, toSubnet } from './resources.ts';
+import { loadEc2 } from './sdk.ts';
+import type { Session } from './session.ts';
+
+/** EC2 allows 5 to 1,000. The SDK parses a page in one go, while allocations wait. */
+const MaxResults = 200;
+
+/**
+ * One region of one account, for the time of one listing.
+ *
+ * A shared VPC and its subnets are visible in every account that uses them. Only their owner reports them.
+ */
+export class Region {
+  readonly #session: Session;
+  readonly #ec2: EC2;
+  readonly #listing: Listing;
+  readonly #account: string;
+
+  private constructor(session: Session, ec2: EC2, listing: Listing, account: string) {
+    this.#session = session;
+    this.#ec2 = ec2;
+    this.#listing = listing;
+    this.#account = account;
+  }
+
+  static async open(session: Session, listing: Listing): Promise<Region> {
+    const [, account] = /^aws:(\d{12})$/.exec(listing.account) ?? [];
+    if (account === undefined) throw new ProviderError('gone', `${listing.account} is not an account of AWS`);
+    const { EC2 } = await loadEc2();
+    return new Region(session, new EC2(await session.in(account, listing.region, listing.signal)), listing, account);
+  }
+
+  vpcs(): Step<ObservedNetwork> {
+    const read = async (NextToken?: string) => {
+      const page = await this.#describeVpcs(NextToken);
+      return { resources: this.#owned(page.Vpcs).map(toNetwork), next: page.NextToken };
+    };
+    return { name: 'vpcs', read };
+  }
+
+  /** Of VPC IPAM. The home region of the IPAM reports them. */
+  pools(): Step<ObservedNetwork> {
+    const read = async (NextToken?: string) => {
+      const page = await this.#call('DescribeIpamPools', (options) =>
+        this.#ec2.describeIpamPools({ MaxResults, NextToken }, options),
+      );
+      const resources: ObservedNetwork[] = [];
+      for (const pool of this.#owned(page.IpamPools ?? [])) {
+        if (pool.IpamRegion !== this.#listing.region || pool.State === 'delete-complete') continue;
+        const cidrs = await this.#cidrsOfPool(pool.IpamPoolId);
+        if (cidrs) resources.push(toPool(pool, cidrs));
+      }
+      return { resources, next: page.NextToken };
+    };
+    return { name: 'pools', read };
+  }
+
+  subnets(): Step<ObservedSubnet> {
+    const read = async (NextToken?: string) => {
+      const page = await this.#call('DescribeSubnets', async (options) =>
+        complete('Subnets', await this.#ec2.describeSubnets({ MaxResults, NextToken }, options)),
+      );
+      return { resources: this.#owned(page.Subnets).flatMap((subnet) => toSubnet(subnet) ?? []), next: page.NextToken };
+    };
+    return { name: 'subnets', read };
+  }
+
+  /**
+   * The owner of a shared VPC also sees the interfaces of the other accounts in it. It reports those that nobody else does.
+   *
+   * @param isRead whether the provider reads an account
+   */
+  interfaces(isRead: (account: string) => boolean): Step<ObservedAddress> {
+    let owners: ReadonlyMap<string | undefined, string> | undefined;
+    const read = async (NextToken?: string) => {
+      // An account may hide the interfaces that services manage, but their addresses are in use all the same.
+      const request = { MaxResults, NextToken, IncludeManagedResources: true };
+      const page = await this.#call('DescribeNetworkInterfaces', async (options) =>
+        complete('NetworkInterfaces', await this.#ec2.describeNetworkInterfaces(request, options)),
+      );
+      const ours = page.NetworkInterfaces.filter(({ OwnerId = '' }) => OwnerId === this.#account || !isRead(OwnerId));
+      if (ours.length > 0) owners ??= await this.#ownersOfSharedVpcs();
+      return {
+        resources: ours.flatMap((nic) => addressesOfInterface(nic, owners?.get(nic.VpcId))),
+        next: page.NextToken,
+      };
+    };
+    return { name: 'interfaces', read };
+  }
+
+  elasticAddresses(): Step<ObservedAddress> {
+    const read = async () => {
+      // This call has no pages.
+      const { Addresses } = await this.#call('DescribeAddresses', async (options) =>
+        complete('Addresses', await this.#ec2.describeAddresses({}, options)),
+      );
+      return { resources: Addresses.flatMap((address) => toElasticAddress(address) ?? []) };
+    };
+    return { name: 'elastic', read };
+  }
+
+  #describeVpcs(NextToken: string | undefined): Promise<{ Vpcs: Vpc[]; NextToken?: string | undefined }> {
+    return this.#call('DescribeVpcs', async (options) =>
+      complete('Vpcs', await this.#ec2.describeVpcs({ MaxResults, NextToken }, options)),
+    );
+  }
+
+  /** The keys of their accounts, by the id of the VPC. */
+  async #ownersOfSharedVpcs(): Promise<Map<string | undefined, string>> {
+    const vpcs = await allPages(async (token) => {
+      const { Vpcs, NextToken } = await this.#describeVpcs(token);
+      return [Vpcs, NextToken];
+    });
+    return new Map(
+      vpcs.flatMap(({ VpcId, OwnerId = this.#account }) =>
+        OwnerId === this.#account ? [] : [[VpcId, `aws:${OwnerId}`]],
+      ),
+    );
+  }
+
+  /** Undefined if the pool has been deleted since it was listed. */
+  #cidrsOfPool(IpamPoolId: string | undefined) {
+    return allPages(async (NextToken) => {
+      const page = await this.#call('GetIpamPoolCidrs', (options) =>
+        this.#ec2.getIpamPoolCidrs({ IpamPoolId, MaxResults, NextToken }, options),
+      );
+      return [page.IpamPoolCidrs ?? [], page.NextToken];
+    }).catch((error: unknown) => {
+      if (error instanceof ProviderError && error.failure === 'gone') return undefined;
+      throw error;
+    });
+  }
+
+  #owned<T extends { OwnerId?: string | undefined }>(resources: readonly T[]): T[] {
+    return resources.filter(({ OwnerId = this.#account }) => OwnerId === this.#account);
+  }
+
+  #call<T>(operation: string, send: (options: { abortSignal: AbortSignal }) => Promise<T>): Promise<T> {
+    const { account, region, signal } = this.#listing;
+    return this.#session.call(`ec2:${operation}`, `${account} in ${region}`, signal, send);
+  }
+}
+
+/** EC2 sends its list also when it is empty. The SDK accepts any XML, and the page of a proxy must not count as "nothing is there". */
+function complete<K extends string, T extends Partial<Record<K, unknown>>>(list: K, page: T) {
+  if (page[list] === undefined) throw new ProviderError('transient', `The response of EC2 lacks its ${list}`);
+  return page as T & { [P in K]: NonNullable<T[P]> };
+}
+
+async function allPages<T>(read: (token?: string) => Promise<[items: T[], next: string | undefined]>): Promise<T[]> {
+  const all: T[] = [];
+  let token: string | undefined;
+  do {
+    const [items, next] = await read(token);
+    all.push(...items);
+    token = next;
+  } while (token);
+  return all;
+}

@@ -1,0 +1,119 @@
+// Translates what EC2 describes into resources.
+import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Tag, Vpc } from '@aws-sdk/client-ec2';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { formatAddress } from '../../net/address.ts';
+import { enclosingNetwork, lastAddress } from '../../net/cidr.ts';
+import { parseMac } from '../../net/mac.ts';
+import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+
+/** A block stays in the description for a while after it has been removed, or has failed. */
+const isAssociated = (state: { State?: string | undefined } | undefined) =>
+  !['disassociated', 'failing', 'failed'].includes(state?.State ?? '');
+
+export function toNetwork(vpc: Vpc): ObservedNetwork {
+  const ipv4 = (vpc.CidrBlockAssociationSet ?? []).filter((block) => isAssociated(block.CidrBlockState));
+  return {
+    kind: 'network',
+    ...tagged(vpc.VpcId, vpc.Tags),
+    cidrs: canonicalCidrs([vpc.CidrBlock, ...ipv4.map((block) => block.CidrBlock), ...ipv6CidrsOf(vpc)]),
+    ...(vpc.IsDefault && { is_default: true }),
+  };
+}
+
+export function toPool(pool: IpamPool, cidrs: readonly IpamPoolCidr[]): ObservedNetwork {
+  const provisioned = cidrs.filter(({ State = '' }) =>
+    ['provisioned', 'pending-deprovision', 'failed-deprovision'].includes(State),
+  );
+  return {
+    kind: 'network',
+    ...tagged(pool.IpamPoolId, pool.Tags),
+    cidrs: canonicalCidrs(provisioned.map(({ Cidr }) => Cidr)),
+    is_pool: true,
+  };
+}
+
+/**
+ * AWS keeps the first four addresses and the last one of each block, in both families; the second is the router.
+ * https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html
+ *
+ * @returns undefined if its creation has failed, or it has no block yet
+ */
+export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
+  const cidrs = canonicalCidrs([subnet.CidrBlock, ...ipv6CidrsOf(subnet)]);
+  const blocks = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []).sort((a, b) => a.family - b.family);
+  const [first] = blocks;
+  if (!first || !subnet.VpcId || subnet.State?.startsWith('failed')) return undefined;
+  const reserved = blocks.flatMap((block) =>
+    [0n, 1n, 2n, 3n]
+      .map((offset) => block.base + offset)
+      .concat(lastAddress(block))
+      .map((value) => formatAddress(block.family, value)),
+  );
+  return {
+    kind: 'subnet',
+    ...tagged(subnet.SubnetId, subnet.Tags),
+    network: subnet.VpcId,
+    cidrs,
+    gateway: formatAddress(first.family, first.base + 1n),
+    reserved: reserved.sort(),
+    ...(subnet.AvailabilityZone && { zone: subnet.AvailabilityZone }),
+  };
+}
+
+/**
+ * Its private addresses of both families, and those of the IPv4 prefixes that are delegated to it, as for the pods of EKS.
+ *
+ * @param networkAccount the owner of its VPC, if that is another account
+ */
+export function addressesOfInterface(nic: NetworkInterface, networkAccount: string | undefined): ObservedAddress[] {
+  const texts = [
+    nic.PrivateIpAddress,
+    ...(nic.PrivateIpAddresses ?? []).map(({ PrivateIpAddress }) => PrivateIpAddress),
+    ...(nic.Ipv6Addresses ?? []).map(({ Ipv6Address }) => Ipv6Address),
+    ...(nic.Ipv4Prefixes ?? []).flatMap(({ Ipv4Prefix = '' }) => addressesOfPrefix(Ipv4Prefix)),
+  ];
+  const mac = parseMac(nic.MacAddress ?? '');
+  const vm = nic.Attachment?.InstanceId;
+  return [...new Set(texts.flatMap((text) => canonicalAddress(text) ?? []))].map((ip) => ({
+    kind: 'address',
+    ...tagged(`${nic.NetworkInterfaceId ?? ''}/${ip}`, nic.TagSet),
+    ip,
+    source: 'interface',
+    ...(nic.VpcId && { network: nic.VpcId }),
+    ...(networkAccount && { network_account: networkAccount }),
+    ...(nic.SubnetId && { subnet: nic.SubnetId }),
+    ...(mac && { mac }),
+    ...(vm && { vm }),
+    ...(nic.PrivateDnsName && ip === nic.PrivateIpAddress && { hostname: nic.PrivateDnsName }),
+  }));
+}
+
+/** Undefined if it has no address yet. */
+export function toElasticAddress(address: Address): ObservedAddress | undefined {
+  const ip = canonicalAddress(address.PublicIp ?? address.CarrierIp ?? address.CustomerOwnedIp);
+  if (ip === undefined) return undefined;
+  return {
+    kind: 'address',
+    ...tagged(address.AllocationId ?? ip, address.Tags),
+    ip,
+    source: 'static',
+    ...(address.InstanceId && { vm: address.InstanceId }),
+  };
+}
+
+function ipv6CidrsOf({ Ipv6CidrBlockAssociationSet: blocks = [] }: Vpc | Subnet): (string | undefined)[] {
+  return blocks.filter((block) => isAssociated(block.Ipv6CidrBlockState)).map((block) => block.Ipv6CidrBlock);
+}
+
+/** A delegated prefix is always a /28. */
+function addressesOfPrefix(text: string): string[] {
+  const prefix = enclosingNetwork(text);
+  if (prefix?.family !== 4 || prefix.prefixLength !== 28) return [];
+  return Array.from({ length: 16 }, (_, offset) => formatAddress(4, prefix.base + BigInt(offset)));
+}
+
+/** AWS has no names: its tools show the tag `Name` as one. */
+function tagged(id = '', tags: readonly Tag[] = []) {
+  const { Name, ...others } = Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));
+  return named(id, Name, others);
+}

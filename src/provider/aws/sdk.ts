@@ -1,0 +1,44 @@
+import { readFile } from 'node:fs/promises';
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import { ProviderError } from '../error.ts';
+import { optionalPackages } from '../optional-package.ts';
+import type { ProviderContext } from '../provider.ts';
+
+/** One line for all of them, so that an operator installs once. Each is loaded only when it is used. */
+const PACKAGES = '@aws-sdk/client-ec2 @aws-sdk/client-sts @aws-sdk/client-organizations @aws-sdk/client-sqs';
+/** After this time an idle connection is closed: a sync opens some to every region. */
+const IDLE_MS = 30_000;
+
+export const loadEc2 = () => optionalPackages(PACKAGES, import('@aws-sdk/client-ec2'));
+export const loadSts = () => optionalPackages(PACKAGES, import('@aws-sdk/client-sts'));
+export const loadOrganizations = () => optionalPackages(PACKAGES, import('@aws-sdk/client-organizations'));
+export const loadSqs = () => optionalPackages(PACKAGES, import('@aws-sdk/client-sqs'));
+
+/** What all clients of one provider have in common. The SDK reads `AWS_ENDPOINT_URL` and its like by itself. */
+export interface Transport {
+  /** {@link ProviderContext.call} repeats. */
+  readonly maxAttempts: 1;
+  /** The connections belong to the provider, so that a client costs nothing once its listing has ended. */
+  readonly requestHandler: { readonly httpAgent: HttpAgent; readonly httpsAgent: HttpsAgent };
+}
+
+/**
+ * Trusts the certificates in `AWS_CA_BUNDLE`, as the other tools of AWS do; its SDK for JavaScript ignores that variable.
+ *
+ * @throws ProviderError `denied` if that file cannot be read
+ */
+export async function openTransport({ AWS_CA_BUNDLE: bundle }: ProviderContext['environment']): Promise<Transport> {
+  const options = { keepAlive: true, timeout: IDLE_MS };
+  const ca = bundle ? await readBundle(bundle) : undefined;
+  return {
+    maxAttempts: 1,
+    requestHandler: { httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent({ ...options, ca }) },
+  };
+}
+
+function readBundle(path: string): Promise<Buffer> {
+  return readFile(path).catch(() => {
+    throw new ProviderError('denied', `AWS_CA_BUNDLE is ${path}, which cannot be read: correct it, or unset it`);
+  });
+}

@@ -1,0 +1,142 @@
+import { ProviderError } from '../error.ts';
+import { parseJson } from '../json.ts';
+import type { ProviderContext } from '../provider.ts';
+import { toProviderError } from './failure.ts';
+import { loadSts, openTransport, type Transport } from './sdk.ts';
+import type { AwsSettings } from './settings.ts';
+
+interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+/** Who the provider's own credentials belong to. */
+export interface Identity {
+  readonly account: string;
+  readonly arn: string;
+}
+
+/** The options of a client of any service. */
+export interface ClientOptions extends Transport {
+  readonly region: string;
+  readonly credentials: Credentials;
+}
+
+/** A role is assumed for an hour, the most that one role gets of another. What is left must outlast a listing with its back-offs. */
+const ROLE_REUSE_MS = 30 * 60_000;
+
+/** The credentials of one provider, for its own account and for others. It keeps one small entry for each account. */
+export class Session {
+  /** Where calls go that belong to no region. It also decides the partition, such as that of China. */
+  readonly homeRegion: string;
+  readonly #settings: AwsSettings;
+  readonly #context: ProviderContext;
+  readonly #roles = new Map<string, { readonly credentials: Credentials; readonly until: number }>();
+  #transport: Transport | undefined;
+  #chain: (() => Promise<Credentials>) | undefined;
+  #identity: (Identity & { readonly accessKeyId: string }) | undefined;
+
+  constructor(settings: AwsSettings, context: ProviderContext) {
+    const { AWS_REGION, AWS_DEFAULT_REGION } = context.environment;
+    this.homeRegion = settings.regions?.[0] ?? (AWS_REGION || AWS_DEFAULT_REGION || 'us-east-1');
+    this.#settings = settings;
+    this.#context = context;
+  }
+
+  /**
+   * Sends one request of the SDK through {@link ProviderContext.call}.
+   *
+   * @param action as a policy names it, such as `ec2:DescribeVpcs`
+   * @param subject for the message of an error
+   */
+  call<T>(
+    action: `${string}:${string}`,
+    subject: string,
+    signal: AbortSignal,
+    send: (options: { abortSignal: AbortSignal }) => Promise<T>,
+  ): Promise<T> {
+    return this.#context.call(action.slice(action.indexOf(':') + 1), signal, (abortSignal) =>
+      send({ abortSignal }).catch((error: unknown) => {
+        abortSignal.throwIfAborted();
+        throw error instanceof ProviderError ? error : toProviderError(error, action, subject);
+      }),
+    );
+  }
+
+  /** For a client with the provider's own credentials. */
+  async own(region = this.homeRegion): Promise<ClientOptions> {
+    const transport = (this.#transport ??= await openTransport(this.#context.environment));
+    const { credentials: secret } = this.#settings;
+    const credentials = await (secret === undefined ? this.#fromChain(transport) : this.#fromSecret(secret));
+    return { ...transport, region, credentials };
+  }
+
+  /** For a client in an account. @throws ProviderError `denied` if it is another one, and its role cannot be assumed */
+  async in(account: string, region: string, signal: AbortSignal): Promise<ClientOptions> {
+    const own = await this.own(region);
+    // Another key may be of another account.
+    const isKnown = this.#identity?.accessKeyId === own.credentials.accessKeyId;
+    const identity = (isKnown ? this.#identity : undefined) ?? (await this.identify(signal));
+    if (account === identity.account) return own;
+    const role = this.#roles.get(account);
+    const isFresh = role !== undefined && this.#context.now() < role.until;
+    return { ...own, credentials: isFresh ? role.credentials : await this.#assumeRole(account, identity, signal) };
+  }
+
+  /** Asks AWS. It needs no permission. */
+  async identify(signal: AbortSignal): Promise<Identity> {
+    const { STSClient, GetCallerIdentityCommand } = await loadSts();
+    const own = await this.own();
+    const sts = new STSClient(own);
+    const { Account = '', Arn = '' } = await this.call('sts:GetCallerIdentity', 'the credentials', signal, (options) =>
+      sts.send(new GetCallerIdentityCommand({}), options),
+    );
+    this.#identity = { account: Account, arn: Arn, accessKeyId: own.credentials.accessKeyId };
+    return this.#identity;
+  }
+
+  async #assumeRole(account: string, { arn }: Identity, signal: AbortSignal): Promise<Credentials> {
+    const { role, externalId } = this.#settings;
+    if (role === undefined) {
+      throw new ProviderError('denied', `The credentials are not of aws:${account}: set accounts and role to read it`);
+    }
+    const { STSClient, AssumeRoleCommand } = await loadSts();
+    const sts = new STSClient(await this.own());
+    const [, partition = 'aws'] = arn.split(':');
+    const RoleArn = `arn:${partition}:iam::${account}:role/${role}`;
+    // By our own clock: `Expiration` in the response is by that of AWS.
+    const until = this.#context.now() + ROLE_REUSE_MS;
+    const response = await this.call('sts:AssumeRole', RoleArn, signal, (options) =>
+      sts.send(new AssumeRoleCommand({ RoleArn, RoleSessionName: 'ippool', ExternalId: externalId }), options),
+    );
+    const credentials = toCredentials(response.Credentials);
+    if (!credentials) throw new ProviderError('transient', `sts:AssumeRole for ${RoleArn} returned no credentials`);
+    this.#roles.set(account, { credentials, until });
+    return credentials;
+  }
+
+  async #fromChain(transport: Transport): Promise<Credentials> {
+    const { STSClient } = await loadSts();
+    // Every client has the default chain, which keeps and renews what it has found. One of them serves all.
+    this.#chain ??= new STSClient({ ...transport, region: this.homeRegion }).config.credentials;
+    return this.#chain().catch(() => {
+      const remedy = 'give the machine a role, set AWS_PROFILE or AWS_ACCESS_KEY_ID, or name a secret in credentials';
+      throw new ProviderError('denied', `The SDK of AWS gets no credentials: ${remedy}`);
+    });
+  }
+
+  async #fromSecret(name: string): Promise<Credentials> {
+    const credentials = toCredentials(parseJson(await this.#context.readSecret(name)));
+    if (credentials) return credentials;
+    throw new ProviderError('denied', `The secret ${name} must be JSON with AccessKeyId and SecretAccessKey`);
+  }
+}
+
+/** From the form that STS and `aws configure export-credentials` have. */
+function toCredentials(value: unknown): Credentials | undefined {
+  const { AccessKeyId, SecretAccessKey, SessionToken } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof AccessKeyId !== 'string' || typeof SecretAccessKey !== 'string') return undefined;
+  const session = typeof SessionToken === 'string' && { sessionToken: SessionToken };
+  return { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey, ...session };
+}

@@ -1,0 +1,54 @@
+import type { ProviderSettings } from '../provider.ts';
+import { secretSetting } from '../secret-setting.ts';
+import { invalidSetting, listSetting, textSetting } from '../setting.ts';
+
+export const SETTINGS = {
+  regions: 'regions with commas between them; default: all that are enabled in each account',
+  accounts: 'ids of accounts with commas between them, or organization; default: the account of the credentials',
+  role: 'the name of the role to assume in each other account',
+  external_id: 'the external id that the role requires',
+  credentials: 'a secret with AccessKeyId and SecretAccessKey as JSON; default: the chain of the SDK',
+  ipam: 'true: also read the pools of VPC IPAM',
+  queue: 'the URL of a queue of SQS to which EventBridge sends changes',
+} as const;
+
+export interface AwsSettings {
+  readonly regions: readonly string[] | undefined;
+  /** Undefined: that of the credentials. */
+  readonly accounts: readonly string[] | 'organization' | undefined;
+  readonly role: string | undefined;
+  readonly externalId: string | undefined;
+  readonly credentials: string | undefined;
+  readonly hasIpam: boolean;
+  readonly queue: { readonly url: string; readonly region: string } | undefined;
+}
+
+// A region becomes a part of the host to which requests are sent, so it must not have a dot or a slash.
+const REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
+const QUEUE = /^https:\/\/sqs\.([a-z]{2,4}(?:-[a-z]+)+-\d+)\.amazonaws\.com(?:\.cn)?\/\d{12}\/[\w-]{1,80}$/;
+
+/** @throws PoolError `invalid_request`, which names the setting */
+export function parseSettings(settings: ProviderSettings): AwsSettings {
+  const accounts =
+    settings.accounts === 'organization'
+      ? 'organization'
+      : listSetting(settings, 'accounts', /^\d{12}$/, 'ids of 12 digits with commas between them, or organization');
+  const role = textSetting(settings, 'role', /^[\w+=,.@-][\w+=,.@/-]{0,575}$/, 'the name of a role, not its ARN');
+  const externalId = textSetting(settings, 'external_id', /^[\w+=,.@:/-]{2,1224}$/, '2 to 1,224 characters, no spaces');
+  if (accounts !== undefined && role === undefined) {
+    throw invalidSetting('role', 'set with settings.accounts: name the role that ippool assumes in them');
+  }
+  if (accounts === undefined && (role ?? externalId) !== undefined) {
+    throw invalidSetting('accounts', 'set with a role: name the accounts in which ippool assumes it');
+  }
+  const url = textSetting(settings, 'queue', QUEUE, 'such as https://sqs.eu-west-1.amazonaws.com/123456789012/ippool');
+  return {
+    regions: listSetting(settings, 'regions', REGION, 'regions with commas between them, such as eu-west-1,us-east-1'),
+    accounts,
+    role,
+    externalId,
+    credentials: secretSetting(settings, 'credentials'),
+    hasIpam: textSetting(settings, 'ipam', /^(true|false)$/, 'true or false') === 'true',
+    queue: url === undefined ? undefined : { url, region: QUEUE.exec(url)?.[1] ?? '' },
+  };
+}

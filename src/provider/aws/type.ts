@@ -1,0 +1,46 @@
+import type { Resource } from '../../drift/resource.ts';
+import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
+import { pagesOf, type Step } from '../steps.ts';
+import { listAccounts } from './accounts.ts';
+import { receiveChanges } from './changes.ts';
+import { Region } from './region.ts';
+import { Session } from './session.ts';
+import { type AwsSettings, parseSettings, SETTINGS } from './settings.ts';
+
+/** Amazon Web Services: the VPCs of one account, of several, or of an organization. */
+export const AWS: ProviderType = {
+  name: 'aws',
+  settings: SETTINGS,
+  create: (settings, context) => awsProvider(parseSettings(settings), context),
+};
+
+function awsProvider(settings: AwsSettings, context: ProviderContext): Provider {
+  const { accounts, hasIpam, queue } = settings;
+  const session = new Session(settings, context);
+  // A VPC can be shared only inside of an organization.
+  const isRead = (account: string) => accounts === 'organization' || accounts?.includes(account) === true;
+
+  async function* list<R extends Resource>(listing: Listing, stepsOf: (region: Region) => Step<R>[]) {
+    yield* pagesOf(stepsOf(await Region.open(session, listing)), listing.checkpoint);
+  }
+
+  return {
+    name: 'aws',
+    capabilities: ['networks', 'subnets', 'addresses', ...(queue ? (['events'] as const) : [])],
+    async validate(signal) {
+      const { arn } = await session.identify(signal);
+      // Who one is needs no permission, so one page of the first account is read as well.
+      for await (const { key } of listAccounts(session, settings, signal)) {
+        const region = await Region.open(session, { account: key, region: session.homeRegion, signal });
+        await region.vpcs().read(undefined);
+        break;
+      }
+      return arn;
+    },
+    accounts: (signal) => listAccounts(session, settings, signal),
+    listNetworks: (listing) => list(listing, (region) => [region.vpcs(), ...(hasIpam ? [region.pools()] : [])]),
+    listSubnets: (listing) => list(listing, (region) => [region.subnets()]),
+    listAddresses: (listing) => list(listing, (region) => [region.interfaces(isRead), region.elasticAddresses()]),
+    ...(queue && { waitForChanges: (signal) => receiveChanges(session, queue, signal) }),
+  };
+}
