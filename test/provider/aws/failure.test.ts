@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { AWS } from '../../../src/provider/aws/type.ts';
+import { makeCertificates } from '../../support/certificates.ts';
+import { testContext } from '../context.ts';
+import { setEnvironment } from '../environment.ts';
+import { type Reply, serve } from '../fake-server.ts';
+import { never, pagesOf, readSite } from '../reading.ts';
+import { failure, Refusal } from './fake-wire.ts';
+import { KEY, SESSION_TOKEN } from './fake.ts';
+import { EVERYTHING, IRELAND, providerOfFake, SHOP } from './site.ts';
+
+describe('failures of AWS', () => {
+  for (const fault of ['throttled', 'transient', 'cut'] as const) {
+    it(`change nothing if every third response is ${fault}, and the SDK repeats none`, async (t) => {
+      const { provider, fake, context } = await providerOfFake(t, EVERYTHING);
+      const undisturbed = await readSite(provider);
+      context.attempts.length = 0;
+      let requests = 0;
+      fake.intercept = () => (++requests % 3 === 0 ? fault : undefined);
+      assert.deepEqual(await readSite(provider), undisturbed);
+      assert.equal(context.attempts.length, requests);
+      const failed = context.attempts.filter(({ outcome }) => outcome === (fault === 'cut' ? 'transient' : fault));
+      assert.equal(failed.length, Math.floor(requests / 3));
+    });
+  }
+
+  const page = (status: number, body: string): Reply => ({ status, headers: { 'content-type': 'text/html' }, body });
+  const rows = [
+    ['the page of a proxy', page(200, '<html><body>Sign in</body></html>'), 'transient'],
+    ['an empty response', page(200, ''), 'transient'],
+    ['a 404 of something else', page(404, '<html>Not found</html>'), 'denied'],
+    ['a 502 without XML', page(502, 'Bad Gateway'), 'transient'],
+  ] as const;
+  for (const [name, reply, expected] of rows) {
+    it(`take ${name} for ${expected}, and never for an empty list`, async (t) => {
+      const { provider, fake } = await providerOfFake(t);
+      fake.intercept = ({ action }) => (action.startsWith('ec2:') ? reply : undefined);
+      for (const kind of ['network', 'subnet', 'address'] as const) {
+        await assert.rejects(pagesOf(provider, kind, IRELAND), { failure: expected });
+      }
+    });
+  }
+
+  it('name the action that the policy lacks', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    fake.intercept = ({ action }) => (action === 'ec2:DescribeVpcs' ? 'denied' : undefined);
+    await assert.rejects(provider.validate(never()), {
+      failure: 'denied',
+      message: /^ec2:DescribeVpcs for aws:\d+ in/,
+    });
+  });
+
+  it('take a checkpoint that has expired for gone', async (t) => {
+    const { provider } = await providerOfFake(t);
+    for (const checkpoint of ['subnets:expired', 'pools:']) {
+      await assert.rejects(pagesOf(provider, 'subnet', IRELAND, checkpoint), { failure: 'gone' });
+    }
+  });
+
+  it('are repeated with the time of AWS if the clocks differ', async (t) => {
+    const { provider, fake, context } = await providerOfFake(t);
+    const expired = failure('ec2', new Refusal(400, 'RequestExpired'));
+    const replies = [{ ...expired, headers: { date: new Date(Date.now() + 3_600_000).toUTCString() } }];
+    fake.intercept = ({ action }) => (action === 'ec2:DescribeVpcs' ? replies.pop() : undefined);
+    await pagesOf(provider, 'network', IRELAND);
+    assert.deepEqual(
+      context.attempts.map(({ outcome }) => outcome),
+      ['ok', 'transient', 'ok'],
+    );
+  });
+});
+
+describe('credentials of AWS', () => {
+  it('come from a secret, and another key takes effect at once', async (t) => {
+    const secrets = { key: JSON.stringify(KEY) };
+    const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets });
+    delete process.env.AWS_ACCESS_KEY_ID;
+    assert.notDeepEqual(await pagesOf(provider, 'subnet', IRELAND), []);
+    secrets.key = JSON.stringify({ ...KEY, AccessKeyId: `ASIA${SHOP}`, SessionToken: SESSION_TOKEN });
+    await assert.rejects(pagesOf(provider, 'subnet', IRELAND), {
+      failure: 'denied',
+      message: /credentials are not of/,
+    });
+  });
+
+  const secrets = {
+    'is no JSON': 'top-secret',
+    'is quoted by AWS': JSON.stringify({ ...KEY, AccessKeyId: 'OTHER', SessionToken: 'top-secret' }),
+  };
+  for (const [name, key] of Object.entries(secrets)) {
+    it(`are not shown if the secret ${name}`, async (t) => {
+      const { provider } = await providerOfFake(t, { credentials: 'key' }, { secrets: { key } });
+      await assert.rejects(provider.validate(never()), { failure: 'denied', message: /^(?!.*top-secret)/ });
+    });
+  }
+
+  it('are asked for if there are none', async (t) => {
+    const { provider } = await providerOfFake(t);
+    delete process.env.AWS_ACCESS_KEY_ID;
+    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /AWS_ACCESS_KEY_ID/ });
+  });
+});
+
+describe('endpoints of AWS', () => {
+  it('get one connection for all accounts and regions, and not one for each client', async (t) => {
+    const { provider, fake } = await providerOfFake(t, EVERYTHING);
+    const sockets = new Set();
+    const counting = await serve((request, body) => {
+      sockets.add(request.socket);
+      return fake.respond(request, body);
+    });
+    t.after(() => counting.close());
+    process.env.AWS_ENDPOINT_URL = counting.url;
+    await readSite(provider);
+    assert.equal(sockets.size, 1);
+  });
+
+  it('follow AWS_ENDPOINT_URL_EC2, and are trusted by AWS_CA_BUNDLE', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-aws-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const { ca, cert, key } = makeCertificates(folder);
+    const secure = await serve(fake.respond, { cert: readFileSync(cert), key: readFileSync(key) });
+    t.after(() => secure.close());
+    t.after(setEnvironment({ AWS_ENDPOINT_URL_EC2: secure.url }));
+    const trusting = (AWS_CA_BUNDLE: string) => AWS.create({}, testContext({ environment: { AWS_CA_BUNDLE } }));
+
+    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /^ec2:.*AWS_CA_BUNDLE/ });
+    await assert.rejects(trusting(join(folder, 'none')).validate(never()), { failure: 'denied' });
+    assert.match(await trusting(ca).validate(never()), /^arn:/);
+  });
+});
+
+describe('settings of AWS', () => {
+  const rows: readonly (readonly [field: string, settings: Record<string, string>])[] = [
+    ['regions', { regions: 'eu-west-1.example.com/' }],
+    ['regions', { regions: 'eu-west-1,' }],
+    ['accounts', { accounts: '123', role: 'r' }],
+    ['accounts', { role: 'r' }],
+    ['role', { accounts: 'organization' }],
+    ['role', { accounts: SHOP, role: `arn:aws:iam::${SHOP}:role/r` }],
+    ['credentials', { credentials: '../key' }],
+    ['ipam', { ipam: 'yes' }],
+    ['queue', { queue: `https://sqs.eu-west-1.amazonaws.com.example.com/${SHOP}/q` }],
+  ];
+  for (const [field, settings] of rows) {
+    it(`refuse ${JSON.stringify(settings)}`, () => {
+      const expected = { code: 'invalid_request', details: { field: `settings.${field}` } };
+      assert.throws(() => AWS.create(settings, testContext()), expected);
+    });
+  }
+});
