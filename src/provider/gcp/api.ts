@@ -1,0 +1,105 @@
+import { ProviderError } from '../error.ts';
+import { type Explanation, requestJson } from '../json-request.ts';
+import type { ProviderContext } from '../provider.ts';
+import type { Credentials } from './credentials.ts';
+
+/** Each of these calls needs the permission of its name, such as `compute.networks.list`. */
+export type Collection = 'regions' | 'networks' | 'subnetworks' | 'addresses' | 'globalAddresses' | 'instances';
+
+export interface ListRequest {
+  readonly collection: Collection;
+  /** Below `projects/`, such as `shop/global/networks`. */
+  readonly path: string;
+  /** The members of an item to send. Without this, an instance comes with its metadata, which often has secrets. */
+  readonly fields: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+/** Pub/Sub has no parameter for the time for which a pull waits. What it sends to one that was given up comes again. */
+const WAIT_MS = 20_000;
+
+/** https://cloud.google.com/apis/design/errors#http_mapping */
+interface ErrorBody {
+  readonly error?: { readonly message?: string; readonly errors?: readonly { readonly reason?: string }[] };
+}
+
+/**
+ * The REST APIs of Compute Engine and Pub/Sub. Their addresses come from the variables that gcloud has for them, and never from a
+ * setting, with which an admin could have the server's token sent anywhere.
+ */
+export class Api {
+  readonly #credentials: Credentials;
+  readonly #context: ProviderContext;
+
+  constructor(credentials: Credentials, context: ProviderContext) {
+    this.#credentials = credentials;
+    this.#context = context;
+  }
+
+  /** One page of up to 500 items, the most that Google sends. */
+  list<T>({ collection, path, fields, signal }: ListRequest, token?: string): Promise<{ items: T[]; next?: string }> {
+    const base = this.#base('COMPUTE', 'https://compute.googleapis.com/compute/v1/');
+    const query = new URLSearchParams({ fields: `kind,nextPageToken,items(${fields.join(',')})` });
+    if (token !== undefined) query.set('pageToken', token);
+    return this.#context.call(`${collection}.list`, signal, async (attempt) => {
+      const page = await this.#request(`${base}projects/${path}?${query.toString()}`, undefined, attempt);
+      const {
+        kind,
+        items = [],
+        nextPageToken,
+      } = (page ?? {}) as { kind?: string; items?: T[]; nextPageToken?: string };
+      // An empty list has no `items`, so only its kind tells it from any other JSON.
+      if (!kind) throw new ProviderError('transient', `The response for ${path} is no list of Compute Engine`);
+      return { items, ...(nextPageToken && { next: nextPageToken }) };
+    });
+  }
+
+  /** The items of all pages. */
+  async listAll<T>(request: ListRequest): Promise<T[]> {
+    const all: T[] = [];
+    let token: string | undefined;
+    do {
+      const { items, next } = await this.list<T>(request, token);
+      all.push(...items);
+      token = next;
+    } while (token !== undefined);
+    return all;
+  }
+
+  /** Calls a method of a subscription. Resolves with undefined if there is no response within 20 seconds. */
+  subscription(name: string, method: 'pull' | 'acknowledge', body: object, signal: AbortSignal) {
+    const url = `${this.#base('PUBSUB', 'https://pubsub.googleapis.com/')}v1/${name}:${method}`;
+    return this.#context.call(`subscriptions.${method}`, signal, async (attempt) => {
+      const waiting = new AbortController();
+      const timer = setTimeout(() => waiting.abort(), WAIT_MS);
+      try {
+        return await this.#request(url, body, AbortSignal.any([attempt, waiting.signal]));
+      } catch (error) {
+        if (!waiting.signal.aborted) throw error;
+        return undefined;
+      } finally {
+        clearTimeout(timer);
+      }
+    });
+  }
+
+  async #request(url: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+    return (await requestJson(url, { headers: await this.#credentials.headers(), body, signal, explain })).body;
+  }
+
+  #base(service: 'COMPUTE' | 'PUBSUB', standard: string): string {
+    return (this.#context.environment[`CLOUDSDK_API_ENDPOINT_OVERRIDES_${service}`] || standard).replace(/\/?$/, '/');
+  }
+}
+
+function explain(status: number, body: unknown): Explanation {
+  const { message, errors } = (body as ErrorBody | null | undefined)?.error ?? {};
+  // A 404 without Google's body is from something else, and says nothing about a project.
+  if (typeof message !== 'string') return status === 404 ? { failure: 'denied' } : {};
+  // Compute Engine throttles with 403. https://cloud.google.com/compute/api-quota
+  if (/^(userR|r)ateLimitExceeded$/.test(errors?.[0]?.reason ?? '')) return { failure: 'throttled', message };
+  // Only the message names the field.
+  if (status === 400 && message.includes('pageToken'))
+    return { failure: 'gone', message: 'the page token has expired' };
+  return { message: status === 401 ? 'the credentials are refused' : message };
+}

@@ -1,0 +1,89 @@
+import type { AuthClient, GoogleAuth } from 'google-auth-library';
+import { ProviderError } from '../error.ts';
+import { parseJson } from '../json.ts';
+import { optionalPackages } from '../optional-package.ts';
+import type { ProviderContext } from '../provider.ts';
+import type { GcpSettings } from './settings.ts';
+
+const SCOPES = ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'] as const;
+/** Version 11 requires Node 22. */
+const load = () => optionalPackages('google-auth-library@10', import('google-auth-library'));
+
+/** What the library throws when a request for a token fails. */
+interface TokenError {
+  readonly code?: unknown;
+  readonly response?: { readonly status?: number };
+}
+
+/** The credentials of one provider. The library keeps and renews their token. */
+export class Credentials {
+  readonly #settings: GcpSettings;
+  readonly #context: ProviderContext;
+  #current: { readonly secret: string | undefined; readonly auth: GoogleAuth } | undefined;
+
+  constructor(settings: GcpSettings, context: ProviderContext) {
+    this.#settings = settings;
+    this.#context = context;
+  }
+
+  /** The headers that authorize a request: its token, and the project whose quota it uses. */
+  async headers(): Promise<Record<string, string>> {
+    const client = await this.#client();
+    return Object.fromEntries(await client.getRequestHeaders().catch(refuse));
+  }
+
+  /** The address of the service account, if the credentials tell it. */
+  async describe(): Promise<string> {
+    const { client_email } = await (await this.#auth()).getCredentials().catch(refuse);
+    return client_email ?? 'Application Default Credentials';
+  }
+
+  async #client(): Promise<AuthClient> {
+    return (await this.#auth()).getClient().catch(() => {
+      // The library would never look for the metadata server again.
+      this.#current = undefined;
+      const remedy =
+        'give the machine a service account, set GOOGLE_APPLICATION_CREDENTIALS, or name a secret in credentials';
+      throw new ProviderError('denied', `Google's library finds no credentials: ${remedy}`);
+    });
+  }
+
+  async #auth(): Promise<GoogleAuth> {
+    const { GoogleAuth, JWT } = await load();
+    const { credentials: name, projects } = this.#settings;
+    const secret = name === undefined ? undefined : await this.#context.readSecret(name);
+    if (this.#current && this.#current.secret === secret) return this.#current.auth;
+    // Without a project, the library runs gcloud to find one.
+    const options = { scopes: [...SCOPES], projectId: projects[0] ?? '' };
+    if (secret === undefined) {
+      this.#current = { secret, auth: new GoogleAuth(options) };
+    } else {
+      // Only a key: the other kinds of credentials name URLs, files, and commands, which the library would use.
+      const { client_email: email, private_key: key, private_key_id: keyId } = keyIn(secret, name ?? '');
+      const authClient = new JWT({ email, key, keyId, scopes: options.scopes });
+      // It signs its own tokens, so that no request for one is needed. https://google.aip.dev/auth/4111
+      authClient.useJWTAccessWithScope = true;
+      const credentials = { client_email: email };
+      this.#current = { secret, auth: new GoogleAuth({ ...options, authClient, credentials }) };
+    }
+    return this.#current.auth;
+  }
+}
+
+function keyIn(secret: string, name: string): Record<'client_email' | 'private_key' | 'private_key_id', string> {
+  const { client_email, private_key, private_key_id } = (parseJson(secret) ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof client_email === 'string' && typeof private_key === 'string' && typeof private_key_id === 'string') {
+    return { client_email, private_key, private_key_id };
+  }
+  throw new ProviderError('denied', `The secret ${name} must be the key of a service account, as JSON`);
+}
+
+/** The message of the library is left out: it may quote the request for a token. */
+function refuse(error: unknown): never {
+  const { code, response: { status } = {} } = error as TokenError;
+  const isUnreachable = typeof code === 'string' && /^E[A-Z_]+$/.test(code) && !code.startsWith('ERR_');
+  if (isUnreachable || (status !== undefined && (status >= 500 || status === 429))) {
+    throw new ProviderError('transient', `Google gives no token at the moment (${status ?? String(code)})`);
+  }
+  throw new ProviderError('denied', 'The credentials give no token: check that they are complete and not revoked');
+}

@@ -1,0 +1,122 @@
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import type { Listing } from '../provider.ts';
+import type { Step } from '../steps.ts';
+import type { Api, Collection, ListRequest } from './api.ts';
+import {
+  type Address,
+  addressesOfInstance,
+  FIELDS,
+  type Instance,
+  nameIn,
+  type Network,
+  projectIn,
+  type Subnetwork,
+  toNetwork,
+  toServiceRange,
+  toStaticAddress,
+  toSubnet,
+} from './resources.ts';
+
+/**
+ * One region of one project, for the time of one listing. The empty region has what is global: networks, and some addresses.
+ *
+ * It does not use `aggregatedList`, which mixes all regions in its pages, and leaves out those that it cannot reach.
+ */
+export class Project {
+  readonly #api: Api;
+  readonly #listing: Listing;
+  readonly #id: string;
+  /** The links to the networks of subnetworks: by their project, and then by their name. */
+  readonly #networks = new Map<string, ReadonlyMap<string, string>>();
+
+  constructor(api: Api, listing: Listing) {
+    const [, id] = /^gcp:([a-z0-9][a-z0-9.:-]*)$/.exec(listing.account) ?? [];
+    if (id === undefined) throw new ProviderError('gone', `${listing.account} is not a project of Google Cloud`);
+    this.#api = api;
+    this.#listing = listing;
+    this.#id = id;
+  }
+
+  networks(): Step<ObservedNetwork>[] {
+    if (this.#listing.region) return [];
+    const request = this.#request('networks', 'global/networks', FIELDS.network);
+    return [this.#step('networks', request, (items) => (items as Network[]).map(toNetwork))];
+  }
+
+  subnets(): Step<ObservedSubnet>[] {
+    if (!this.#listing.region) {
+      return [this.#step('ranges', this.#addresses(), (items) => (items as Address[]).map(toServiceRange))];
+    }
+    return [this.#step('subnetworks', this.#subnetworks(this.#id), (items) => (items as Subnetwork[]).map(toSubnet))];
+  }
+
+  /** The static ones, and then those of the instances in each zone. */
+  async addresses(): Promise<Step<ObservedAddress>[]> {
+    const reserved = this.#step('addresses', this.#addresses(), async (items) => {
+      const addresses: (ObservedAddress | undefined)[] = [];
+      for (const address of items as Address[]) addresses.push(toStaticAddress(await this.#placed(address), this.#id));
+      return addresses;
+    });
+    const ofInstances = (await this.#zones()).map((zone) =>
+      this.#step(zone, this.#request('instances', `zones/${zone}/instances`, FIELDS.instance), (items) =>
+        (items as Instance[]).flatMap((instance) => addressesOfInstance(instance, this.#id)),
+      ),
+    );
+    return [reserved, ...ofInstances];
+  }
+
+  async #zones(): Promise<string[]> {
+    const { region } = this.#listing;
+    if (!region) return [];
+    const request = this.#request('regions', 'regions', ['name', 'zones']);
+    const regions = await this.#api.listAll<{ name: string; zones?: string[] }>(request);
+    const found = regions.find(({ name }) => name === region);
+    if (!found)
+      throw new ProviderError('denied', `gcp:${this.#id} has no region ${region}: correct the setting regions`);
+    return (found.zones ?? []).map(nameIn).sort();
+  }
+
+  /** An internal address names only its subnetwork. Its network stays unknown if the host project may not be read. */
+  async #placed(address: Address): Promise<Address> {
+    if (address.network || !address.subnetwork) return address;
+    const host = projectIn(address.subnetwork);
+    if (!this.#networks.has(host)) {
+      const subnetworks = await this.#api.listAll<Subnetwork>(this.#subnetworks(host)).catch((error: unknown) => {
+        if (host !== this.#id && error instanceof ProviderError && error.failure === 'denied') return [];
+        throw error;
+      });
+      this.#networks.set(host, new Map(subnetworks.map(({ name, network }) => [name, network])));
+    }
+    const network = this.#networks.get(host)?.get(nameIn(address.subnetwork));
+    return network === undefined ? address : { ...address, network };
+  }
+
+  #addresses(): ListRequest {
+    const { region } = this.#listing;
+    return region
+      ? this.#request('addresses', `regions/${region}/addresses`, FIELDS.address)
+      : this.#request('globalAddresses', 'global/addresses', FIELDS.address);
+  }
+
+  #subnetworks(project: string): ListRequest {
+    return this.#request('subnetworks', `regions/${this.#listing.region}/subnetworks`, FIELDS.subnetwork, project);
+  }
+
+  #request(collection: Collection, path: string, fields: readonly string[], project = this.#id): ListRequest {
+    return { collection, path: `${project}/${path}`, fields, signal: this.#listing.signal };
+  }
+
+  /** @param translate gives undefined for an item that is left out */
+  #step<R extends Resource>(
+    name: string,
+    request: ListRequest,
+    translate: (items: unknown[]) => (R | undefined)[] | Promise<(R | undefined)[]>,
+  ): Step<R> {
+    const read = async (token: string | undefined) => {
+      const { items, next } = await this.#api.list(request, token);
+      return { resources: (await translate(items)).filter((resource) => resource !== undefined), next };
+    };
+    return { name, read };
+  }
+}

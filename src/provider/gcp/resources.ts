@@ -1,0 +1,154 @@
+// Translates what Compute Engine describes into resources. Its objects refer to each other by name, and no name can be changed, so
+// the name is the id. https://cloud.google.com/compute/docs/reference/rest/v1
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { formatAddress } from '../../net/address.ts';
+import { enclosingNetwork, lastAddress } from '../../net/cidr.ts';
+import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+export interface Network {
+  readonly name: string;
+  /** Only of a legacy network, which has no subnetworks. */
+  readonly IPv4Range?: string;
+  readonly internalIpv6Range?: string;
+  readonly autoCreateSubnetworks?: boolean;
+}
+
+export interface Subnetwork {
+  readonly name: string;
+  readonly network: string;
+  readonly ipCidrRange?: string;
+  readonly gatewayAddress?: string;
+  readonly secondaryIpRanges?: readonly { readonly ipCidrRange?: string }[];
+  readonly internalIpv6Prefix?: string;
+  readonly externalIpv6Prefix?: string;
+}
+
+export interface Address {
+  readonly name: string;
+  readonly labels?: Labels;
+  /** Absent while it is being reserved. */
+  readonly address?: string;
+  readonly prefixLength?: number;
+  readonly network?: string;
+  readonly subnetwork?: string;
+}
+
+export interface Instance {
+  readonly id: string;
+  readonly name: string;
+  readonly labels?: Labels;
+  readonly hostname?: string;
+  readonly networkInterfaces?: readonly {
+    readonly name: string;
+    readonly network?: string;
+    readonly subnetwork?: string;
+    readonly networkIP?: string;
+    readonly ipv6Address?: string;
+    readonly ipv6AccessConfigs?: readonly { readonly externalIpv6?: string }[];
+    readonly aliasIpRanges?: readonly { readonly ipCidrRange?: string }[];
+  }[];
+}
+
+/** What is requested of each. */
+export const FIELDS = {
+  network: ['name', 'IPv4Range', 'internalIpv6Range', 'autoCreateSubnetworks'] satisfies (keyof Network)[],
+  subnetwork: [
+    'name',
+    'network',
+    'ipCidrRange',
+    'gatewayAddress',
+    'secondaryIpRanges',
+    'internalIpv6Prefix',
+    'externalIpv6Prefix',
+  ] satisfies (keyof Subnetwork)[],
+  address: ['name', 'labels', 'address', 'prefixLength', 'network', 'subnetwork'] satisfies (keyof Address)[],
+  instance: ['id', 'name', 'labels', 'hostname', 'networkInterfaces'] satisfies (keyof Instance)[],
+} as const;
+
+/** The last part of a link, such as https://www.googleapis.com/compute/v1/projects/shop/global/networks/main. */
+export const nameIn = (link: string): string => link.slice(link.lastIndexOf('/') + 1);
+export const projectIn = (link: string): string => /projects\/([^/]+)/.exec(link)?.[1] ?? '';
+
+export function toNetwork({ name, IPv4Range, internalIpv6Range, autoCreateSubnetworks }: Network): ObservedNetwork {
+  return {
+    kind: 'network',
+    ...named(name, name),
+    cidrs: canonicalCidrs([IPv4Range, internalIpv6Range]),
+    ...(name === 'default' && autoCreateSubnetworks && { is_default: true }),
+  };
+}
+
+/**
+ * Google keeps the first two and the last two addresses of the primary range, and none of a secondary one.
+ * https://cloud.google.com/vpc/docs/subnets#unusable-ip-addresses-in-every-subnet
+ *
+ * @returns undefined if it has no range yet
+ */
+export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
+  const { name, ipCidrRange, secondaryIpRanges = [], internalIpv6Prefix, externalIpv6Prefix } = subnetwork;
+  const secondary = secondaryIpRanges.map((range) => range.ipCidrRange);
+  const cidrs = canonicalCidrs([ipCidrRange, ...secondary, internalIpv6Prefix, externalIpv6Prefix]);
+  if (cidrs.length === 0) return undefined;
+  const primary = enclosingNetwork(ipCidrRange ?? '');
+  const reserved = primary && [primary.base, primary.base + 1n, lastAddress(primary) - 1n, lastAddress(primary)];
+  const gateway = canonicalAddress(subnetwork.gatewayAddress);
+  return {
+    kind: 'subnet',
+    ...named(name, name),
+    network: nameIn(subnetwork.network),
+    cidrs,
+    ...(gateway && { gateway }),
+    ...(reserved && { reserved: reserved.map((value) => formatAddress(4, value)).sort() }),
+  };
+}
+
+/** A global address with a prefix length is a range of a network that a service gets, such as Cloud SQL. Otherwise undefined. */
+export function toServiceRange({ name, labels, address, prefixLength, network }: Address): ObservedSubnet | undefined {
+  const cidrs = canonicalCidrs([`${address ?? ''}/${prefixLength ?? ''}`]);
+  if (!network || cidrs.length === 0) return undefined;
+  return { kind: 'subnet', ...named(name, name, labels), network: nameIn(network), cidrs };
+}
+
+/** Undefined if it has no address yet, or is the range of a service. */
+export function toStaticAddress(address: Address, project: string): ObservedAddress | undefined {
+  const ip = canonicalAddress(address.address);
+  if (ip === undefined || (address.prefixLength && !address.subnetwork && address.network)) return undefined;
+  const { name, labels } = address;
+  return { kind: 'address', ...named(name, name, labels), ip, source: 'static', ...placeOf(address, project) };
+}
+
+/** Of each interface: its IPv4 address, the first of its IPv6 range, and its aliases that are single addresses. */
+export function addressesOfInstance(instance: Instance, project: string): ObservedAddress[] {
+  const { id, name, labels, hostname, networkInterfaces = [] } = instance;
+  return networkInterfaces.flatMap((nic) => {
+    const texts = [
+      nic.networkIP,
+      nic.ipv6Address,
+      ...(nic.ipv6AccessConfigs ?? []).map(({ externalIpv6 }) => externalIpv6),
+      ...(nic.aliasIpRanges ?? []).map(({ ipCidrRange }) => ipCidrRange?.replace(/\/32$/, '')),
+    ];
+    return texts
+      .flatMap((text) => canonicalAddress(text) ?? [])
+      .map((ip) => ({
+        kind: 'address',
+        ...named(`${id}/${nic.name}/${ip}`, name, labels),
+        ip,
+        source: 'interface',
+        ...placeOf(nic, project),
+        vm: id,
+        ...(hostname && { hostname }),
+      }));
+  });
+}
+
+/** With a shared VPC, the links lead into the host project. */
+function placeOf({ network, subnetwork }: Pick<Address, 'network' | 'subnetwork'>, project: string) {
+  const host = projectIn(network ?? subnetwork ?? '');
+  return {
+    ...(network && { network: nameIn(network) }),
+    ...(host && host !== project && { network_account: `gcp:${host}` }),
+    ...(subnetwork && { subnet: nameIn(subnetwork) }),
+  };
+}

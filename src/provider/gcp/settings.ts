@@ -1,0 +1,46 @@
+import type { ProviderSettings } from '../provider.ts';
+import { secretSetting } from '../secret-setting.ts';
+import { invalidSetting, listSetting, textSetting } from '../setting.ts';
+
+export const SETTINGS = {
+  projects: 'ids of projects with commas between them; with a shared VPC, the host project and its service projects',
+  regions: 'regions with commas between them; default: all',
+  credentials: 'a secret with the key of a service account as JSON; default: Application Default Credentials',
+  subscription: 'a subscription of Pub/Sub to which a log sink sends changes: projects/PROJECT/subscriptions/NAME',
+} as const;
+
+export interface GcpSettings {
+  /** At least one. */
+  readonly projects: readonly string[];
+  readonly regions: readonly string[] | undefined;
+  readonly credentials: string | undefined;
+  readonly subscription: string | undefined;
+}
+
+// These become parts of paths. An old project has a domain before its id, as in example.com:shop.
+const PROJECT = /^(?:[a-z0-9][a-z0-9.-]*:)?[a-z][a-z0-9-]{2,28}[a-z0-9]$/;
+const REGION = /^[a-z]+-[a-z]+\d+$/;
+const SUBSCRIPTION = /^projects\/[a-z0-9][a-z0-9.:-]*\/subscriptions\/[A-Za-z][\w.~+-]{2,254}$/;
+
+/** @throws PoolError `invalid_request`, which names the setting */
+export function parseSettings(settings: ProviderSettings): GcpSettings {
+  const rule = 'ids of projects with commas between them, such as shop-prod,shop-test';
+  const projects = listSetting(settings, 'projects', PROJECT, rule);
+  if (!projects) throw invalidSetting('projects', rule);
+  return {
+    projects,
+    regions: listSetting(
+      settings,
+      'regions',
+      REGION,
+      'regions with commas between them, such as europe-west1,us-east1',
+    ),
+    credentials: secretSetting(settings, 'credentials'),
+    subscription: textSetting(
+      settings,
+      'subscription',
+      SUBSCRIPTION,
+      'such as projects/shop-prod/subscriptions/ippool',
+    ),
+  };
+}

@@ -1,0 +1,60 @@
+import type { Resource } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
+import { pagesOf, type Step } from '../steps.ts';
+import { Api } from './api.ts';
+import { pullChanges } from './changes.ts';
+import { Credentials } from './credentials.ts';
+import { Project } from './project.ts';
+import { type GcpSettings, parseSettings, SETTINGS } from './settings.ts';
+
+/** Google Cloud: the VPC networks of some projects. */
+export const GCP: ProviderType = {
+  name: 'gcp',
+  settings: SETTINGS,
+  create: (settings, context) => gcpProvider(parseSettings(settings), context),
+};
+
+function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider {
+  const { projects, subscription } = settings;
+  const credentials = new Credentials(settings, context);
+  const api = new Api(credentials, context);
+
+  async function* list<R extends Resource>(
+    listing: Listing,
+    stepsOf: (project: Project) => Step<R>[] | Promise<Step<R>[]>,
+  ) {
+    yield* pagesOf(await stepsOf(new Project(api, listing)), listing.checkpoint);
+  }
+
+  return {
+    name: 'gcp',
+    capabilities: ['networks', 'subnets', 'addresses', ...(subscription ? (['events'] as const) : [])],
+    async validate(signal) {
+      for (const project of projects) {
+        await api.list({ collection: 'networks', path: `${project}/global/networks`, fields: ['name'], signal });
+      }
+      return credentials.describe();
+    },
+    async *accounts(signal) {
+      const regions = ['', ...(settings.regions ?? (await listRegions(api, projects, signal)))];
+      for (const project of projects) yield { key: `gcp:${project}`, name: project, regions };
+    },
+    listNetworks: (listing) => list(listing, (project) => project.networks()),
+    listSubnets: (listing) => list(listing, (project) => project.subnets()),
+    listAddresses: (listing) => list(listing, (project) => project.addresses()),
+    ...(subscription && { waitForChanges: (signal) => pullChanges(api, subscription, signal) }),
+  };
+}
+
+/** Those of the first project that may be read: one that refuses, or has been deleted, must not end the sync of the others. */
+async function listRegions(api: Api, [project, ...others]: readonly string[], signal: AbortSignal): Promise<string[]> {
+  try {
+    const request = { collection: 'regions', path: `${project ?? ''}/regions`, fields: ['name'], signal } as const;
+    return (await api.listAll<{ name: string }>(request)).map(({ name }) => name).sort();
+  } catch (error) {
+    const isRefusal = error instanceof ProviderError && (error.failure === 'denied' || error.failure === 'gone');
+    if (!isRefusal || others.length === 0) throw error;
+    return listRegions(api, others, signal);
+  }
+}
