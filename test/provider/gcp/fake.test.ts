@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import {
+  type Address,
+  addressesOfInstance,
+  type Instance,
+  type Network,
+  type Subnetwork,
+  toNetwork,
+  toSubnet,
+} from '../../../src/provider/gcp/resources.ts';
+import { missingTools, pathOf } from '../../support/tools.ts';
+import { pagesOf, resourcesOf } from '../reading.ts';
+import { FakeGoogle, TOKEN } from './fake.ts';
+import { providerOfFake } from './site.ts';
+
+interface Found {
+  readonly networks: Network[];
+  readonly subnetworks: Subnetwork[];
+  readonly addresses: Address[];
+  readonly instances: Instance[];
+}
+
+async function readWith(client: string): Promise<Found> {
+  const script = fileURLToPath(new URL('second-client.ts', import.meta.url));
+  const isolated = ['--map-root-user', '--net', 'sh', '-ec', 'ip link set lo up; exec "$@"', 'sh'];
+  const { stdout } = await promisify(execFile)('unshare', [
+    ...isolated,
+    process.execPath,
+    '--import',
+    'tsx',
+    script,
+    client,
+  ]);
+  return JSON.parse(stdout) as Found;
+}
+
+describe('the fake of Google Cloud', () => {
+  it('stores only what the protocol describes', () => {
+    const fake = new FakeGoogle();
+    assert.throws(() => fake.set('shop/global/subnetworks', []), /no list/);
+    assert.throws(() => fake.set('shop/global/networks', [{ ipv4Range: '10.0.0.0/8' }]), /no field ipv4Range/);
+    assert.throws(() => fake.set('shop/zones/z/instances', [{ id: 1 }]), /no uint64/);
+  });
+
+  it('refuses routes, parameters, and fields that the protocol lacks, and requests without a token', async (t) => {
+    const { url } = await providerOfFake(t);
+    const statusOf = async (path: string, token = TOKEN) => {
+      const response = await fetch(`${url}/compute/v1/projects/shop/${path}`, {
+        headers: { authorization: `Bearer ${token}` },
+      });
+      await response.text();
+      return response.status;
+    };
+    assert.equal(await statusOf('global/networks?maxResults=1&fields=items(name)'), 200);
+    assert.equal(await statusOf('global/subnetworks'), 404);
+    assert.equal(await statusOf('global/networks?pageSize=1'), 400);
+    assert.equal(await statusOf('global/networks?fields=items(cidr)'), 400);
+    assert.equal(await statusOf('global/networks', 'a.b.c'), 401);
+  });
+
+  const hasGcloud = pathOf('gcloud') !== undefined;
+  if (!hasGcloud)
+    console.log('gcloud is missing: only @google-cloud/compute reads the fake of Google Cloud as a second client');
+  const skip = missingTools({ unshare: 'util-linux', ip: 'iproute2' });
+
+  for (const client of hasGcloud ? ['library', 'gcloud'] : ['library']) {
+    it(`shows Google's ${client} what it shows the provider`, { skip }, async (t) => {
+      const { networks, subnetworks, addresses, instances } = await readWith(client);
+      const { provider } = await providerOfFake(t);
+      const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>
+        resourcesOf(await pagesOf(provider, kind, { account: `gcp:${project}`, region }));
+
+      assert.deepEqual(networks.map(toNetwork), await ours('network', 'host-net', ''));
+      assert.deepEqual(
+        subnetworks.flatMap((each) => toSubnet(each) ?? []),
+        await ours('subnet', 'host-net', 'europe-west1'),
+      );
+      const inShop = (await ours('address', 'shop', 'europe-west1')).filter((each) => each.kind === 'address');
+      assert.deepEqual(
+        resourcesOf([{ resources: instances.flatMap((instance) => addressesOfInstance(instance, 'shop')) }]),
+        inShop.filter(({ source }) => source === 'interface'),
+      );
+      assert.deepEqual(
+        addresses.flatMap(({ address }) => address ?? []),
+        inShop.filter(({ source }) => source === 'static').map(({ ip }) => ip),
+      );
+    });
+  }
+});
