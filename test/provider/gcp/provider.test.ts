@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { parse } from 'yaml';
+import type { Resource } from '../../../src/drift/resource.ts';
+import { GCP } from '../../../src/provider/gcp/type.ts';
+import { describeProvider } from '../provider.conformance.ts';
+import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
+import { TOKEN } from './fake.ts';
+import { EVERYTHING, openFake, providerOfFake, seededFake } from './site.ts';
+
+const SHOP = { account: 'gcp:shop', region: 'europe-west1' };
+const inWeb = { kind: 'address', network_account: 'gcp:host-net', subnet: 'web' } as const;
+const DB = { ...inWeb, id: 'db', name: 'db', tags: { team: 'data' }, ip: '10.0.1.5', source: 'static' } as const;
+const vm = '18446744073709551615';
+
+const SITE: Located[] = [
+  {
+    account: 'gcp:host-net',
+    region: '',
+    resources: [
+      { kind: 'address', id: 'front', name: 'front', ip: '203.0.113.9', source: 'static' },
+      { kind: 'network', id: 'default', name: 'default', cidrs: [], is_default: true },
+      { kind: 'network', id: 'legacy', name: 'legacy', cidrs: ['10.240.0.0/16'] },
+      { kind: 'network', id: 'main', name: 'main', cidrs: ['fd20:1:2::/48'] },
+      { kind: 'subnet', id: 'sql', name: 'sql', network: 'main', cidrs: ['10.8.0.0/20'] },
+    ],
+  },
+  {
+    account: 'gcp:host-net',
+    region: 'europe-west1',
+    resources: [
+      { kind: 'subnet', id: 'six', name: 'six', network: 'main', cidrs: ['2001:db8:0:7::/64'] },
+      {
+        kind: 'subnet',
+        id: 'web',
+        name: 'web',
+        network: 'main',
+        cidrs: ['10.0.1.0/24', '10.4.0.0/14', 'fd20:1:2::/64'],
+        gateway: '10.0.1.1',
+        reserved: ['10.0.1.0', '10.0.1.1', '10.0.1.254', '10.0.1.255'],
+      },
+    ],
+  },
+  {
+    ...SHOP,
+    resources: [
+      ...['10.0.1.10', '10.0.1.11', 'fd20:1:2::1:0:0'].map((ip): Resource => {
+        const names = { id: `${vm}/nic0/${ip}`, name: 'web-1', hostname: 'web-1.example.com' };
+        return { ...inWeb, ...names, ip, source: 'interface', network: 'main', vm };
+      }),
+      { ...DB, network: 'main' },
+    ],
+  },
+];
+
+describeProvider('a fake of Google Cloud', async () => {
+  const fake = seededFake();
+  const { environment, close } = await openFake(fake);
+  return {
+    type: GCP,
+    settings: EVERYTHING,
+    environment,
+    expected: SITE,
+    credentials: [TOKEN],
+    fail(fault) {
+      fake.intercept = () => fault;
+      return () => (fake.intercept = () => undefined);
+    },
+    close,
+  };
+});
+
+describe('resources of Google Cloud', () => {
+  it('are without what has no address yet, and in one location each', async (t) => {
+    const { provider } = await providerOfFake(t);
+    assert.deepEqual(
+      (await readSite(provider)).filter(({ resources }) => resources.length > 0),
+      SITE,
+    );
+  });
+
+  it('have no network for a static address if the host project may not be read', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    fake.intercept = ({ path }) => (path.startsWith('host-net/') ? 'denied' : undefined);
+    assert.deepEqual(resourcesOf(await pagesOf(provider, 'address', SHOP)).at(-1), DB);
+  });
+
+  it('are not listed completely while a zone is down', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    fake.intercept = ({ path }) => (path.includes('europe-west1-c') ? 'transient' : undefined);
+    await assert.rejects(pagesOf(provider, 'address', SHOP), { failure: 'transient' });
+  });
+});
+
+describe('projects of Google Cloud', () => {
+  it('have all regions, also if the first project has been deleted', async (t) => {
+    const { provider } = await providerOfFake(t, { projects: 'deleted,shop' });
+    const regions = ['', 'europe-west1', 'us-east1'];
+    assert.deepEqual(await collect(provider.accounts(never())), [
+      { key: 'gcp:deleted', name: 'deleted', regions },
+      { key: 'gcp:shop', name: 'shop', regions },
+    ]);
+    await assert.rejects(provider.validate(never()), { failure: 'gone' });
+  });
+
+  it('have the regions of the settings, and say if one does not exist', async (t) => {
+    const { provider } = await providerOfFake(t, { projects: 'shop', regions: 'mars-north1' });
+    assert.deepEqual((await collect(provider.accounts(never())))[0]?.regions, ['', 'mars-north1']);
+    await assert.rejects(pagesOf(provider, 'address', { ...SHOP, region: 'mars-north1' }), { failure: 'denied' });
+  });
+});
+
+describe('changes in Google Cloud', () => {
+  it('name each project once, and are acknowledged together with what is no entry of a log', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    const entry = (project_id: unknown, insertId: string) =>
+      JSON.stringify({ insertId, resource: { labels: { project_id } } });
+    fake.messages = [entry('shop', '1'), 'no JSON', 'null', entry(7, '2'), entry('host-net', '3'), entry('shop', '4')];
+    assert.deepEqual(await provider.waitForChanges?.(never()), ['gcp:shop', 'gcp:host-net']);
+    assert.deepEqual(fake.messages, []);
+    assert.deepEqual(await provider.waitForChanges?.(never()), []);
+  });
+
+  it('are none after 20 seconds without a response', async (t) => {
+    const { provider, fake, context } = await providerOfFake(t);
+    await provider.validate(never());
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    fake.intercept = () => {
+      t.mock.timers.tick(20_000);
+      return 'silent';
+    };
+    assert.deepEqual(await provider.waitForChanges?.(never()), []);
+    assert.deepEqual(context.attempts.at(-1), { operation: 'subscriptions.pull', outcome: 'ok' });
+  });
+});
+
+describe('the role for Google Cloud', () => {
+  it('lists exactly the permissions that the provider uses', async (t) => {
+    const { provider, calls } = await providerOfFake(t);
+    await provider.validate(never());
+    await readSite(provider);
+    await provider.waitForChanges?.(never());
+    const text = readFileSync(new URL('../../../config/providers/gcp-role.yaml', import.meta.url), 'utf8');
+    const { includedPermissions } = parse(text) as { includedPermissions: string[] };
+    assert.deepEqual(new Set(calls.map(({ permission }) => permission)), new Set(includedPermissions));
+  });
+});
