@@ -5,6 +5,7 @@ import type {
   ObservedSubnet,
   ObservedVm,
   Resource,
+  ResourceKind,
 } from '../drift/resource.ts';
 
 /**
@@ -17,6 +18,8 @@ export interface Provider {
   /** The name of its type, such as `aws`. */
   readonly name: string;
   readonly capabilities: readonly Capability[];
+  /** Kinds whose listings are partial by nature, such as the addresses of a neighbor table: that is no problem of a sync. */
+  readonly alwaysPartial?: readonly ResourceKind[];
   /** Tries the settings and the credentials. Resolves with who ippool is there, in words for an operator. */
   validate(signal: AbortSignal): Promise<string>;
   accounts(signal: AbortSignal): AsyncIterable<ProviderAccount>;

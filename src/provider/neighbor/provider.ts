@@ -32,6 +32,7 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
   return {
     name: 'neighbor',
     capabilities: ['networks', 'subnets', 'addresses'],
+    alwaysPartial: ['address'],
     async validate(signal) {
       const found = (await readLinks(signal)).map(({ ifname }) => ifname);
       const absent = names?.find((name) => !found.includes(name));

@@ -139,7 +139,9 @@ export class SyncRun {
       reading.checkpoint = undefined; // it has expired
       return this.#read(provider, reading);
     }
-    if (reading.isPartial) {
+    if (provider.alwaysPartial?.includes(reading.listing.kind)) {
+      this.#recorder.add(reading.abandon(this.#options.now()));
+    } else if (reading.isPartial) {
       this.#abandon(reading, { failure: 'partial', message: 'A part could not be read, so nothing has become stale' });
     } else {
       this.#recorder.add(reading.complete(this.#options.now()));

@@ -90,6 +90,13 @@ describe('a sync', () => {
     });
   }
 
+  it('succeeds with listings that are partial by nature', async () => {
+    const { sync, ids, fake } = await startLab({ alwaysPartial: ['subnet'] });
+    await sync();
+    fake.faults.unreadable = ['s3'];
+    assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
+  });
+
   it('gives up on a provider that is away', async () => {
     const { sync, fake } = await startLab();
     fake.accounts = Array.from({ length: 100 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
