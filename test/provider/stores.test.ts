@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ApiError, Client, type DiscoveredResource, type Sync } from '../../src/client/client.ts';
+import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
+import { runCli } from '../support/cli.ts';
+import { startServer } from '../support/server.ts';
+
+// Real servers are killed during a sync. Throttling makes it last some seconds; the tests hold wherever the kill lands.
+
+const settings = { accounts: '10', regions: '10', subnets: '10', page_size: '4', throttle_every: '5' };
+const COUNTS = { listings: 200, listed: 200, created: 1100, updated: 0, stale: 0, reclaimed: 0 };
+
+function tools(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-discovery-'));
+  const kills: (() => Promise<unknown>)[] = [];
+  t.after(async () => {
+    await Promise.all(kills.map((kill) => kill()));
+    rmSync(folder, { recursive: true });
+  });
+  const start = async (...args: string[]) => {
+    const server = await startServer({ args });
+    const kill = () => server.kill('SIGKILL');
+    kills.push(kill);
+    return { ...server, kill, client: new Client({ server: server.url }) };
+  };
+  return { folder, start };
+}
+
+async function succeed(...words: string[]): Promise<void> {
+  const { code, stdout, stderr } = await runCli(words);
+  assert.equal(code, 0, stdout + stderr);
+}
+
+/** Repeats a call until it has a result, also while a cluster is too busy for it. */
+async function eventually<T>(call: () => Promise<T | undefined>): Promise<T> {
+  for (; ; await sleep(20)) {
+    const result = await call().catch((error: unknown) => {
+      if (error instanceof ApiError && error.status === 503) return undefined;
+      throw error;
+    });
+    if (result !== undefined) return result;
+  }
+}
+
+const untilSync = ({ providers }: Client, isReached: (sync: Sync) => boolean) =>
+  eventually(async () => (await providers.syncs('lab')).slice(0, 1).find(isReached));
+
+async function beginSync(client: Client): Promise<void> {
+  await eventually(() => client.providers.set({ name: 'lab', type: 'fake', settings, interval_seconds: 0 }));
+  await eventually(() => client.providers.sync('lab'));
+  await untilSync(client, ({ counts }) => counts.created > 0);
+}
+
+async function assertSynced(client: Client): Promise<readonly DiscoveredResource[]> {
+  const { sync, status, counts } = await untilSync(client, (last) => last.status !== 'running');
+  assert.deepEqual({ sync, status, counts }, { sync: 1, status: 'succeeded', counts: COUNTS });
+  const { rows } = await client.discovery.page({ limit: 2000 });
+  assert.deepEqual([rows.length, rows.every((row) => row.status === 'active')], [COUNTS.created, true]);
+  return rows;
+}
+
+describe('a sync in a real server', { timeout: 600_000 }, () => {
+  it('continues after kill -9, and its result survives snapshots, a backup, and a restore', async (t) => {
+    const { folder, start } = tools(t);
+    const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
+    const first = await start('--data', data, '--compact-bytes', '65536');
+    await beginSync(first.client);
+    await first.kill();
+    const second = await start('--data', data, '--compact-bytes', '65536');
+    const resources = await assertSynced(second.client);
+    await eventually(() => Promise.resolve(readdirSync(data).find((name) => /^snapshot-\d+\.json$/.test(name))));
+    await succeed('backup', backup, '--server', second.url);
+    await second.stop();
+    await succeed('journal', 'verify', data);
+    await succeed('restore', backup, '--db', copy);
+    for (const each of [data, copy])
+      assert.deepEqual(await assertSynced((await start('--data', each)).client), resources);
+  });
+
+  for (const { name, skip, start: startDatabase } of [ETCD, POSTGRES]) {
+    it(`runs on one node with --${name}, is taken over by another, and moves to a folder`, { skip }, async (t) => {
+      const { folder, start } = tools(t);
+      const database = await startDatabase();
+      t.after(() => database.stop());
+      const a = await start(...database.flags(1), '--node-id', 'a');
+      await eventually(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
+      const b = await start(...database.flags(1), '--node-id', 'b');
+      await beginSync(b.client);
+      const hasCalled = async (url: string) =>
+        /^ippool_provider_calls_total/m.test(await (await fetch(`${url}/metrics`)).text());
+      assert.deepEqual([await hasCalled(a.url), await hasCalled(b.url)], [true, false]);
+      await a.kill();
+      const resources = await assertSynced(b.client);
+      await b.stop();
+      const data = join(folder, 'data');
+      await succeed('migrate', `--from-${name}`, ...database.flags(1).slice(1), '--to', data);
+      assert.deepEqual(await assertSynced((await start('--data', data)).client), resources);
+    });
+  }
+});
