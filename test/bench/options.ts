@@ -58,12 +58,13 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   tree       carving beside 100,000 networks against allocating, and pages of the tree
   console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost
   plan       room for 10,000 networks, a plan applied under load, a year of use, errors of forecasts
+  discovery  a sync of 200,000 subnets, allocations meanwhile, and their diff with the plan
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
   peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; those that are not installed are fetched by apt
 
-Without a name: all but tree, console, plan, cluster, postgres, churn, and peers.
+Without a name: all but tree, console, plan, discovery, cluster, postgres, churn, and peers.
 
   --rounds 5              of each measurement
   --seconds 2             of each measurement

@@ -239,6 +239,14 @@ describe('bench', { concurrency: true }, () => {
     assert.deepEqual([added, withoutRoom, failed], ['4', '0', '0']);
   });
 
+  it('syncs, allocates meanwhile, and compares', async () => {
+    const { code, stdout, stderr } = await bench('discovery', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
+    assertTable(stdout, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
+    assertTable(stdout, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
+  });
+
   it('names an invalid argument', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);

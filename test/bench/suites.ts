@@ -10,6 +10,7 @@ const SUITES = {
   tree: async () => (await import('./tree/suite.ts')).tree,
   console: async () => (await import('./console/suite.ts')).consoleSuite,
   plan: async () => (await import('./plan/suite.ts')).plan,
+  discovery: async () => (await import('./discovery/suite.ts')).discovery,
   cluster: async () => (await import('./cluster/suite.ts')).cluster,
   postgres: async () => (await import('./postgres/suite.ts')).postgres,
   churn: async () => (await import('./churn/suite.ts')).churn,

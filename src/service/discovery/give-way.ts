@@ -2,9 +2,9 @@ import { sleep } from '../../provider/calls.ts';
 
 /**
  * How long a sync rests for a page, and for each of its resources, while addresses are being allocated; milliseconds. That is about
- * 50 times as long as the work takes, so that hooks lose about 2 %.
+ * 60 times as long as the work of a first sync takes, so that hooks lose less than 2 %.
  */
-const [PAGE_REST_MS, RESOURCE_REST_MS] = [4, 0.6] as const;
+const [PAGE_REST_MS, RESOURCE_REST_MS] = [8, 1.2] as const;
 /** A longer rest is divided, so that it ends soon after the last allocation; milliseconds. */
 const STEP_MS = 50;
 
