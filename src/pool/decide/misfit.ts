@@ -53,15 +53,19 @@ export function refuseMisfit(
  * @throws PoolError `network_exists`
  */
 export function refuseNamesake(pool: Pool, own: Block | undefined, vrf: string, name: string | undefined): void {
-  if (name === undefined) return;
+  const other = name === undefined ? undefined : findNamesake(pool, own, vrf, name);
+  if (!other) return;
+  throw new PoolError('network_exists', `name ${String(name)} is that of ${other.kind} ${other.id} already`, {
+    field: 'name',
+    network: other.id,
+  });
+}
+
+/** What keeps a network or container from having a name; see {@link refuseNamesake}. */
+export function findNamesake(pool: Pool, own: Block | undefined, vrf: string, name: string): Block | undefined {
   const { tree } = pool;
-  for (const other of [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)]) {
-    if (!other || other === own || (other.vrf !== vrf && other.id !== name)) continue;
-    throw new PoolError('network_exists', `name ${name} is that of ${other.kind} ${other.id} already`, {
-      field: 'name',
-      network: other.id,
-    });
-  }
+  const others = [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)];
+  return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));
 }
 
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */
