@@ -21,6 +21,8 @@ export type ErrorCode =
   | 'account_not_found'
   | 'recommendation_not_found'
   | 'webhook_not_found'
+  | 'drift_not_found'
+  | 'rule_not_found'
   | 'plan_not_found'
   | 'plan_outdated'
   | 'renumbering_not_found'

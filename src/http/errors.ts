@@ -41,6 +41,8 @@ export const STATUS = {
   account_not_found: 404,
   recommendation_not_found: 404,
   webhook_not_found: 404,
+  drift_not_found: 404,
+  rule_not_found: 404,
   plan_not_found: 404,
   plan_outdated: 409,
   renumbering_not_found: 404,

@@ -1,0 +1,34 @@
+import type { DriftRecords } from '../../drift/records/records.ts';
+import type { ObservedState } from '../../drift/resource.ts';
+import { PoolError } from '../../errors.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Quotas } from '../quotas.ts';
+import { isLimited, type Scope } from '../scope.ts';
+import type { SerialChanges } from '../serial-changes.ts';
+import type { Transactions } from '../transactions.ts';
+import type { Visibility } from '../visibility.ts';
+import type { DesiredPool } from './desired.ts';
+import type { DriftReports } from './reports.ts';
+
+/** What the use cases of drift share. */
+export interface DriftOptions {
+  readonly pool: Pool;
+  readonly desired: DesiredPool;
+  readonly observed: ObservedState;
+  readonly records: DriftRecords;
+  readonly reports: DriftReports;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  readonly visibility: Visibility;
+  readonly quotas: Quotas;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
+  readonly keepDeletedMs?: number | undefined;
+}
+
+/** What providers report belongs to no tenant until it is linked. @throws PoolError `forbidden` for a limited scope */
+export function requireAll(scope: Scope): void {
+  if (!isLimited(scope)) return;
+  throw new PoolError('forbidden', 'This token sees certain networks only, and providers report on all: use another');
+}
