@@ -1,5 +1,6 @@
 import type { TokenTable } from '../access/token-table.ts';
 import { Observed } from '../drift/observed/observed.ts';
+import { DriftRecords } from '../drift/records/records.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { Pool } from '../pool/pool.ts';
 import type { Families } from '../store/families.ts';
@@ -26,6 +27,7 @@ import {
   type Providers,
   type Syncs,
 } from './discovery/use-cases.ts';
+import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
 import type { Feed } from './feed.ts';
@@ -59,7 +61,7 @@ import { Waiting } from './waiting.ts';
 export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
-export interface UseCases {
+export interface UseCases extends DriftUseCases {
   readonly allocations: Allocations;
   readonly bulk: Bulk;
   readonly vms: VmAddresses;
@@ -98,7 +100,7 @@ export interface UseCases {
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep {
+export interface Upkeep extends DriftUpkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
@@ -113,6 +115,7 @@ export interface UseCasesOptions {
   readonly plans?: PlanTable;
   readonly observed?: Observed;
   readonly providerAccess?: ProviderAccess | undefined;
+  readonly records?: DriftRecords;
   /** Everything that exports and backups include; the state of `pool` is in it. */
   readonly families: Pick<Families, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */
@@ -147,6 +150,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     plans = new PlanTable(),
     observed = new Observed(),
     providerAccess: access,
+    records = new DriftRecords(),
     families,
     position,
     store,
@@ -214,6 +218,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
       transactions,
       visibility,
     }),
+    ...driftUseCases({ ...allocating, observed, records, changes, quotas, keepDeletedMs, position }),
     verification,
     reports,
     jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),

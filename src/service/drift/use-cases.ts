@@ -1,0 +1,36 @@
+import { DriftAnnouncer } from './announcer.ts';
+import { DesiredPool } from './desired.ts';
+import { Drifts } from './drifts.ts';
+import { Links } from './links.ts';
+import type { DriftOptions } from './options.ts';
+import { Remedies } from './remedies.ts';
+import { DriftReports, type DriftReportsOptions } from './reports.ts';
+import { DriftRules } from './rules.ts';
+
+/** The use cases of drift. */
+export interface DriftUseCases {
+  readonly drifts: Drifts;
+  readonly remedies: Remedies;
+  readonly links: Links;
+  readonly driftRules: DriftRules;
+}
+
+export interface DriftUpkeep {
+  readonly announcer: DriftAnnouncer;
+}
+
+/** Wires them to one diff. */
+export function driftUseCases(
+  parts: Omit<DriftOptions & DriftReportsOptions, 'desired' | 'reports'>,
+): DriftUseCases & DriftUpkeep {
+  const desired = new DesiredPool(parts.pool);
+  const options = { ...parts, desired, reports: new DriftReports({ ...parts, desired }) };
+  const drifts = new Drifts(options);
+  return {
+    drifts,
+    remedies: new Remedies(options, drifts),
+    links: new Links(options),
+    driftRules: new DriftRules(options),
+    announcer: new DriftAnnouncer(options),
+  };
+}
