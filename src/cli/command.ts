@@ -4,7 +4,7 @@ import type { Input } from './input.ts';
 import type { Output } from './output.ts';
 
 /** In the order of the help text. */
-export type Group = 'Addresses' | 'Networks' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';
+export type Group = 'Addresses' | 'Networks' | 'Discovery' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';
 
 export interface Command {
   /** Such as `network add`. */

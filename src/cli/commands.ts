@@ -10,6 +10,7 @@ import { clusterInit, clusterJoin } from './commands/cluster-file.ts';
 import { completeLine, completion } from './commands/completion.ts';
 import { dbCheck, dbMigrate, dbStamp, dbStatus } from './commands/db.ts';
 import { doctor } from './commands/doctor.ts';
+import { DRIFT_COMMANDS } from './commands/drift.ts';
 import { exporting } from './commands/export.ts';
 import { networkForecast } from './commands/forecast.ts';
 import { help, version } from './commands/help.ts';
@@ -18,6 +19,7 @@ import { importing } from './commands/import.ts';
 import { install } from './commands/install.ts';
 import { jobList, jobRun, report } from './commands/job.ts';
 import { journalExport, journalRepair, journalSetTime, journalVerify } from './commands/journal.ts';
+import { LINK_COMMANDS } from './commands/link.ts';
 import { list } from './commands/list.ts';
 import { man } from './commands/man.ts';
 import { migrate, migrateStatus } from './commands/migrate.ts';
@@ -28,6 +30,7 @@ import { providerAdd, providerList, providerRemove, providerTest, providerTypes 
 import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
+import { REMEDY_COMMANDS } from './commands/remedy.ts';
 import { poolAdd, poolDelete, poolList, poolUpdate } from './commands/pool.ts';
 import { reservationAdd, reservationDelete, reservationList } from './commands/reservation.ts';
 import { networkMerge, networkMove, networkResize, networkSplit } from './commands/reshape.ts';
@@ -95,15 +98,6 @@ export const COMMANDS: readonly Command[] = [
   accountList,
   accountImport,
   accountDelete,
-  providerAdd,
-  providerList,
-  providerTypes,
-  providerTest,
-  providerSync,
-  providerSyncs,
-  providerCancel,
-  providerRemove,
-  resourceList,
   reservationAdd,
   reservationList,
   reservationDelete,
@@ -113,6 +107,18 @@ export const COMMANDS: readonly Command[] = [
   recommendationList,
   recommendationPlan,
   recommendationDismiss,
+  providerAdd,
+  providerList,
+  providerTypes,
+  providerTest,
+  providerSync,
+  providerSyncs,
+  providerCancel,
+  providerRemove,
+  resourceList,
+  ...DRIFT_COMMANDS,
+  ...REMEDY_COMMANDS,
+  ...LINK_COMMANDS,
   serve,
   server,
   install,

@@ -36,7 +36,7 @@ const PROVIDERS: Listed<Provider> = {
 export const providerAdd: Command = {
   words: 'provider add',
   aliases: ['provider set'],
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>',
   help: 'Read a cloud or a hypervisor from now on, or replace how it is read',
   flags: [
@@ -80,7 +80,7 @@ function settingsOf({ flags }: Input): Record<string, string> {
 export const providerList: Command = {
   words: 'provider list',
   aliases: ['provider ls', 'providers'],
-  group: 'Networks',
+  group: 'Discovery',
   help: 'List providers, and how their last sync went',
   flags: viewFlags(PROVIDERS.columns),
   missingFolder: 'empty',
@@ -92,7 +92,7 @@ export const providerList: Command = {
 
 export const providerTypes: Command = {
   words: 'provider types',
-  group: 'Networks',
+  group: 'Discovery',
   help: 'List the types of providers, with their settings',
   flags: [],
   missingFolder: 'empty',
@@ -110,7 +110,7 @@ function linesOf({ name, settings }: ProviderTypeHelp): string[] {
 
 export const providerTest: Command = {
   words: 'provider test',
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>',
   help: 'Try its settings and credentials; the exit code is 1 if they fail',
   flags: [],
@@ -129,7 +129,7 @@ export const providerTest: Command = {
 export const providerRemove: Command = {
   words: 'provider remove',
   aliases: ['provider rm', 'provider delete'],
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>...',
   help: 'Forget providers, and all that they have reported',
   flags: [IGNORE_FLAG],

@@ -44,7 +44,7 @@ const RESOURCES: Listed<DiscoveredResource> = {
 export const resourceList: Command = {
   words: 'resource list',
   aliases: ['resource ls', 'resources'],
-  group: 'Networks',
+  group: 'Discovery',
   operand: '[text]',
   help: 'List what providers have reported, or only what contains a text',
   flags: [

@@ -38,7 +38,7 @@ const SYNCS: Listed<Sync> = {
 
 export const providerSync: Command = {
   words: 'provider sync',
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>',
   help: 'Read a provider now; the exit code is 1 unless all of it is read',
   flags: [{ name: 'detach', kind: 'switch', help: 'Do not wait for the end of the sync' }],
@@ -88,7 +88,7 @@ function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): st
 
 export const providerSyncs: Command = {
   words: 'provider syncs',
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>',
   help: 'List the last syncs of a provider',
   flags: viewFlags(SYNCS.columns),
@@ -100,7 +100,7 @@ export const providerSyncs: Command = {
 
 export const providerCancel: Command = {
   words: 'provider cancel',
-  group: 'Networks',
+  group: 'Discovery',
   operand: '<name>',
   help: 'End the sync that is running; what it has found stays',
   flags: [],

@@ -1,0 +1,20 @@
+import { DRIFT_KINDS } from '../api/drift-words.ts';
+import type { DriftFilter } from '../client/client.ts';
+import { NETWORK_FLAG } from './command.ts';
+import type { Flag } from './flag.ts';
+import type { Input } from './input.ts';
+
+/** The flags that select drift, to show it or to remedy it. */
+export const DRIFT_FILTER_FLAGS: readonly Flag[] = [
+  { name: 'kind', kind: 'list', help: `Only these, separated by commas: ${DRIFT_KINDS.join(', ')}` },
+  { name: 'provider', kind: 'text', help: 'Only of this provider' },
+  { name: 'account', kind: 'text', help: 'Only of this account' },
+  { name: 'region', kind: 'text', help: 'Only in this region' },
+  { name: 'vrf', kind: 'text', help: 'Only in this VRF' },
+  NETWORK_FLAG,
+];
+
+export function driftFilterOf(input: Input): DriftFilter {
+  const texts = ['provider', 'account', 'region', 'vrf', 'network'].map((name) => [name, input.text(name)] as const);
+  return { kind: input.list('kind')?.join(), ...Object.fromEntries(texts) };
+}

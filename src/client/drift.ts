@@ -1,0 +1,110 @@
+import type {
+  Drift,
+  DriftRule,
+  DriftSummary,
+  IgnoreRequest,
+  Link,
+  LinkRequest,
+  Mapping,
+  MappingRequest,
+  RemedyReport,
+  RemedyRequest,
+} from '../api/drift.ts';
+import type { Transport } from './transport.ts';
+
+const PATH = '/api/v1/drift';
+
+/** `kind` and `severity` are lists, separated by commas. */
+export type DriftFilter = Partial<
+  Readonly<Record<'kind' | 'severity' | 'provider' | 'account' | 'region' | 'vrf' | 'network', string | undefined>>
+>;
+
+/** How the real network differs from the plan, and what is done about it. */
+export class DriftClient {
+  readonly #transport: Transport;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** The most severe first. @param status undefined: open */
+  async *list(filter: DriftFilter = {}, status?: 'open' | 'ignored' | 'all'): AsyncGenerator<Drift, void> {
+    for await (const drifts of this.#transport.lines(PATH, { ...filter, status })) yield* drifts;
+  }
+
+  summary(filter: DriftFilter = {}): Promise<DriftSummary> {
+    return this.#transport.json('GET', `${PATH}/summary`, { query: filter });
+  }
+
+  get(id: string): Promise<Drift> {
+    return this.#transport.json('GET', pathOf('items', id));
+  }
+
+  ignore(id: string, request: IgnoreRequest): Promise<Drift> {
+    return this.#transport.json('POST', `${pathOf('items', id)}/ignore`, { body: request });
+  }
+
+  async unignore(id: string): Promise<void> {
+    await this.#transport.json('DELETE', `${pathOf('items', id)}/ignore`);
+  }
+
+  /** A dry run, unless the request says otherwise. It sends as many requests as it takes, and is safe to repeat. */
+  async remedy(request: RemedyRequest, filter: DriftFilter = {}): Promise<RemedyReport> {
+    const applied: RemedyReport['results'] = [];
+    for (;;) {
+      const report: RemedyReport = await this.#transport.json('POST', `${PATH}/remedies`, {
+        query: filter,
+        body: request,
+      });
+      // Each request tries again what has failed, so the last one has all failures.
+      const done = new Set(applied.map(({ id }) => id));
+      if (report.remaining === 0) {
+        const results = report.results.filter(({ id }) => !done.has(id));
+        const unchanged = report.unchanged - (report.results.length - results.length);
+        return { ...report, applied: applied.length + report.applied, unchanged, results: [...applied, ...results] };
+      }
+      applied.push(...report.results.filter(({ outcome }) => outcome === 'applied'));
+    }
+  }
+
+  links(): Promise<Link[]> {
+    return this.#transport.json('GET', `${PATH}/links`);
+  }
+
+  /** Links a subnet to a network, or an observed network to a container, even if their CIDRs differ. */
+  link(request: LinkRequest): Promise<Link> {
+    return this.#transport.json('POST', `${PATH}/links`, { body: request });
+  }
+
+  /** Removes all links of a network or container. */
+  async unlink(network: string, vrf?: string): Promise<void> {
+    await this.#transport.json('DELETE', pathOf('links', network), { query: { vrf } });
+  }
+
+  /** The observed networks with their VRFs. */
+  mappings(): Promise<Mapping[]> {
+    return this.#transport.json('GET', `${PATH}/vrfs`);
+  }
+
+  map(request: MappingRequest): Promise<Mapping> {
+    return this.#transport.json('POST', `${PATH}/vrfs`, { body: request });
+  }
+
+  /** In the order in which they apply. */
+  rules(): Promise<DriftRule[]> {
+    return this.#transport.json('GET', `${PATH}/rules`);
+  }
+
+  /** Adds a rule, or replaces the one with its name. */
+  setRule(rule: DriftRule): Promise<DriftRule> {
+    return this.#transport.json('POST', `${PATH}/rules`, { body: rule });
+  }
+
+  async removeRule(name: string): Promise<void> {
+    await this.#transport.json('DELETE', pathOf('rules', name));
+  }
+}
+
+function pathOf(list: string, name: string): string {
+  return `${PATH}/${list}/${encodeURIComponent(name)}`;
+}
