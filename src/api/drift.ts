@@ -179,7 +179,7 @@ export const DriftRule = Type.Object(
       }),
     ),
     severity: Type.Optional(Severity),
-    unseen_days: Type.Optional(Type.Integer({ minimum: 1, maximum: 3650, description: 'whole days from 1 to 3650' })),
+    unseen_days: Type.Optional(Type.Integer({ minimum: 1, maximum: 30, description: 'whole days from 1 to 30' })),
   },
   { description: 'a JSON object such as {"name":"labs","tag":"env=lab","severity":"info"}' },
 );

@@ -4,6 +4,7 @@ import { ALLOCATION_OPERATIONS } from './operations/allocations.ts';
 import { BACKUP_OPERATIONS } from './operations/backup.ts';
 import { CHECK_OPERATIONS } from './operations/checks.ts';
 import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
+import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
@@ -44,6 +45,7 @@ export const NODE_ENDPOINTS = {
   ...SUMMARY_OPERATIONS,
   ...USAGE_OPERATIONS,
   ...CHECK_OPERATIONS,
+  ...DRIFT_OPERATIONS,
   ...JOB_OPERATIONS,
   ...EVENT_OPERATIONS,
   ...TOKEN_OPERATIONS,

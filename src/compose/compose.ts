@@ -1,9 +1,7 @@
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
-import { TokenTable } from '../access/token-table.ts';
 import { type Config, OFFLINE } from '../config/config.ts';
 import { isAlone, sharedPlace } from '../config/shared-place.ts';
-import { Observed } from '../drift/observed/observed.ts';
 import type { PoolError } from '../errors.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
@@ -26,10 +24,8 @@ import { Health } from '../service/health.ts';
 import { SearchOrigin } from '../service/search-origin.ts';
 import { useCases } from '../service/use-cases.ts';
 import { Batches } from '../store/batches.ts';
-import { PlanTable } from '../plan/plan-table.ts';
-import { Site } from '../site/site.ts';
 import { caseSettings } from './case-settings.ts';
-import { allFamilies } from './families.ts';
+import { familiesWithStates } from './families.ts';
 import { DefaultNetwork } from './default-network.ts';
 import { providerAccess } from './discovery.ts';
 import { ChangeLog } from './change-log.ts';
@@ -133,8 +129,8 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
   const searchOrigin = sharedPlace(config)
     ? new SearchOrigin(pool, isAlone(config) ? () => 0 : Math.random)
     : undefined;
-  const [tokens, site, plans, observed] = [new TokenTable(), new Site(), new PlanTable(), new Observed()];
-  const families = allFamilies(pool, tokens, site, plans, observed);
+  const { families, ...states } = familiesWithStates(pool);
+  const { tokens, site, observed } = states;
   const applier = new Applier(families, searchOrigin);
   const defaultNetwork = new DefaultNetwork(config, pool);
   const accept = () => {
@@ -164,10 +160,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
   const reach = providerAccess(config, observed, spans, time);
   const cases = useCases({
     pool,
-    tokens,
-    site,
-    plans,
-    observed,
+    ...states,
     providerAccess: reach.access,
     families,
     position: () => feed.position,

@@ -2,6 +2,8 @@ import { AccessFamily, limitsOf } from '../access/family.ts';
 import { TokenTable } from '../access/token-table.ts';
 import { ProviderFamily } from '../drift/observed/family.ts';
 import { Observed } from '../drift/observed/observed.ts';
+import { DriftFamily } from '../drift/records/family.ts';
+import { DriftRecords } from '../drift/records/records.ts';
 import { PlanFamily } from '../plan/family.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import { PoolFamily } from '../pool/family.ts';
@@ -17,6 +19,7 @@ export function allFamilies(
   site = new Site(),
   plans = new PlanTable(),
   observed = new Observed(),
+  records = new DriftRecords(),
 ): Families {
   return new Families([
     new PoolFamily(pool, limitsOf(tokens)),
@@ -24,5 +27,14 @@ export function allFamilies(
     new SiteFamily(site),
     new PlanFamily(plans),
     new ProviderFamily(observed),
+    new DriftFamily(records),
   ]);
+}
+
+/** All event families of a service, with new states next to that of its pool. */
+export function familiesWithStates(pool: Pool) {
+  const [tokens, site, plans] = [new TokenTable(), new Site(), new PlanTable()];
+  const [observed, records] = [new Observed(), new DriftRecords()];
+  const families = allFamilies(pool, tokens, site, plans, observed, records);
+  return { families, tokens, site, plans, observed, records };
 }

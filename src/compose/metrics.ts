@@ -60,6 +60,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
           })
         : []),
       ...parts.reach.metrics,
+      driftMetric(cases),
       certificateMetric(config),
     ],
   });
@@ -71,6 +72,21 @@ function kindOf(config: Config): string {
   if (!sharedPlace(config)) return 'journal';
   if (config.readsOnly) return 'postgres-read';
   return config.postgres === undefined ? 'etcd' : 'postgres';
+}
+
+/** As of the last sync, or of the last request for drift: a scrape starts no diff. */
+function driftMetric({ drifts }: UseCases): Metric {
+  const read = async () =>
+    Object.entries((await drifts.countLast())?.by_kind ?? {}).map(([kind, value]) => ({
+      labels: { kind },
+      value,
+    }));
+  return {
+    name: 'ippool_drift',
+    help: 'Differences between the real network and the plan that are not ignored',
+    type: 'gauge',
+    read,
+  };
 }
 
 function poolMetrics(pool: Pool, { byType }: ChangeCounts): Metric[] {

@@ -30,6 +30,8 @@ const JOB_MS = 10_000;
 const RENUMBER_MS = 1000;
 /** How often a node checks whether a sync is due, or was begun or cancelled on another node; milliseconds. */
 const SYNC_MS = 1000;
+/** How often a node checks whether a sync has ended, whose drift is to be announced; milliseconds. */
+const DRIFT_MS = 2000;
 
 /** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
 export function telling({ cases, site, store, cluster, config, log, now }: TellingOptions) {
@@ -52,6 +54,10 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
   // A command that works on a data folder starts no timer, but may request a sync.
   syncs.start({ isTurn, log });
   let syncTimer: NodeJS.Timeout | undefined;
+  const announce = () => {
+    void cases.announcer.run(isTurn).catch((err: unknown) => log.debug({ err }, 'drift will be announced later'));
+  };
+  let driftTimer: NodeJS.Timeout | undefined;
   let renumberTimer: NodeJS.Timeout | undefined;
   let timer: NodeJS.Timeout | undefined;
   let jobTimer: NodeJS.Timeout | undefined;
@@ -64,6 +70,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       jobTimer = setInterval(work, JOB_MS).unref();
       renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
       syncTimer = setInterval(() => void syncs.look(), SYNC_MS).unref();
+      driftTimer = setInterval(announce, DRIFT_MS).unref();
       if (!clusterLog) return;
       look();
       timer = setInterval(look, LOOK_MS).unref();
@@ -72,6 +79,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
     close: async () => {
       clearInterval(timer);
       clearInterval(jobTimer);
+      clearInterval(driftTimer);
+      cases.announcer.close();
       clearInterval(renumberTimer);
       clearInterval(syncTimer);
       await syncs.close();

@@ -21,6 +21,7 @@ import { accountHandlers } from './routes/accounts.ts';
 import { allocationHandlers } from './routes/allocations.ts';
 import { backupHandlers } from './routes/backup.ts';
 import { clusterHandlers } from './routes/cluster.ts';
+import { driftHandlers } from './routes/drift.ts';
 import { eventHandlers } from './routes/events.ts';
 import { healthHandlers } from './routes/health.ts';
 import { historyHandlers } from './routes/history.ts';
@@ -135,6 +136,7 @@ function nodeHandlers({
     ...summaryHandlers(useCases, health),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),
+    ...driftHandlers(useCases),
     ...jobHandlers(useCases),
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, ignoredNames, log),

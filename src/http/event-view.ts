@@ -70,6 +70,18 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   provider_set: ['provider', 'provider_type'],
   provider_removed: ['provider'],
   provider_synced: ['provider', 'sync', 'status', 'counts'],
+  link_set: ['block', 'observation', 'provider', 'account', 'region', 'resource_id'],
+  link_removed: ['block', 'observation'],
+  vrf_mapped: ['observation', 'to_vrf'],
+  vrf_unmapped: ['observation'],
+  drift_rule_set: ['name', 'kind', 'provider', 'account', 'region', 'tag', 'to_vrf', 'severity', 'unseen_days'],
+  drift_rule_removed: ['name'],
+  drift_ignored: ['drift', 'reason', 'until'],
+  drift_unignored: ['drift'],
+  address_declined: ['block', 'address', 'provider', 'mac'],
+  decline_lifted: ['block', 'address'],
+  drift_found: ['drift', 'kind', 'severity', 'subject', 'problem'],
+  drift_resolved: ['drift', 'kind', 'subject'],
   webhook_added: ['webhook', 'types'],
   webhook_removed: ['webhook'],
   node_joined: ['name'],
@@ -78,7 +90,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   member_removed: ['name', 'address'],
   leader_changed: ['name'],
 };
-const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until', 'release_at']);
+const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until', 'release_at', 'until']);
 /** Their allocation has an id in the API, which may follow from the time at which it began. */
 const WITH_ID: ReadonlySet<string> = new Set(['ip_allocated', 'ip_adopted', 'ip_released']);
 /** Without one, they are active. */

@@ -175,6 +175,26 @@ export const SCOPED_REQUESTS: Table = {
     [{}, { vrf: 'default' }, { vrf: 'blue' }, { tenant: 'acme' }, { account: 'aws:1' }, { label: 'team' }].map(
       (query) => at('/summary', query),
     ),
+  'GET /api/v1/drift': ({ networks }) => lists('/drift', { network: networks }),
+  'GET /api/v1/drift/summary': ({ networks }) => lists('/drift/summary', { network: networks }),
+  'GET /api/v1/drift/items/{drift}': one('/drift/items/drift-1'),
+  'POST /api/v1/drift/items/{drift}/ignore': () => [
+    { at: '/drift/items/drift-1/ignore', body: { reason: 'x', until: '2099-01-01' } },
+  ],
+  'DELETE /api/v1/drift/items/{drift}/ignore': one('/drift/items/drift-1/ignore'),
+  'POST /api/v1/drift/remedies': ({ networks }) =>
+    lists('/drift/remedies', { network: networks }).flatMap((request) =>
+      [true, false].map((dry_run) => ({ ...request, body: { remedy: 'correct', dry_run } })),
+    ),
+  'GET /api/v1/drift/links': one('/drift/links'),
+  'POST /api/v1/drift/links': ({ networks }) =>
+    networks.map((network) => ({ at: '/drift/links', body: { observation: 'res-1', network } })),
+  'DELETE /api/v1/drift/links/{network}': ({ networks }) => networks.map((network) => at(`/drift/links/${e(network)}`)),
+  'GET /api/v1/drift/vrfs': one('/drift/vrfs'),
+  'POST /api/v1/drift/vrfs': () => [{ at: '/drift/vrfs', body: { observation: 'res-1', vrf: 'blue' } }],
+  'GET /api/v1/drift/rules': one('/drift/rules'),
+  'POST /api/v1/drift/rules': () => [{ at: '/drift/rules', body: { name: 'spy', to_vrf: 'blue' } }],
+  'DELETE /api/v1/drift/rules/{rule}': one('/drift/rules/spy'),
   'GET /api/v1/check': ({ networks }) => lists('/check', { network: networks, severity: ['info'] }),
   'GET /api/v1/recommendations': one('/recommendations'),
   'POST /api/v1/recommendations/{recommendation}/dismiss': ({ networks }) =>

@@ -72,7 +72,9 @@ function useCasesOf(cases: UseCases): UseCases {
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
   const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
-  return { ...of, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
+  const { drifts, remedies, links, driftRules } = cases;
+  const drift = { drifts, remedies, links, driftRules };
+  return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 
 /** Records every use case that is called, such as `networks.list`. */
@@ -132,6 +134,8 @@ describe('a scope that is limited to one network', () => {
     // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
     for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
     called.add('jobs.runDue'); // by the service itself, which sees everything
+    // They need a drift that the scope sees: see service/drift/tenants.test.ts.
+    for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
     called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
     for (const name of ['byId', 'isId']) called.add(`events.${name}`);
     const all = Object.entries<object>({ ...useCasesOf(site) }).flatMap(([name, useCase]) =>

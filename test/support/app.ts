@@ -13,6 +13,7 @@ import { Deliveries } from '../../src/http/webhooks/deliveries.ts';
 import { Sender } from '../../src/http/webhooks/sender.ts';
 import { Targets } from '../../src/http/webhooks/target.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
+import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import { Site } from '../../src/site/site.ts';
 import { Pool } from '../../src/pool/pool.ts';
@@ -74,7 +75,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs'> {
+export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */
@@ -126,7 +127,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const clock = { now: NOW, elapsed: 0 };
   const now = () => clock.now;
   const observed = new Observed();
-  const families = familiesOf(pool, tokens, site, plans, observed);
+  const records = new DriftRecords();
+  const families = familiesOf(pool, tokens, site, plans, observed, records);
   const feed = feedOf(store);
   await store.open((batch) => {
     for (const event of batch.events) families.apply(event);
@@ -145,6 +147,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     site,
     plans,
     observed,
+    records,
     families,
     position: () => feed.position,
     store,

@@ -4,6 +4,8 @@ import { AccessFamily } from '../../src/access/family.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
 import { ProviderFamily } from '../../src/drift/observed/family.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
+import { DriftFamily } from '../../src/drift/records/family.ts';
+import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanFamily } from '../../src/plan/family.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
@@ -18,6 +20,7 @@ export function familiesOf(
   site = new Site(),
   plans = new PlanTable(),
   observed = new Observed(),
+  records = new DriftRecords(),
 ): Families {
   return new Families([
     new PoolFamily(pool),
@@ -25,6 +28,7 @@ export function familiesOf(
     new SiteFamily(site),
     new PlanFamily(plans),
     new ProviderFamily(observed),
+    new DriftFamily(records),
   ]);
 }
 

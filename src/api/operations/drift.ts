@@ -104,7 +104,7 @@ export const DRIFT_OPERATIONS = {
       parameters: [ACTOR],
       body: MappingRequest,
       responses: { 200: Mapping },
-      errors: WITH_BODY,
+      errors: [400, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/drift/rules': {

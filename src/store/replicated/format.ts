@@ -8,7 +8,7 @@ import type { Document } from './engine.ts';
  *   1  networks and addresses
  *   2  the same rule and records; events of containers, tokens, tenants, and sessions
  *   3  the same; events of webhooks, of the cluster itself, of plans and renumberings, and of networks in the place of others
- *   4  the same; events of providers and of what they report
+ *   4  the same; events of providers and of what they report, and of drift
  */
 export const FORMAT = 4;
 
