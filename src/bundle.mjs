@@ -26,8 +26,8 @@ export async function bundle({ plugins = [], ...options }) {
     platform: 'node',
     target: 'node20.19',
     metafile: true,
-    // They are optional, and each is larger than the bundle.
-    external: Object.keys(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).peerDependencies),
+    // For `createRequire`, which takes a path, too.
+    define: options.format === 'cjs' ? { 'import.meta.url': '__filename' } : {},
     loader: { '.service': 'text' },
     // licenseTexts() has them all.
     legalComments: 'none',

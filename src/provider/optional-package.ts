@@ -1,18 +1,19 @@
+import { createRequire } from 'node:module';
 import { ProviderError } from './error.ts';
 
 /**
- * Waits for the import of optional peer dependencies. They are not a part of ippool: each is larger than everything else.
+ * Loads an optional peer dependency. These are not a part of ippool: each is larger than everything else. It uses `require`,
+ * because `import` first searches CommonJS for its exports, which takes 40 MB more for the client of EC2.
  *
  * @param packages what to pass to `npm install`
- * @throws ProviderError `denied` with the line that installs them
+ * @throws ProviderError `denied` with the line that installs it
  */
-export async function optionalPackages<T>(packages: string, importing: Promise<T>): Promise<T> {
+export function loadOptional(name: string, packages: string): unknown {
   try {
-    return await importing;
+    return createRequire(import.meta.url)(name);
   } catch (error) {
-    const isMissing = (error as NodeJS.ErrnoException).code === 'ERR_MODULE_NOT_FOUND';
+    const isMissing = (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND';
     const problem = isMissing ? 'is not installed' : `cannot be loaded on Node ${process.versions.node}`;
-    const remedy = `run npm install ${packages} next to ippool, and restart it`;
-    throw new ProviderError('denied', `A package that this provider needs ${problem}: ${remedy}`);
+    throw new ProviderError('denied', `${name} ${problem}: run npm install ${packages} next to ippool, and restart it`);
   }
 }

@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { optionalPackages } from '../../src/provider/optional-package.ts';
+import { loadOptional } from '../../src/provider/optional-package.ts';
 
-const load = (specifier: string) => optionalPackages('one two', import(specifier));
-
-describe('optional packages', () => {
-  it('that are missing give the line that installs them', async () => {
-    await assert.rejects(load('@ippool/none'), {
-      failure: 'denied',
-      message: /not installed: run npm install one two /,
-    });
+describe('an optional package', () => {
+  it('that is missing gives the line that installs it', () => {
+    const message = /^@ippool\/none is not installed: run npm install one two /;
+    assert.throws(() => loadOptional('@ippool/none', 'one two'), { failure: 'denied', message });
   });
 
-  it('that fail to load are not called missing', async () => {
-    await assert.rejects(load('data:text/javascript,throw new Error()'), {
-      failure: 'denied',
-      message: /cannot be loaded/,
-    });
+  it('that fails to load is not called missing', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-package-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'index.js'), 'throw new Error();');
+    assert.throws(() => loadOptional(folder, 'one'), { failure: 'denied', message: /cannot be loaded/ });
   });
 });

@@ -26,7 +26,7 @@ export async function* listAccounts(
 }
 
 async function* members(session: Session, signal: AbortSignal): AsyncGenerator<Account> {
-  const { OrganizationsClient, ListAccountsCommand } = await loadOrganizations();
+  const { OrganizationsClient, ListAccountsCommand } = loadOrganizations();
   const client = new OrganizationsClient(await session.own());
   let NextToken: string | undefined;
   do {
@@ -46,7 +46,7 @@ async function* members(session: Session, signal: AbortSignal): AsyncGenerator<A
  * all regions that exist, and its listings report the refusal.
  */
 async function regionsOf(session: Session, account: string, signal: AbortSignal): Promise<string[]> {
-  const { EC2Client, DescribeRegionsCommand } = await loadEc2();
+  const { EC2Client, DescribeRegionsCommand } = loadEc2();
   const describe = async (client: ClientOptions, AllRegions: boolean) => {
     const ec2 = new EC2Client(client);
     const { Regions = [] } = await session.call('ec2:DescribeRegions', `aws:${account}`, signal, (options) =>

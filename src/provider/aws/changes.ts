@@ -19,7 +19,7 @@ export async function receiveChanges(
   { url: QueueUrl, region }: NonNullable<AwsSettings['queue']>,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { SQS } = await loadSqs();
+  const { SQS } = loadSqs();
   // Otherwise the SDK sends to the host in the URL, whatever endpoint the environment names.
   const sqs = new SQS({ ...(await session.own(region)), useQueueUrlAsEndpoint: false });
   const { Messages = [] } = await session.call('sqs:ReceiveMessage', QueueUrl, signal, (options) =>

@@ -31,7 +31,7 @@ export class Region {
   static async open(session: Session, listing: Listing): Promise<Region> {
     const [, account] = /^aws:(\d{12})$/.exec(listing.account) ?? [];
     if (account === undefined) throw new ProviderError('gone', `${listing.account} is not an account of AWS`);
-    const { EC2 } = await loadEc2();
+    const { EC2 } = loadEc2();
     return new Region(session, new EC2(await session.in(account, listing.region, listing.signal)), listing, account);
   }
 

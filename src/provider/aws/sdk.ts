@@ -1,8 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
+import type * as Ec2 from '@aws-sdk/client-ec2';
+import type * as Organizations from '@aws-sdk/client-organizations';
+import type * as Sqs from '@aws-sdk/client-sqs';
+import type * as Sts from '@aws-sdk/client-sts';
 import { ProviderError } from '../error.ts';
-import { optionalPackages } from '../optional-package.ts';
+import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 
 /** One line for all of them, so that an operator installs once. Each is loaded only when it is used. */
@@ -10,10 +14,10 @@ const PACKAGES = '@aws-sdk/client-ec2 @aws-sdk/client-sts @aws-sdk/client-organi
 /** After this time an idle connection is closed: a sync opens some to every region. */
 const IDLE_MS = 30_000;
 
-export const loadEc2 = () => optionalPackages(PACKAGES, import('@aws-sdk/client-ec2'));
-export const loadSts = () => optionalPackages(PACKAGES, import('@aws-sdk/client-sts'));
-export const loadOrganizations = () => optionalPackages(PACKAGES, import('@aws-sdk/client-organizations'));
-export const loadSqs = () => optionalPackages(PACKAGES, import('@aws-sdk/client-sqs'));
+export const loadEc2 = () => loadOptional('@aws-sdk/client-ec2', PACKAGES) as typeof Ec2;
+export const loadSts = () => loadOptional('@aws-sdk/client-sts', PACKAGES) as typeof Sts;
+export const loadOrganizations = () => loadOptional('@aws-sdk/client-organizations', PACKAGES) as typeof Organizations;
+export const loadSqs = () => loadOptional('@aws-sdk/client-sqs', PACKAGES) as typeof Sqs;
 
 /** What all clients of one provider have in common. The SDK reads `AWS_ENDPOINT_URL` and its like by itself. */
 export interface Transport {

@@ -86,7 +86,7 @@ export class Session {
 
   /** Asks AWS. It needs no permission. */
   async identify(signal: AbortSignal): Promise<Identity> {
-    const { STSClient, GetCallerIdentityCommand } = await loadSts();
+    const { STSClient, GetCallerIdentityCommand } = loadSts();
     const own = await this.own();
     const sts = new STSClient(own);
     const { Account = '', Arn = '' } = await this.call('sts:GetCallerIdentity', 'the credentials', signal, (options) =>
@@ -101,7 +101,7 @@ export class Session {
     if (role === undefined) {
       throw new ProviderError('denied', `The credentials are not of aws:${account}: set accounts and role to read it`);
     }
-    const { STSClient, AssumeRoleCommand } = await loadSts();
+    const { STSClient, AssumeRoleCommand } = loadSts();
     const sts = new STSClient(await this.own());
     const [, partition = 'aws'] = arn.split(':');
     const RoleArn = `arn:${partition}:iam::${account}:role/${role}`;
@@ -117,7 +117,7 @@ export class Session {
   }
 
   async #fromChain(transport: Transport): Promise<Credentials> {
-    const { STSClient } = await loadSts();
+    const { STSClient } = loadSts();
     // Every client has the default chain, which keeps and renews what it has found. One of them serves all.
     this.#chain ??= new STSClient({ ...transport, region: this.homeRegion }).config.credentials;
     return this.#chain().catch(() => {

@@ -37,7 +37,10 @@ export class Api {
   }
 
   /** One page of up to 500 items, the most that Google sends. */
-  list<T>({ collection, path, fields, signal }: ListRequest, token?: string): Promise<{ items: T[]; next?: string }> {
+  list(
+    { collection, path, fields, signal }: ListRequest,
+    token?: string,
+  ): Promise<{ items: unknown[]; next?: string }> {
     const base = this.#base('COMPUTE', 'https://compute.googleapis.com/compute/v1/');
     const query = new URLSearchParams({ fields: `kind,nextPageToken,items(${fields.join(',')})` });
     if (token !== undefined) query.set('pageToken', token);
@@ -47,7 +50,7 @@ export class Api {
         kind,
         items = [],
         nextPageToken,
-      } = (page ?? {}) as { kind?: string; items?: T[]; nextPageToken?: string };
+      } = (page ?? {}) as { kind?: string; items?: unknown[]; nextPageToken?: string };
       // An empty list has no `items`, so only its kind tells it from any other JSON.
       if (!kind) throw new ProviderError('transient', `The response for ${path} is no list of Compute Engine`);
       return { items, ...(nextPageToken && { next: nextPageToken }) };
@@ -59,8 +62,8 @@ export class Api {
     const all: T[] = [];
     let token: string | undefined;
     do {
-      const { items, next } = await this.list<T>(request, token);
-      all.push(...items);
+      const { items, next } = await this.list(request, token);
+      all.push(...(items as T[]));
       token = next;
     } while (token !== undefined);
     return all;

@@ -1,13 +1,13 @@
-import type { AuthClient, GoogleAuth } from 'google-auth-library';
+import type * as Library from 'google-auth-library';
 import { ProviderError } from '../error.ts';
 import { parseJson } from '../json.ts';
-import { optionalPackages } from '../optional-package.ts';
+import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpSettings } from './settings.ts';
 
 const SCOPES = ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'] as const;
 /** Version 11 requires Node 22. */
-const load = () => optionalPackages('google-auth-library@10', import('google-auth-library'));
+const load = () => loadOptional('google-auth-library', 'google-auth-library@10') as typeof Library;
 
 /** What the library throws when a request for a token fails. */
 interface TokenError {
@@ -19,7 +19,7 @@ interface TokenError {
 export class Credentials {
   readonly #settings: GcpSettings;
   readonly #context: ProviderContext;
-  #current: { readonly secret: string | undefined; readonly auth: GoogleAuth } | undefined;
+  #current: { readonly secret: string | undefined; readonly auth: Library.GoogleAuth } | undefined;
 
   constructor(settings: GcpSettings, context: ProviderContext) {
     this.#settings = settings;
@@ -38,7 +38,7 @@ export class Credentials {
     return client_email ?? 'Application Default Credentials';
   }
 
-  async #client(): Promise<AuthClient> {
+  async #client(): Promise<Library.AuthClient> {
     return (await this.#auth()).getClient().catch(() => {
       // The library would never look for the metadata server again.
       this.#current = undefined;
@@ -48,8 +48,8 @@ export class Credentials {
     });
   }
 
-  async #auth(): Promise<GoogleAuth> {
-    const { GoogleAuth, JWT } = await load();
+  async #auth(): Promise<Library.GoogleAuth> {
+    const { GoogleAuth, JWT } = load();
     const { credentials: name, projects } = this.#settings;
     const secret = name === undefined ? undefined : await this.#context.readSecret(name);
     if (this.#current && this.#current.secret === secret) return this.#current.auth;

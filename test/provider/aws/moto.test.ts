@@ -35,7 +35,15 @@ async function seedHome(): Promise<Resource[]> {
   return [
     { kind: 'network', id: VpcId, name: 'main', tags: { team: 'web' }, cidrs: ['10.0.0.0/16', '100.64.0.0/20', ipv6] },
     { kind: 'network', id: Vpcs![0]!.VpcId!, cidrs: ['172.31.0.0/16'], is_default: true },
-    { kind: 'subnet', id: SubnetId, network: VpcId, cidrs: ['10.0.1.0/24'], gateway: '10.0.1.1', zone: `${region}b` },
+    {
+      kind: 'subnet',
+      id: SubnetId,
+      network: VpcId,
+      cidrs: ['10.0.1.0/24'],
+      gateway: '10.0.1.1',
+      reserved: ['10.0.1.0', '10.0.1.1', '10.0.1.2', '10.0.1.255', '10.0.1.3'],
+      zone: `${region}b`,
+    },
     {
       kind: 'address',
       id: `${nic!.NetworkInterfaceId!}/10.0.1.10`,

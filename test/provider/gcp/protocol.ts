@@ -63,7 +63,10 @@ export class Protocol {
 
   /** Asserts that JSON is of a type: each member is a field, and has the type of that field. */
   assertIs(type: string, value: unknown): void {
-    if (type in SCALARS) return assert.equal(typeof value, SCALARS[type], `${JSON.stringify(value)} is no ${type}`);
+    if (type in SCALARS) {
+      assert.equal(typeof value, SCALARS[type], `${JSON.stringify(value)} is no ${type}`);
+      return;
+    }
     for (const [name, member] of Object.entries(value as object)) {
       const field = this.#types[type]?.fields?.[name];
       assert.ok(field, `${type} has no field ${name}`);
