@@ -10,7 +10,7 @@ import type {
   RemedyReport,
   RemedyRequest,
 } from '../api/drift.ts';
-import type { Transport } from './transport.ts';
+import type { Page, Transport } from './transport.ts';
 
 const PATH = '/api/v1/drift';
 
@@ -30,6 +30,17 @@ export class DriftClient {
   /** The most severe first. @param status undefined: open */
   async *list(filter: DriftFilter = {}, status?: 'open' | 'ignored' | 'all'): AsyncGenerator<Drift, void> {
     for await (const drifts of this.#transport.lines(PATH, { ...filter, status })) yield* drifts;
+  }
+
+  /** @param query.cursor the `next` of the page before */
+  page(
+    query: DriftFilter & {
+      readonly status?: 'open' | 'ignored' | 'all' | undefined;
+      readonly limit?: number | undefined;
+      readonly cursor?: string | undefined;
+    } = {},
+  ): Promise<Page<Drift>> {
+    return this.#transport.page(PATH, { ...query });
   }
 
   summary(filter: DriftFilter = {}): Promise<DriftSummary> {

@@ -8,6 +8,8 @@ import { AllocationsPage } from './allocations/page.tsx';
 import { AuditPage } from './audit/page.tsx';
 import { AccessPage } from './access/page.tsx';
 import { ApiPage } from './api/page.tsx';
+import { DiscoveryPage } from './discovery/page.tsx';
+import { DriftPage } from './drift/page.tsx';
 import { NetworkPage } from './network/page.tsx';
 import { NetworksPage } from './networks/page.tsx';
 import { OverviewPage } from './overview/page.tsx';
@@ -27,6 +29,8 @@ const PAGES = [
   ['networks', 'Networks', 'GET /api/v1/networks'],
   ['allocations', 'Allocations', 'GET /api/v1/allocations'],
   ['plans', 'Plans', 'GET /api/v1/plans'],
+  ['discovery', 'Discovery', 'GET /api/v1/discovery/resources'],
+  ['drift', 'Drift', 'GET /api/v1/drift'],
   ['health', 'Health', 'GET /api/v1/check'],
   ['reports', 'Reports', 'GET /api/v1/usage'],
   ['audit', 'Audit', 'GET /api/v1/audit'],
@@ -44,6 +48,7 @@ const ACTIONS = [
     'POST /api/v1/networks/{network}/reservations',
   ],
   ['New plan', 'find room for networks', linkTo('plans', 'new'), 'POST /api/v1/plans'],
+  ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'POST /api/v1/providers'],
   ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'POST /api/v1/tokens'],
 ] as const satisfies readonly (readonly [string, string, string, OperationId])[];
 /** After the service could not say who is signed in; milliseconds. */
@@ -161,6 +166,8 @@ function Page(props: PageProps) {
   if (page === 'allocations')
     return id === undefined ? <AllocationsPage {...props} /> : <AllocationPage {...props} id={id} />;
   if (page === 'plans') return <PlansPage {...props} />;
+  if (page === 'discovery') return <DiscoveryPage {...props} />;
+  if (page === 'drift') return <DriftPage {...props} />;
   if (page === 'health') return <HealthPage {...props} />;
   if (page === 'reports') return <ReportsPage {...props} />;
   if (page === 'audit') return <AuditPage {...props} />;

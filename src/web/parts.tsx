@@ -60,6 +60,13 @@ export function formatDay(day: string): string {
   return new Date(day).toLocaleDateString([], { dateStyle: 'medium', timeZone: 'UTC' });
 }
 
+/** Labels or tags as `team=web, tier=1`. */
+export function formatLabels(labels: Readonly<Record<string, string>> = {}): string {
+  return Object.entries(labels)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(', ');
+}
+
 /** A count with its noun: `1 network`, `2 networks`. */
 export function counted(count: number, noun: string): string {
   return `${amount(count)} ${noun}${count === 1 ? '' : 's'}`;
@@ -104,11 +111,13 @@ export function Dialog(props: {
   readonly title: string;
   readonly action: string;
   readonly isDangerous?: boolean;
+  /** False: it cannot be sent yet. */
+  readonly isReady?: boolean;
   readonly onClose: () => void;
   readonly onSubmit: () => Promise<unknown>;
   readonly children: ComponentChildren;
 }) {
-  const { title, action, isDangerous = false, onClose, onSubmit, children } = props;
+  const { title, action, isDangerous = false, isReady = true, onClose, onSubmit, children } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<unknown>();
   const [isBusy, setBusy] = useState(false);
@@ -133,7 +142,7 @@ export function Dialog(props: {
           <button type="button" onClick={onClose}>
             Cancel
           </button>
-          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={isBusy}>
+          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={isBusy || !isReady}>
             {action}
           </button>
         </footer>
@@ -148,10 +157,12 @@ export function Field(props: {
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly placeholder?: string;
+  /** A line of help below it. */
+  readonly hint?: string;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
 }) {
-  const { label, value, onInput, placeholder, isRequired = false, isSecret = false } = props;
+  const { label, value, onInput, placeholder, hint, isRequired = false, isSecret = false } = props;
   const shared = {
     value,
     placeholder,
@@ -164,6 +175,7 @@ export function Field(props: {
     <label class="field">
       <span>{label}</span>
       {isSecret ? <input type="password" {...shared} /> : <input type="text" {...shared} />}
+      {hint !== undefined && <small class="text">{hint}</small>}
     </label>
   );
 }

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
-import { Command, Problem, Time } from '../parts.tsx';
+import { Command, formatLabels, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { EditAllocation, GiveTo } from './edit.tsx';
 import { Release, Renew } from '../allocations/forms.tsx';
@@ -55,7 +55,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
 }
 
 function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
-  const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels = {} } = allocation;
+  const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const facts: readonly (readonly [string, ComponentChildren])[] = [
     ['VM', vm_id],
@@ -73,12 +73,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Gateway', gateway !== null && <span class="address">{gateway}</span>],
     ['Description', description],
     ['Tags', tags.join(', ')],
-    [
-      'Labels',
-      Object.entries(labels)
-        .map(([key, value]) => `${key}=${value}`)
-        .join(', '),
-    ],
+    ['Labels', formatLabels(labels)],
     ['Role', role],
     ['Purpose', purpose],
     ['Environment', environment],

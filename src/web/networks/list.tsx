@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
-import { amount, percent, Time, UseBar } from '../parts.tsx';
+import { amount, formatLabels, percent, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -57,10 +57,7 @@ export const COLUMNS: readonly Column<Row>[] = [
   { ...field('tags', 'Tags'), value: ({ tags }) => tags.join(', ') },
   {
     ...field('labels', 'Labels'),
-    value: ({ labels = {} }) =>
-      Object.entries(labels)
-        .map(([key, value]) => `${key}=${value}`)
-        .join(', '),
+    value: ({ labels }) => formatLabels(labels),
   },
   field('description', 'Description'),
   {

@@ -1,0 +1,18 @@
+import type { PageProps } from '../page.ts';
+import { type Tab, Tabs } from '../tabs.tsx';
+import { Accounts } from './accounts.tsx';
+import { Jobs } from './jobs.tsx';
+import { Providers } from './providers.tsx';
+import { Resources } from './resources.tsx';
+
+const TABS: readonly Tab[] = [
+  [undefined, 'Providers', Providers, 'GET /api/v1/providers'],
+  ['accounts', 'Accounts', Accounts, 'GET /api/v1/accounts'],
+  ['resources', 'Resources', Resources, 'GET /api/v1/discovery/resources'],
+  ['jobs', 'Jobs', Jobs, 'GET /api/v1/providers/{provider}/syncs'],
+];
+
+/** The clouds and hypervisors that ippool reads, and what they report. */
+export function DiscoveryPage(props: PageProps) {
+  return <Tabs {...props} label="Discovery" tabs={TABS} />;
+}

@@ -1,0 +1,71 @@
+import type { Client, Provider } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { Command, counted, Dialog, Pending } from '../parts.tsx';
+
+interface ActionProps {
+  readonly client: Client;
+  readonly provider: Provider;
+  readonly onClose: () => void;
+}
+
+/** Tries the settings and the credentials as soon as it opens. */
+export function TestProvider({ client, provider: { name }, onClose }: ActionProps) {
+  const { value, error } = useLoaded(undefined, () => client.providers.test(name), [client, name]);
+  return (
+    <Dialog title={`Test of ${name}`} action="Done" onClose={onClose} onSubmit={() => Promise.resolve()}>
+      {!value && <Pending error={error} />}
+      {value?.ok === true && (
+        <p class="outcome text" role="status">
+          It works. ippool is {value.identity} there, and can read {value.capabilities.join(', ')}.
+        </p>
+      )}
+      {value?.problem && (
+        <p class="problem" role="alert">
+          {value.problem.message} <small>{value.problem.failure}</small>
+        </p>
+      )}
+      <Command method="POST" path={`/api/v1/providers/${name}/test`} />
+    </Dialog>
+  );
+}
+
+/** Begins a sync before its time. */
+export function StartSync({ client, provider: { name }, onClose }: ActionProps) {
+  return (
+    <Dialog title={`Sync ${name} now?`} action="Sync" onClose={onClose} onSubmit={() => client.providers.sync(name)}>
+      <p>ippool reads all that it has. That changes nothing there, and no network of the plan.</p>
+      <Command method="POST" path={`/api/v1/providers/${name}/sync`} />
+    </Dialog>
+  );
+}
+
+/** Ends the sync that is running. */
+export function CancelSync({ client, provider: { name }, onClose }: ActionProps) {
+  return (
+    <Dialog
+      title={`End the sync of ${name}?`}
+      action="End the sync"
+      onClose={onClose}
+      onSubmit={() => client.providers.cancel(name)}
+    >
+      <p>What it has found so far stays.</p>
+      <Command method="POST" path={`/api/v1/providers/${name}/cancel`} />
+    </Dialog>
+  );
+}
+
+/** Removes a provider with all that it has reported. */
+export function RemoveProvider({ client, provider: { name, resources }, onClose }: ActionProps) {
+  return (
+    <Dialog
+      title={`Remove ${name}?`}
+      action="Remove"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.providers.remove(name)}
+    >
+      <p>ippool forgets the {counted(resources, 'resource')} that it has reported. The networks of the plan stay.</p>
+      <Command method="DELETE" path={`/api/v1/providers/${name}`} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,87 @@
+import { useState } from 'preact/hooks';
+import type { Client, Provider } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { Command, Dialog, Field, Problem, Select } from '../parts.tsx';
+
+/** By seconds. */
+const INTERVALS = {
+  0: 'on request only',
+  60: 'every minute',
+  900: 'every 15 minutes',
+  3600: 'every hour',
+  86_400: 'every day',
+} as const;
+
+interface FormProps {
+  readonly client: Client;
+  /** Undefined: a new one. */
+  readonly provider?: Provider;
+  /** Names that a new one must not have, because the API would replace that provider. */
+  readonly taken?: readonly string[];
+  readonly onClose: () => void;
+}
+
+/** Adds or changes a provider. Its fields are the settings that the service knows for the type. */
+export function ProviderForm({ client, provider, taken = [], onClose }: FormProps) {
+  const { value: types = [], error } = useLoaded(undefined, () => client.providers.types(), [client]);
+  const [name, setName] = useState(provider?.name ?? '');
+  const [chosen, setType] = useState(provider?.type);
+  const [settings, setSettings] = useState(provider?.settings ?? {});
+  const [seconds, setSeconds] = useState(String(provider?.interval_seconds ?? 900));
+  const type = types.find((each) => each.name === chosen) ?? types[0];
+  const known = Object.entries(type?.settings ?? {});
+  const values = known.map(([setting]) => [setting, settings[setting]?.trim() ?? ''] as const);
+  const body = {
+    name: name.trim(),
+    type: type?.name ?? '',
+    settings: Object.fromEntries(values.filter(([, value]) => value !== '')),
+    interval_seconds: Number(seconds),
+    ...(provider?.reclaim && { reclaim: provider.reclaim }),
+  };
+  const save = async () => {
+    if (taken.includes(body.name))
+      throw new Error(`There is a provider ${body.name} already: edit it, or choose another name`);
+    await client.providers.set(body);
+  };
+  return (
+    <Dialog
+      title={provider ? `Edit ${provider.name}` : 'Add a provider'}
+      action={provider ? 'Save' : 'Add'}
+      isReady={type !== undefined}
+      onClose={onClose}
+      onSubmit={save}
+    >
+      <Problem error={error} />
+      {!provider && (
+        <div class="pairs">
+          <Field label="Name" value={name} onInput={setName} placeholder="cloud" isRequired />
+          <Select
+            label="Type"
+            value={body.type}
+            options={Object.fromEntries(types.map((each) => [each.name, each.name]))}
+            onChange={setType}
+          />
+        </div>
+      )}
+      {known.map(([setting, help]) => (
+        <Field
+          key={setting}
+          label={setting}
+          hint={help}
+          value={settings[setting] ?? ''}
+          onInput={(value) => setSettings({ ...settings, [setting]: value })}
+        />
+      ))}
+      <Select<string>
+        label="Sync"
+        value={seconds}
+        options={{ [seconds]: `every ${seconds} seconds`, ...INTERVALS }}
+        onChange={setSeconds}
+      />
+      <p class="hint">
+        Settings are stored and shown. Never enter a secret: name its file in the server's folder of secrets.
+      </p>
+      <Command method="POST" path="/api/v1/providers" body={body} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,139 @@
+import { useState } from 'preact/hooks';
+import type { Provider } from '../../client/client.ts';
+import type { PageProps } from '../page.ts';
+import { amount, counted, Pending, Problem, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import type { Column } from '../table/column.ts';
+import { changeQuery } from '../table/filter-bar.tsx';
+import { TEXT_FILTER } from '../table/filter.ts';
+import { LocalTable } from '../table/table.tsx';
+import { CancelSync, RemoveProvider, StartSync, TestProvider } from './provider-actions.tsx';
+import { ProviderForm } from './provider-form.tsx';
+import { SyncState } from './sync-state.tsx';
+import { isSyncing, useProviders } from './use-providers.ts';
+
+const FORMS = {
+  Test: TestProvider,
+  Sync: StartSync,
+  'Cancel sync': CancelSync,
+  Edit: ProviderForm,
+  Remove: RemoveProvider,
+} as const;
+type Action = keyof typeof FORMS;
+
+const COLUMNS: readonly Column<Provider>[] = [
+  {
+    name: 'name',
+    title: 'Provider',
+    look: 'text',
+    canSort: true,
+    value: ({ name }) => name,
+    cell: ({ name }) => <a href={linkTo('discovery', 'jobs', { provider: name })}>{name}</a>,
+  },
+  { name: 'type', title: 'Type', look: 'medium', canSort: true, value: ({ type }) => type },
+  {
+    name: 'accounts',
+    title: 'Accounts',
+    look: 'medium text',
+    value: ({ accounts }) => accounts.join(' '),
+    cell: ({ accounts }) => (accounts.length === 1 ? accounts[0] : counted(accounts.length, 'account')),
+  },
+  {
+    name: 'resources',
+    title: 'Resources',
+    look: 'medium',
+    canSort: true,
+    value: ({ resources }) => resources,
+    cell: ({ name, resources }) => (
+      <a href={linkTo('discovery', 'resources', { provider: name })}>{amount(resources)}</a>
+    ),
+  },
+  {
+    name: 'status',
+    title: 'Last sync',
+    canSort: true,
+    value: ({ sync_state }) => sync_state.last?.status,
+    cell: ({ sync_state: { last } }) => (last ? <SyncState sync={last} /> : <span class="hint">never</span>),
+  },
+  timeColumn('last_success_at', 'Last success', () => 'never'),
+  timeColumn('next_at', 'Next sync', ({ type }) => (type === 'push' ? 'when pushed' : 'on request')),
+];
+const FILTERS = [
+  TEXT_FILTER,
+  { name: 'type', title: 'Type', example: 'aws' },
+  { name: 'account', title: 'Account', example: 'aws:123456789012' },
+] as const;
+
+function timeColumn(
+  name: 'last_success_at' | 'next_at',
+  title: string,
+  otherwise: (row: Provider) => string,
+): Column<Provider> {
+  return {
+    name,
+    title,
+    look: 'wide',
+    value: ({ sync_state }) => sync_state[name],
+    cell: (row) => {
+      const at = row.sync_state[name];
+      return at === null ? <span class="hint">{otherwise(row)}</span> : <Time at={at} />;
+    },
+  };
+}
+
+/** The sources that ippool reads, each with the state of its syncs. */
+export function Providers(props: PageProps) {
+  const { client, route, can } = props;
+  const { value, error, reload } = useProviders(props);
+  const [form, setForm] = useState<{ readonly action: Action; readonly provider: Provider }>();
+  if (!value) return <Pending error={error} />;
+  const isAdmin = can('POST /api/v1/providers');
+  const actions: Column<Provider> = {
+    name: 'actions',
+    title: '',
+    look: 'actions wrapping',
+    value: () => '',
+    cell: (provider) =>
+      actionsFor(provider, isAdmin).map((action) => (
+        <button key={action} onClick={() => setForm({ action, provider })}>
+          {action}
+        </button>
+      )),
+  };
+  const close = () => {
+    setForm(undefined);
+    changeQuery(route.query, { add: '' });
+    reload();
+  };
+  const Form = form && FORMS[form.action];
+  return (
+    <>
+      <LocalTable
+        title="Providers"
+        route={route}
+        rows={value}
+        columns={[...COLUMNS, actions]}
+        filters={FILTERS}
+        keyOf={({ name }) => name}
+        note={<Problem error={error} />}
+        path="/api/v1/providers"
+        empty="There is no provider yet. Add a cloud or a hypervisor, and ippool compares what it has with the plan. It only reads."
+      >
+        {isAdmin && (
+          <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
+            Add a provider
+          </button>
+        )}
+      </LocalTable>
+      {route.query.has('add') && <ProviderForm client={client} taken={value.map(({ name }) => name)} onClose={close} />}
+      {Form && <Form client={client} provider={form.provider} onClose={close} />}
+    </>
+  );
+}
+
+function actionsFor(provider: Provider, isAdmin: boolean): Action[] {
+  // The server does not read a provider that is pushed.
+  if (provider.type === 'push') return isAdmin ? ['Remove'] : [];
+  const reading: Action[] = ['Test', isSyncing(provider) ? 'Cancel sync' : 'Sync'];
+  return isAdmin ? [...reading, 'Edit', 'Remove'] : reading;
+}

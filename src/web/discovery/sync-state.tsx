@@ -1,0 +1,52 @@
+import type { Sync } from '../../client/client.ts';
+import { amount, counted, Time } from '../parts.tsx';
+
+const LOOKS = {
+  running: '',
+  succeeded: 'applied',
+  partial: 'warning',
+  failed: 'error',
+  cancelled: '',
+} as const satisfies Record<Sync['status'], string>;
+
+/** What a sync has changed, in words. */
+export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
+  const parts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
+  return parts.map(([name, count]) => `${amount(count)} ${name}`).join(', ') || 'no changes';
+}
+
+/** How a sync has ended and why, or how far it is. */
+export function SyncState({ sync }: { readonly sync: Sync }) {
+  const {
+    provider,
+    status,
+    ended_at,
+    counts: { listed, listings },
+    problems,
+  } = sync;
+  return (
+    <div class="sync">
+      <span class={`tag ${LOOKS[status]}`}>{status}</span>
+      {ended_at === null ? (
+        <>
+          <progress aria-label={`Sync of ${provider}`} {...(listings > 0 && { max: listings, value: listed })} />
+          <small>
+            {listings > 0 ? `${amount(listed)} of ${counted(listings, 'listing')}` : 'listing the accounts'}
+          </small>
+        </>
+      ) : (
+        <Time at={ended_at} />
+      )}
+      {problems.length > 0 && (
+        <details open={problems.length === 1}>
+          <summary>{counted(problems.length, 'problem')}</summary>
+          {problems.map(({ failure, message, account, region, kind }) => (
+            <div class="text">
+              {message} <small>{[failure, account, region, kind].filter(Boolean).join(', ')}</small>
+            </div>
+          ))}
+        </details>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,104 @@
+import { useState } from 'preact/hooks';
+import { DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
+import type { Drift } from '../../client/client.ts';
+import { LOCATION_FILTERS } from '../discovery/filters.ts';
+import type { PageProps } from '../page.ts';
+import { linkTo } from '../route.ts';
+import type { Column } from '../table/column.ts';
+import { type Filter, filtersIn } from '../table/filter.ts';
+import { Table } from '../table/table.tsx';
+import { Card } from './card.tsx';
+import { Ignore, StopIgnoring } from './ignore.tsx';
+import { type Remedy, RemedyAll, RemedySome, TITLES } from './remedy.tsx';
+import { Severities } from './severities.tsx';
+
+const FILTERS: readonly Filter[] = [
+  { name: 'severity', title: 'Severity', options: DRIFT_SEVERITIES },
+  { name: 'kind', title: 'Kind', options: DRIFT_KINDS },
+  ...LOCATION_FILTERS,
+  { name: 'vrf', title: 'VRF', example: 'default' },
+  { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
+  { name: 'status', title: 'Only ignored', on: 'ignored' },
+];
+
+/** Only in a CSV file. */
+const EXPORTED: readonly Column<Drift>[] = [
+  ...(['severity', 'kind', 'vrf', 'subject', 'id'] as const).map((name) => ({
+    name,
+    value: (drift: Drift) => drift[name],
+  })),
+  { name: 'provider', value: ({ observed }) => observed?.provider },
+  { name: 'account', value: ({ observed, desired }) => observed?.account ?? desired?.account },
+  { name: 'remedies', value: ({ remedies }) => remedies.join(' ') },
+  { name: 'ignored_until', value: ({ ignored }) => ignored?.until },
+];
+
+type Action = Remedy | 'ignore' | 'unignore';
+const ACTIONS: Readonly<Record<Action, string>> = { ...TITLES, ignore: 'Ignore', unignore: 'Stop ignoring' };
+
+function actionsFor({ remedies, ignored }: Drift): Action[] {
+  return [...remedies, ignored ? 'unignore' : 'ignore'];
+}
+
+/** How the real network differs from the plan, the most severe first, and what one can do about it. */
+export function DriftPage(props: PageProps) {
+  const { client, live, route, can } = props;
+  const [form, setForm] = useState<{ readonly action: Action; readonly drifts: readonly Drift[] }>();
+  const [isRemedyingAll, setRemedyingAll] = useState(false);
+  const { status, ...filter } = filtersIn(route.query, FILTERS);
+  const canChange = can('POST /api/v1/drift/remedies');
+  /** Each button acts on those of the drifts to which it applies. */
+  const buttons = (drifts: readonly Drift[], actions: readonly Action[]) =>
+    actions.map((action) => {
+      const some = drifts.filter((drift) => actionsFor(drift).includes(action));
+      return (
+        some.length > 0 && (
+          <button type="button" key={action} onClick={() => setForm({ action, drifts: some })}>
+            {ACTIONS[action]}
+            {some.length < drifts.length && ` (${some.length})`}
+          </button>
+        )
+      );
+    });
+  const card: Column<Drift> = {
+    name: 'problem',
+    title: 'Difference',
+    value: ({ problem }) => problem,
+    cell: (drift) => <Card drift={drift}>{canChange && buttons([drift], actionsFor(drift))}</Card>,
+  };
+  const shared = { client, drifts: form?.drifts ?? [], onClose: () => setForm(undefined) };
+  return (
+    <div class="drifts">
+      <Table
+        title="Drift"
+        route={route}
+        live={live}
+        columns={[card, ...EXPORTED]}
+        filters={FILTERS}
+        load={({ filters, cursor, limit }) => client.drift.page({ ...filters, cursor, limit })}
+        keyOf={({ id }) => id}
+        note={<Severities {...props} filter={filter} />}
+        path="/api/v1/drift"
+        empty={
+          <>
+            No drift: the plan matches what the <a href={linkTo('discovery')}>providers</a> have reported, if there are
+            any.
+          </>
+        }
+        actions={canChange ? (drifts) => buttons(drifts, [...REMEDIES, 'ignore', 'unignore']) : undefined}
+      >
+        {canChange && status === undefined && (
+          <button type="button" class="primary" onClick={() => setRemedyingAll(true)}>
+            Remedy all
+          </button>
+        )}
+      </Table>
+      {isRemedyingAll && <RemedyAll client={client} filter={filter} onClose={() => setRemedyingAll(false)} />}
+      {form?.action === 'ignore' && <Ignore {...shared} />}
+      {form?.action === 'unignore' && <StopIgnoring {...shared} />}
+      {form && form.action !== 'ignore' && form.action !== 'unignore' && (
+        <RemedySome {...shared} remedy={form.action} />
+      )}
+    </div>
+  );
+}

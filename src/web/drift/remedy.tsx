@@ -1,0 +1,113 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Client, Drift, RemedyReport } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { amount, Command, counted, Dialog, Pending, Select } from '../parts.tsx';
+import { type DriftsProps, nameOf } from './ignore.tsx';
+
+export type Remedy = Drift['remedies'][number];
+
+/** What the buttons of the remedies say. */
+export const TITLES: Readonly<Record<Remedy, string>> = {
+  import: 'Import',
+  link: 'Link',
+  unlink: 'Unlink',
+  correct: 'Correct the plan',
+  adopt: 'Adopt',
+  decline: 'Decline',
+  release: 'Release',
+};
+/** Results that a form lists. */
+const SHOWN = 200;
+
+type Filter = Readonly<Record<string, string>>;
+
+/** One remedy for the drifts that somebody has chosen. */
+export function RemedySome({ drifts, remedy, ...props }: DriftsProps & { readonly remedy: Remedy }) {
+  const request = { remedy, ids: drifts.map(({ id }) => id) };
+  return <RemedyForm {...props} title={`${TITLES[remedy]}: ${nameOf(drifts)}`} request={request} filter={{}} />;
+}
+
+/** One remedy for every open drift that the filters select, also beyond the page. */
+export function RemedyAll(props: Pick<FormProps, 'client' | 'filter' | 'onClose'>) {
+  const [remedy, setRemedy] = useState<Remedy>('import');
+  const filters = Object.entries(props.filter).map(([name, value]) => `${name} ${value}`);
+  return (
+    <RemedyForm {...props} title="Remedy all" request={{ remedy }}>
+      <Select label="Remedy" value={remedy} options={TITLES} onChange={setRemedy} />
+      <p class="hint text">
+        For every drift{filters.length > 0 && ` with ${filters.join(', ')}`} that is open when you apply it.
+      </p>
+    </RemedyForm>
+  );
+}
+
+interface FormProps {
+  readonly client: Client;
+  readonly title: string;
+  readonly request: { readonly remedy: Remedy; readonly ids?: string[] };
+  readonly filter: Filter;
+  readonly onClose: () => void;
+  readonly children?: ComponentChildren;
+}
+
+/** Shows a dry run, and only then lets somebody apply it. It stays open if a part is refused. */
+function RemedyForm({ client, title, request, filter, onClose, children }: FormProps) {
+  const [attempt, setAttempt] = useState(0);
+  const key = JSON.stringify([request, filter, attempt]);
+  const dryRun = async () => ({ key, report: await client.drift.remedy({ ...request, dry_run: true }, filter) });
+  const { value, error } = useLoaded(undefined, dryRun, [client, key]);
+  const report = value?.key === key ? value.report : undefined; // never that of the remedy that was chosen before
+  const body = { ...request, dry_run: false };
+  const apply = async () => {
+    const { applied, failed, results } = await client.drift.remedy(body, filter);
+    if (failed === 0) return;
+    setAttempt(attempt + 1);
+    const first = results.find(({ outcome }) => outcome === 'failed');
+    throw new Error(`${amount(applied)} applied, ${amount(failed)} refused. ${first?.description ?? ''}`);
+  };
+  const search = new URLSearchParams(filter).toString();
+  return (
+    <Dialog
+      title={title}
+      action="Apply"
+      isReady={report !== undefined && report.applied > 0}
+      onClose={onClose}
+      onSubmit={apply}
+    >
+      {children}
+      {report ? <DryRun report={report} /> : <Pending error={error} />}
+      <Command method="POST" path={`/api/v1/drift/remedies${search === '' ? '' : `?${search}`}`} body={body} />
+    </Dialog>
+  );
+}
+
+function DryRun({
+  report: { applied, unchanged, failed, further_addresses, results },
+}: {
+  readonly report: RemedyReport;
+}) {
+  const listed = ['failed', 'applied']
+    .flatMap((outcome) => results.filter((result) => result.outcome === outcome))
+    .slice(0, SHOWN);
+  return (
+    <>
+      <p class="outcome" role="status">
+        Dry run: {applied === 0 ? 'nothing would change' : `${counted(applied, 'change')} to the plan`}
+        {further_addresses > 0 && `, and then the addresses in use in the new networks: ${amount(further_addresses)}`}
+        {failed > 0 && `; ${amount(failed)} would be refused`}
+        {unchanged > 0 && `; ${amount(unchanged)} ended already`}.
+      </p>
+      {listed.length > 0 && (
+        <ul class="changes results" tabIndex={0} aria-label="What would happen">
+          {listed.map(({ id, outcome, description }) => (
+            <li key={id} class="text">
+              {outcome === 'failed' && <small class="tag error">refused</small>} {description}
+            </li>
+          ))}
+        </ul>
+      )}
+      {listed.length < applied + failed && <p class="hint">The first {listed.length} are shown.</p>}
+    </>
+  );
+}

@@ -1,0 +1,46 @@
+import { DRIFT_SEVERITIES } from '../../api/drift-words.ts';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { amount } from '../parts.tsx';
+import { changeQuery } from '../table/filter-bar.tsx';
+
+const NOTES = {
+  critical: 'addresses can collide',
+  warning: 'the plan is out of date',
+  info: 'names, tags, and links',
+  ignored: 'until a date',
+} as const;
+
+/** How much drift there is of each severity, among what the other filters select. A click shows only that. */
+export function Severities({
+  client,
+  live,
+  route: { query },
+  filter,
+}: PageProps & { readonly filter: Readonly<Record<string, string>> }) {
+  const { severity: chosen, ...others } = filter;
+  // The list below shows the same error.
+  const { value } = useLoaded(live, () => client.drift.summary(others), [client, JSON.stringify(others)]);
+  const current = query.has('status') ? 'ignored' : chosen;
+  const counts = value && { ...value.by_severity, ignored: value.ignored };
+  return (
+    <div class="severities" role="group" aria-label="Drift by severity">
+      {[...DRIFT_SEVERITIES, 'ignored' as const].map((name) => {
+        const selects = name === 'ignored' ? { status: name } : { severity: name };
+        const choose = () => changeQuery(query, { severity: '', status: '', ...(name !== current && selects) });
+        return (
+          <button
+            type="button"
+            key={name}
+            class={counts?.[name] ? name : ''}
+            aria-pressed={name === current}
+            onClick={choose}
+          >
+            <span class="sentence">{name}</span> <b>{counts ? amount(counts[name]) : '…'}</b>{' '}
+            <small>{NOTES[name]}</small>
+          </button>
+        );
+      })}
+    </div>
+  );
+}
