@@ -115,6 +115,7 @@ const TABLE: ImportTable = {
   cli: {
     imports: [
       ...['net/', 'client/', 'api/', 'etcd-member/', 'migration/', 'compose/', 'config/', 'host/', 'errors.ts'],
+      ...['drift/resource.ts', 'provider/canonical.ts', 'provider/present.ts'],
       '../config/ippool.service',
     ],
     packages: [

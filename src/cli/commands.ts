@@ -24,6 +24,7 @@ import { list } from './commands/list.ts';
 import { man } from './commands/man.ts';
 import { migrate, migrateStatus } from './commands/migrate.ts';
 import { networkAdd, networkList, networkShow, networkUpdate } from './commands/network.ts';
+import { observe } from './commands/observe.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
 import { RENUMBER_COMMANDS } from './commands/renumber.ts';
 import { providerAdd, providerList, providerRemove, providerTest, providerTypes } from './commands/provider.ts';
@@ -116,6 +117,7 @@ export const COMMANDS: readonly Command[] = [
   providerCancel,
   providerRemove,
   resourceList,
+  observe,
   ...DRIFT_COMMANDS,
   ...REMEDY_COMMANDS,
   ...LINK_COMMANDS,

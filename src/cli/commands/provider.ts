@@ -68,7 +68,7 @@ export const providerAdd: Command = {
 };
 
 /** Not split at commas, as other lists are: a value may have some, such as that of `regions`. */
-function settingsOf({ flags }: Input): Record<string, string> {
+export function settingsOf({ flags }: Input): Record<string, string> {
   const pairs = [flags.set ?? []].flat().map((text) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];
     if (name === undefined) throw refused('set', 'must be NAME=VALUE, such as subnets=5');

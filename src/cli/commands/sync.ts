@@ -81,7 +81,8 @@ async function endOf(providers: Client['providers'], begun: Sync): Promise<Sync>
   }
 }
 
-function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
+/** What a sync has changed, in words. */
+export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
   const counts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
   return counts.map(([what, count]) => `${count} ${what}`).join(', ') || 'none';
 }

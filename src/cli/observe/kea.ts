@@ -1,0 +1,30 @@
+// https://kea.readthedocs.io/en/stable/arm/lfc.html
+import { existsSync } from 'node:fs';
+import { readCsv } from '../exchange/csv.ts';
+import { addressAt, badLine, type Lease } from './lease.ts';
+
+/** Of `lease_type`: a delegated prefix, which is no address. */
+const PREFIX = '2';
+/** Of `state`: reclaimed after its expiry, and released. A declined address (1) is in use, by someone whom Kea does not know. */
+const FREE: ReadonlySet<string> = new Set(['2', '3']);
+
+/** The files that Kea reads before this one, in that order. Its cleanup moves all leases there, and begins an empty file. */
+export function olderKeaFiles(file: string): string[] {
+  if (existsSync(`${file}.completed`)) return [`${file}.completed`];
+  return [`${file}.2`, `${file}.1`].filter((each) => existsSync(each));
+}
+
+/** Parses a lease file of Kea, for IPv4 or IPv6. @throws PoolError `import_refused` that names the line */
+export async function parseKea(text: string, file: string): Promise<Lease[]> {
+  // Kea quotes no cell. It writes a comma as &#x2c, and the quotes of JSON as they are.
+  const { rows } = await readCsv(text.replaceAll('"', ''), file);
+  return rows.flatMap(({ line, cells }) => {
+    const { address, hwaddr, hostname, expire = '', valid_lifetime, state = '0', lease_type } = cells;
+    const ip = addressAt(file, line, address);
+    if (!/^\d+$/.test(expire))
+      throw badLine(file, line, `has "${expire}" in the column expire: write seconds since 1970`);
+    // A lifetime of 0 deletes the lease.
+    const expiry = valid_lifetime === '0' || FREE.has(state) ? 0 : Number(expire);
+    return lease_type === PREFIX ? [] : { ip, expiry, mac: hwaddr, hostname: hostname?.replaceAll('&#x2c', ',') };
+  });
+}
