@@ -35,9 +35,9 @@ export async function readProvider(
       const byId = new Map<string, Resource>();
       let isComplete = true;
       try {
-        for await (const { resources, isPartial } of listPages(provider, kind, { account, region, signal })) {
+        for await (const { resources, isPartial, isSample } of listPages(provider, kind, { account, region, signal })) {
           for (const resource of resources) byId.set(resource.id, resource);
-          if (isPartial) isComplete = false;
+          if (isPartial || isSample) isComplete = false;
         }
       } catch (error) {
         if (!(error instanceof ProviderError)) throw error;

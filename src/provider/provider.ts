@@ -5,7 +5,6 @@ import type {
   ObservedSubnet,
   ObservedVm,
   Resource,
-  ResourceKind,
 } from '../drift/resource.ts';
 
 /**
@@ -18,8 +17,6 @@ export interface Provider {
   /** The name of its type, such as `aws`. */
   readonly name: string;
   readonly capabilities: readonly Capability[];
-  /** Kinds whose listings are partial by nature, such as the addresses of a neighbor table: that is no problem of a sync. */
-  readonly alwaysPartial?: readonly ResourceKind[];
   /** Tries the settings and the credentials. Resolves with who ippool is there, in words for an operator. */
   validate(signal: AbortSignal): Promise<string>;
   accounts(signal: AbortSignal): AsyncIterable<ProviderAccount>;
@@ -60,6 +57,8 @@ export interface Page<R extends Resource = Resource> {
   readonly checkpoint?: string | undefined;
   /** Something could not be read, such as a host that is down: what the listing lacks may still exist. */
   readonly isPartial?: boolean;
+  /** The same by design, as with a neighbor table, so that it is no problem of the sync. Set on every page of its listing. */
+  readonly isSample?: boolean;
 }
 
 /** What a provider gets from the service. */

@@ -27,7 +27,7 @@ type Undo = () => unknown;
 
 /**
  * What a site cannot show, each with the reason. `paging`: no listing of `expected` has a second page. `absence`: its list of
- * addresses is always partial.
+ * addresses is a sample.
  */
 export type Gaps = Partial<Record<Fault | 'paging' | 'absence', string>>;
 
@@ -114,8 +114,9 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
         const pages = await pagesOf(create(context), kind, at);
         assert.ok(context.attempts.length > 0, `${kind} is listed without a call`);
         assert.deepEqual(new Set(resourcesOf(pages).map((each) => each.kind)), new Set([kind]));
-        const isPartial = pages.some((page) => page.isPartial);
-        assert.equal(isPartial, kind === 'address' && gaps.absence !== undefined);
+        assert.ok(!pages.some(({ isPartial }) => isPartial));
+        const isSample = pages.some((page) => page.isSample);
+        assert.equal(isSample, kind === 'address' && gaps.absence !== undefined);
         assert.equal(pages.at(-1)?.checkpoint, undefined, 'the last page has a checkpoint');
         assertNoSecret([pages, context.attempts]);
       }

@@ -12,6 +12,8 @@ export interface Faults {
   hasRaggedPages?: boolean;
   /** Ids of resources on a host that is down: listings that would have one lack it, and say that they are partial. */
   unreadable?: readonly string[];
+  /** Listings say that they never have everything. */
+  isSample?: boolean;
   /** Eventual consistency: so many listings of its kind and location do not show a change yet. */
   lag?: number;
   /** By how much the site's clock is ahead; milliseconds. */
@@ -108,6 +110,7 @@ export class FakeSite {
       resources: [...repeated, ...resources],
       checkpoint: rest.length > size ? (resources.at(-1)?.id ?? after) : undefined,
       isPartial: readable.length < all.length,
+      ...(this.faults.isSample && { isSample: true }),
     };
   }
 

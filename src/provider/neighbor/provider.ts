@@ -32,7 +32,6 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
   return {
     name: 'neighbor',
     capabilities: ['networks', 'subnets', 'addresses'],
-    alwaysPartial: ['address'],
     async validate(signal) {
       const found = (await readLinks(signal)).map(({ ifname }) => ifname);
       const absent = names?.find((name) => !found.includes(name));
@@ -54,7 +53,7 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
       const links = await readLinks(signal);
       const neighbors = await show('neighbor', Neighbors, signal);
       // The kernel knows only those with which this machine has talked lately: an address that it lacks may well be in use.
-      yield { resources: links.flatMap((link) => addressesOf(link, neighbors)), isPartial: true };
+      yield { resources: links.flatMap((link) => addressesOf(link, neighbors)), isSample: true };
     },
   };
 }

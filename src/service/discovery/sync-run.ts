@@ -131,15 +131,16 @@ export class SyncRun {
   /** @returns why the listing has not ended */
   async #read(provider: Provider, reading: Reading): Promise<ProviderError | undefined> {
     const isContinued = reading.checkpoint !== undefined;
+    let isSample: boolean;
     try {
-      await this.#readPages(provider, reading);
+      isSample = await this.#readPages(provider, reading);
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
       if (error.failure !== 'gone' || !isContinued) return error;
       reading.checkpoint = undefined; // it has expired
       return this.#read(provider, reading);
     }
-    if (provider.alwaysPartial?.includes(reading.listing.kind)) {
+    if (isSample) {
       this.#recorder.add(reading.abandon(this.#options.now()));
     } else if (reading.isPartial) {
       this.#abandon(reading, { failure: 'partial', message: 'A part could not be read, so nothing has become stale' });
@@ -150,11 +151,13 @@ export class SyncRun {
     return undefined;
   }
 
-  async #readPages(provider: Provider, reading: Reading): Promise<void> {
+  /** @returns whether the listing is a sample */
+  async #readPages(provider: Provider, reading: Reading): Promise<boolean> {
     const { now, giveWay } = this.#options;
     const { signal } = this.#controller;
     const { kind, account, region } = reading.listing;
     let advancedAt = now();
+    let isSample = false;
     signal.throwIfAborted();
     for await (const page of listPages(provider, kind, { account, region, checkpoint: reading.checkpoint, signal })) {
       for (let at = 0; at === 0 || at < page.resources.length; at += SLICE) {
@@ -165,12 +168,14 @@ export class SyncRun {
         await this.#recorder.keepUp();
       }
       reading.isPartial ||= page.isPartial === true;
+      isSample ||= page.isSample === true;
       reading.checkpoint = page.checkpoint;
       if (now() - advancedAt < PROGRESS_MS) continue;
       advancedAt = now();
       this.#recorder.add(reading.advance(advancedAt));
       await this.#recorder.flush();
     }
+    return isSample;
   }
 
   #abandon(reading: Reading, problem: SyncProblem): void {

@@ -4,6 +4,8 @@ import type { Resource } from '../../../src/drift/resource.ts';
 import { addressesOf } from '../../../src/provider/neighbor/table.ts';
 import { NEIGHBOR } from '../../../src/provider/neighbor/type.ts';
 import { missingChroot } from '../../support/chroot.ts';
+import { SCOPE } from '../../support/service.ts';
+import { startSite } from '../../support/site.ts';
 import { testContext } from '../context.ts';
 import { describeProvider } from '../provider.conformance.ts';
 import { never, pagesOf, readSite, resourcesOf } from '../reading.ts';
@@ -59,13 +61,6 @@ describe('the neighbor table of a real kernel', { skip: missingChroot() }, () =>
     assert.deepEqual(await readSite(create()), [{ ...AT, resources: SEEDED }]);
   });
 
-  it('never says that an address is absent', async () => {
-    assert.deepEqual(
-      (await pagesOf(create(), 'address', AT)).map(({ isPartial }) => isPartial),
-      [true],
-    );
-  });
-
   it('reads only the interfaces that are set', async () => {
     assert.deepEqual(await readSite(create({ interfaces: 'idle' })), [
       { ...AT, resources: [{ kind: 'network', id: 'idle', name: 'idle', cidrs: [] }] },
@@ -74,6 +69,24 @@ describe('the neighbor table of a real kernel', { skip: missingChroot() }, () =>
       failure: 'denied',
       message: /eth7/,
     });
+  });
+
+  it('makes nothing stale that the kernel has forgotten, and its sync succeeds', async () => {
+    const site = await startSite({ providerAccess: { environment: wire.environment } });
+    await site.post('/providers', { name: 'wire', type: 'neighbor', interval_seconds: 0 });
+    for (let round = 0; round < 2; round++) {
+      await site.providers.sync(SCOPE, 'wire');
+      await site.syncs.idle();
+      await wire.chroot.run('ip neighbor flush dev wire');
+    }
+    assert.deepEqual(
+      site.observed.sources.get('wire')?.syncs.map(({ status }) => status),
+      ['succeeded', 'succeeded'],
+    );
+    assert.deepEqual(
+      [...site.observed.all()].map(({ stale_since }) => stale_since),
+      SEEDED.map(() => undefined),
+    );
   });
 
   it('shows that an address responds with another MAC', async () => {

@@ -5,7 +5,7 @@ import type { Resource } from '../../../src/drift/resource.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { fakeProvider } from '../../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../../src/provider/fake/site.ts';
-import type { Capability, Provider, ProviderType } from '../../../src/provider/provider.ts';
+import type { Capability, ProviderType } from '../../../src/provider/provider.ts';
 import type { Deliver } from '../../../src/store/delivered.ts';
 import { Delivery } from '../../../src/store/delivered.ts';
 import type { DomainEvent } from '../../../src/store/families.ts';
@@ -57,17 +57,16 @@ interface LabOptions {
   readonly fake?: FakeSite;
   readonly store?: RecordingStore;
   readonly capabilities?: readonly Capability[];
-  readonly alwaysPartial?: Provider['alwaysPartial'];
   readonly request?: Partial<ProviderRequest>;
 }
 
 /** The service in this process with the provider `lab`, which reads a fake site on request. */
 export async function startLab(options: LabOptions = {}) {
-  const { fake = fakeSite(), store = new RecordingStore(), capabilities, alwaysPartial = [], request } = options;
+  const { fake = fakeSite(), store = new RecordingStore(), capabilities, request } = options;
   const type: ProviderType = {
     name: 'fake',
     settings: { url: 'of its API' },
-    create: (_, context) => ({ ...fakeProvider(fake, { ...context, now: () => NOW }, capabilities), alwaysPartial }),
+    create: (_, context) => fakeProvider(fake, { ...context, now: () => NOW }, capabilities),
   };
   const limits = { attempts: 3, backOffMs: 0 };
   const site = await startSite({ store, providerAccess: { types: { fake: () => Promise.resolve(type) }, limits } });

@@ -90,10 +90,11 @@ describe('a sync', () => {
     });
   }
 
-  it('succeeds with listings that are partial by nature', async () => {
-    const { sync, ids, fake } = await startLab({ alwaysPartial: ['subnet'] });
+  it('succeeds with samples, and drops nothing that they lack', async () => {
+    const { sync, ids, fake } = await startLab();
     await sync();
-    fake.faults.unreadable = ['s3'];
+    fake.remove(AMS, 'subnet', 's3');
+    fake.faults.isSample = true;
     assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
   });
 
