@@ -10,5 +10,6 @@ export const PROVIDER_TYPES: ProviderTypes = {
   gcp: async () => (await import('./gcp/type.ts')).GCP,
   libvirt: async () => (await import('./libvirt/type.ts')).LIBVIRT,
   neighbor: async () => (await import('./neighbor/type.ts')).NEIGHBOR,
+  neutron: async () => (await import('./neutron/type.ts')).NEUTRON,
   proxmox: async () => (await import('./proxmox/type.ts')).PROXMOX,
 };

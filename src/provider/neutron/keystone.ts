@@ -1,0 +1,157 @@
+// https://docs.openstack.org/api-ref/identity/v3/
+import * as Type from 'typebox';
+import type { Static } from 'typebox';
+import { ProviderError } from '../error.ts';
+import { type Explanation, type JsonRequest, requestJson } from '../json-request.ts';
+import type { ProviderContext } from '../provider.ts';
+import { withShape } from '../shape.ts';
+import { readCredentials } from './credentials.ts';
+
+const Named = Type.Object({ id: Type.String(), name: Type.String() });
+const Endpoint = Type.Object({
+  interface: Type.String(),
+  region_id: Type.Union([Type.String(), Type.Null()]),
+  url: Type.String(),
+});
+const TokenResponse = Type.Object({
+  token: Type.Object({
+    issued_at: Type.String(),
+    expires_at: Type.String(),
+    user: Named,
+    project: Named,
+    roles: Type.Array(Named),
+    catalog: Type.Array(Type.Object({ type: Type.String(), endpoints: Type.Array(Endpoint) })),
+  }),
+});
+const Projects = Type.Object({ projects: Type.Array(Named) });
+
+export type Project = Static<typeof Named>;
+
+/** What a token of one project permits. */
+export interface Session {
+  readonly user: string;
+  readonly project: Project;
+  /** It may read all projects. */
+  readonly isAdmin: boolean;
+  /** A password gets tokens for other projects, too. */
+  readonly canRescope: boolean;
+  readonly keystoneUrl: string;
+  /** By region; the key is empty for an endpoint without one. */
+  readonly neutronUrls: ReadonlyMap<string, string>;
+  /** OS_REGION_NAME. */
+  readonly region: string | undefined;
+}
+
+interface Token {
+  readonly session: Session;
+  readonly request: Pick<JsonRequest, 'headers' | 'ca'>;
+  /** By the clock of this machine; milliseconds since 1970. */
+  readonly renewAt: number;
+}
+
+export interface Get {
+  readonly operation: string;
+  readonly url: string;
+  /** The id of the project whose token to send; undefined: that of the credentials. */
+  readonly scope?: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** A token is replaced after this share of its lifetime. */
+const RENEW_AFTER = 0.8;
+
+/** Gets tokens, keeps them while they are valid, and sends them with requests. */
+export class Keystone {
+  readonly #secret: string | undefined;
+  readonly #context: ProviderContext;
+  /** By scope. */
+  readonly #tokens = new Map<string | undefined, Token>();
+
+  /** @param secret the name of an openrc file; undefined: the environment has the variables */
+  constructor(secret: string | undefined, context: ProviderContext) {
+    this.#secret = secret;
+    this.#context = context;
+  }
+
+  /** That of the credentials. */
+  async session(signal: AbortSignal): Promise<Session> {
+    return (await this.#token(undefined, signal)).session;
+  }
+
+  /** The projects that it may read completely. */
+  async projects(signal: AbortSignal): Promise<readonly Project[]> {
+    const { isAdmin, canRescope, project, keystoneUrl } = await this.session(signal);
+    if (!isAdmin && !canRescope) return [project];
+    const url = `${keystoneUrl}/${isAdmin ? 'projects' : 'auth/projects'}`;
+    return withShape(Projects, await this.get({ operation: 'projects', url, signal }), 'Keystone').projects;
+  }
+
+  /** The body of a response. A token that is refused, as after a rotation of Keystone's keys, is replaced once. */
+  async get({ operation, url, scope, signal }: Get): Promise<unknown> {
+    for (let isReplaced = false; ; isReplaced = true) {
+      const token = await this.#token(scope, signal);
+      const explain = (status: number) => {
+        if (status === 401) this.#tokens.delete(scope);
+        return undefined;
+      };
+      try {
+        const send = (attempt: AbortSignal) => requestJson(url, { ...token.request, explain, signal: attempt });
+        return (await this.#context.call(operation, signal, send)).body;
+      } catch (error) {
+        if (isReplaced || this.#tokens.get(scope) === token) throw error;
+      }
+    }
+  }
+
+  async #token(scope: string | undefined, signal: AbortSignal): Promise<Token> {
+    const known = this.#tokens.get(scope);
+    if (known && this.#context.now() < known.renewAt) return known;
+    const token = await this.#authenticate(scope, signal);
+    this.#tokens.set(scope, token);
+    return token;
+  }
+
+  async #authenticate(id: string | undefined, signal: AbortSignal): Promise<Token> {
+    const { url, identity, scope, ca, region, interface: wanted } = await readCredentials(this.#secret, this.#context);
+    const body = { auth: { identity, scope: id === undefined ? scope : { project: { id } } } };
+    const response = await this.#context.call('tokens', signal, (attempt) =>
+      requestJson(`${url}/auth/tokens`, { body, ca, explain: explainRefusal, signal: attempt }),
+    );
+    const { issued_at, expires_at, user, project, roles, catalog } = withShape(
+      TokenResponse,
+      response.body,
+      'Keystone',
+    ).token;
+    const endpoints = catalog.flatMap((each) => (each.type === 'network' ? each.endpoints : []));
+    const neutronUrls = new Map(
+      endpoints.flatMap((each) => (each.interface === wanted ? [[each.region_id ?? '', each.url]] : [])),
+    );
+    if (neutronUrls.size === 0) {
+      throw new ProviderError(
+        'denied',
+        `The catalog has no ${wanted} endpoint of the type network: check OS_INTERFACE`,
+      );
+    }
+    const isAdmin = roles.some(({ name }) => name.toLowerCase() === 'admin');
+    return {
+      session: {
+        user: user.name,
+        project,
+        isAdmin,
+        canRescope: scope !== undefined,
+        keystoneUrl: url,
+        neutronUrls,
+        region,
+      },
+      request: { headers: { 'x-auth-token': String(response.headers['x-subject-token']) }, ca },
+      // Only the lifetime is taken from Keystone, whose clock may differ.
+      renewAt: this.#context.now() + (Date.parse(expires_at) - Date.parse(issued_at)) * RENEW_AFTER,
+    };
+  }
+}
+
+/** An unknown application credential is 404. */
+function explainRefusal(status: number): Explanation | undefined {
+  if (status !== 401 && status !== 404) return undefined;
+  return { failure: 'denied', message: 'check OS_AUTH_URL, the credentials, and that they have a role in the project' };
+}

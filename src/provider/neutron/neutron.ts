@@ -1,0 +1,94 @@
+import * as Type from 'typebox';
+import { ProviderError } from '../error.ts';
+import { withShape } from '../shape.ts';
+import type { Keystone } from './keystone.ts';
+import { type Collection, COLLECTIONS, type Item } from './resources.ts';
+
+/** An item has one of the values of each member. */
+export type Filter = Readonly<Record<string, readonly string[]>>;
+
+/** A filter with as many ids has 4.8 KB, and Neutron takes URLs of up to 8 KB. */
+const PAGE_SIZE = 100;
+const Body = Type.Record(Type.String(), Type.Unknown());
+const Links = Type.Array(Type.Object({ rel: Type.String(), href: Type.String() }));
+
+/** The Neutron of one region, as one token sees it. */
+export class Neutron {
+  readonly #keystone: Keystone;
+  readonly #url: string;
+  readonly #scope: string | undefined;
+  readonly #signal: AbortSignal;
+
+  private constructor(keystone: Keystone, url: string, scope: string | undefined, signal: AbortSignal) {
+    this.#keystone = keystone;
+    this.#url = `${url.replace(/(?:\/v2\.0)?\/*$/, '')}/v2.0`;
+    this.#scope = scope;
+    this.#signal = signal;
+  }
+
+  /**
+   * @param scope the id of the project whose token to use; undefined: that of the credentials
+   * @throws ProviderError `denied` if the catalog has no such region
+   */
+  static async in(
+    region: string,
+    keystone: Keystone,
+    scope: string | undefined,
+    signal: AbortSignal,
+  ): Promise<Neutron> {
+    const { neutronUrls } = await keystone.session(signal);
+    const url = neutronUrls.get(region);
+    if (url !== undefined) return new Neutron(keystone, url, scope, signal);
+    throw new ProviderError(
+      'denied',
+      `The region ${region} has no Neutron: use ${[...neutronUrls.keys()].join(' or ')}`,
+    );
+  }
+
+  /**
+   * The items behind a marker, and the next marker unless they are the last.
+   *
+   * @throws ProviderError `gone` if the item of the marker has been deleted
+   */
+  async page<C extends Collection>(
+    collection: C,
+    filter: Filter,
+    marker?: string,
+  ): Promise<{ items: Item<C>[]; next: string | undefined }> {
+    // Without a value, a filter would let everything pass.
+    if (Object.values(filter).some((values) => values.length === 0)) return { items: [], next: undefined };
+    const schema = COLLECTIONS[collection];
+    const search = new URLSearchParams({ limit: String(PAGE_SIZE) });
+    const query = { ...filter, fields: Object.keys(schema.properties), marker: marker === undefined ? [] : [marker] };
+    for (const [name, values] of Object.entries(query)) for (const value of values) search.append(name, value);
+    const body = withShape(Body, await this.#get(collection, `?${search.toString()}`), 'Neutron');
+    const link = withShape(Links, body[`${collection}_links`] ?? [], 'Neutron').find(({ rel }) => rel === 'next');
+    // The link itself is not followed: behind a proxy, it often names another host or scheme.
+    const next = link && new URLSearchParams(link.href.split('?')[1]).get('marker');
+    return { items: withShape(Type.Array(schema), body[collection], 'Neutron') as Item<C>[], next: next ?? undefined };
+  }
+
+  /** The items of all pages. */
+  async all<C extends Collection>(collection: C, filter: Filter): Promise<Item<C>[]> {
+    const all: Item<C>[] = [];
+    let marker: string | undefined;
+    do {
+      const { items, next } = await this.page(collection, filter, marker);
+      all.push(...items);
+      marker = next;
+    } while (marker !== undefined);
+    return all;
+  }
+
+  /** Whether it has routers, and so floating IPs. A site with provider networks only has none. */
+  async hasRouters(): Promise<boolean> {
+    const Extensions = Type.Object({ extensions: Type.Array(Type.Object({ alias: Type.String() })) });
+    const { extensions } = withShape(Extensions, await this.#get('extensions'), 'Neutron');
+    return extensions.some(({ alias }) => alias === 'router');
+  }
+
+  #get(operation: string, query = ''): Promise<unknown> {
+    const url = `${this.#url}/${operation}${query}`;
+    return this.#keystone.get({ operation, url, scope: this.#scope, signal: this.#signal });
+  }
+}

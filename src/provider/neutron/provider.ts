@@ -1,0 +1,78 @@
+import type { Resource } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import type { Listing, Page, Provider } from '../provider.ts';
+import { pagesOf, type Step } from '../steps.ts';
+import type { Keystone } from './keystone.ts';
+import { Neutron } from './neutron.ts';
+import { ACCOUNT_PREFIX, addressSteps, networkSteps, subnetSteps } from './steps.ts';
+
+export interface NeutronSelection {
+  /** Undefined: OS_REGION_NAME, or else all. */
+  readonly regions: readonly string[] | undefined;
+  /** Names or ids. Undefined: all that the credentials may read, and the owners of the networks that they see. */
+  readonly projects: readonly string[] | undefined;
+}
+
+/** The networks of OpenStack. Each project is an account. */
+export function neutronProvider(keystone: Keystone, selection: NeutronSelection): Provider {
+  async function readRegions(signal: AbortSignal): Promise<readonly string[]> {
+    const { region, neutronUrls } = await keystone.session(signal);
+    return selection.regions ?? (region === undefined ? [...neutronUrls.keys()].sort() : [region]);
+  }
+
+  /** The owner of a shared network, and a deleted project that has left networks behind, have no name. */
+  async function readProjects(signal: AbortSignal): Promise<{ id: string; name?: string }[]> {
+    const readable = await keystone.projects(signal);
+    const projects = new Map<string, { id: string; name?: string }>(readable.map((each) => [each.id, each]));
+    const find = (wanted: string) => [...projects.values()].filter(({ id, name }) => id === wanted || name === wanted);
+    if (selection.projects?.some((wanted) => find(wanted).length === 0) ?? true) {
+      for (const region of await readRegions(signal)) {
+        const networks = await (await Neutron.in(region, keystone, undefined, signal)).all('networks', {});
+        for (const { project_id: id } of networks) if (id && !projects.has(id)) projects.set(id, { id });
+      }
+    }
+    const absent = selection.projects?.find((wanted) => find(wanted).length === 0);
+    if (absent !== undefined) {
+      throw new ProviderError(
+        'denied',
+        `The credentials see no project ${absent}: add a role, or correct settings.projects`,
+      );
+    }
+    return [...new Set(selection.projects?.flatMap(find) ?? projects.values())].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  async function* list<R extends Resource>(
+    stepsOf: (neutron: Neutron, project: string) => Step<R>[],
+    { account, region, checkpoint, signal }: Listing,
+  ): AsyncIterable<Page<R>> {
+    const project = account.slice(ACCOUNT_PREFIX.length);
+    const session = await keystone.session(signal);
+    const isCovered = session.isAdmin || session.project.id === project;
+    const hasRole = isCovered || (await keystone.projects(signal)).some(({ id }) => id === project);
+    const neutron = await Neutron.in(region, keystone, hasRole && !isCovered ? project : undefined, signal);
+    // Neutron does not refuse to list another project: it lists what that one shares, as if that were all.
+    for await (const page of pagesOf(stepsOf(neutron, project), checkpoint)) yield { ...page, isSample: !hasRole };
+  }
+
+  return {
+    name: 'neutron',
+    capabilities: ['networks', 'subnets', 'addresses'],
+    async validate(signal) {
+      const { user, project } = await keystone.session(signal);
+      const regions = await readRegions(signal);
+      for (const region of regions) {
+        await (await Neutron.in(region, keystone, undefined, signal)).page('subnets', { project_id: [project.id] });
+      }
+      const { length } = await readProjects(signal);
+      return `${user} in ${project.name}; projects: ${length}, regions: ${regions.join(', ')}`;
+    },
+    async *accounts(signal) {
+      const regions = await readRegions(signal);
+      for (const { id, name } of await readProjects(signal))
+        yield { key: ACCOUNT_PREFIX + id, ...(name && { name }), regions };
+    },
+    listNetworks: (listing) => list(networkSteps, listing),
+    listSubnets: (listing) => list(subnetSteps, listing),
+    listAddresses: (listing) => list(addressSteps, listing),
+  };
+}

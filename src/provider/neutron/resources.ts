@@ -1,0 +1,83 @@
+// https://docs.openstack.org/api-ref/network/v2/
+import * as Type from 'typebox';
+import type { Static } from 'typebox';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { parseMac } from '../../net/mac.ts';
+import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { present } from '../present.ts';
+
+const Text = Type.Optional(Type.Union([Type.String(), Type.Null()]));
+const NAMES = {
+  id: Type.String(),
+  project_id: Text,
+  name: Text,
+  tags: Type.Optional(Type.Array(Type.String())),
+} as const;
+const FixedIp = Type.Object({ subnet_id: Type.String(), ip_address: Type.String() });
+
+/** The members that are read of each collection. Neutron is asked for no others. */
+export const COLLECTIONS = {
+  networks: Type.Object(NAMES),
+  subnets: Type.Object({ ...NAMES, network_id: Type.String(), cidr: Type.String(), gateway_ip: Text }),
+  ports: Type.Object({
+    ...NAMES,
+    network_id: Type.String(),
+    fixed_ips: Type.Array(FixedIp),
+    mac_address: Text,
+    device_owner: Text,
+    device_id: Text,
+    dns_name: Text,
+  }),
+  floatingips: Type.Object({ ...NAMES, floating_network_id: Type.String(), floating_ip_address: Type.String() }),
+} as const;
+export type Collection = keyof typeof COLLECTIONS;
+export type Item<C extends Collection> = Static<(typeof COLLECTIONS)[C]>;
+
+/** What a subnet has while it waits for a delegated prefix. */
+const PROVISIONAL = '::/64';
+
+export function toNetwork(network: Item<'networks'>): ObservedNetwork {
+  return { kind: 'network', ...namesOf(network), cidrs: [] };
+}
+
+/** None while it has no prefix. */
+export function toSubnets(subnet: Item<'subnets'>): ObservedSubnet[] {
+  const cidrs = canonicalCidrs([subnet.cidr]).filter((cidr) => cidr !== PROVISIONAL);
+  const gateway = present({ gateway: canonicalAddress(subnet.gateway_ip ?? '') });
+  return cidrs.map((cidr) => ({
+    kind: 'subnet',
+    ...namesOf(subnet),
+    network: subnet.network_id,
+    cidrs: [cidr],
+    ...gateway,
+  }));
+}
+
+/** One for each fixed IP. None for the port that stands behind a floating IP, which is listed as that. */
+export function portAddresses(port: Item<'ports'>): ObservedAddress[] {
+  const { id, network_id: network, device_owner: owner, device_id: device } = port;
+  if (owner === 'network:floatingip') return [];
+  const source = owner || device ? 'interface' : 'static';
+  const vm = owner?.startsWith('compute:') ? device : undefined;
+  const known = present({ mac: parseMac(port.mac_address ?? ''), vm, hostname: port.dns_name });
+  return port.fixed_ips.flatMap(({ ip_address, subnet_id: subnet }) => {
+    const ip = canonicalAddress(ip_address);
+    return ip ? { kind: 'address', ...namesOf(port), id: `${id}/${ip}`, ip, source, network, subnet, ...known } : [];
+  });
+}
+
+export function floatingAddresses(floating: Item<'floatingips'>): ObservedAddress[] {
+  const ip = canonicalAddress(floating.floating_ip_address);
+  return ip
+    ? [{ kind: 'address', ...namesOf(floating), ip, source: 'static', network: floating.floating_network_id }]
+    : [];
+}
+
+/** A tag of Neutron is one text. People write `key=value`; any other becomes a key without a value. */
+function namesOf({ id, name, tags = [] }: Item<'networks'>): ReturnType<typeof named> {
+  const pairs = [...tags].sort().map((tag) => {
+    const [, key = tag, value = ''] = /^([^=]+)=(.*)$/s.exec(tag) ?? [];
+    return [key, value] as const;
+  });
+  return named(id, name ?? undefined, Object.fromEntries(pairs));
+}
