@@ -1,0 +1,152 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { NEUTRON } from '../../../src/provider/neutron/type.ts';
+import type { Provider } from '../../../src/provider/provider.ts';
+import { missingChroot } from '../../support/chroot.ts';
+import { type TestContext, testContext } from '../context.ts';
+import { describeProvider } from '../provider.conformance.ts';
+import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
+import { OpenStack, PASSWORD } from './openstack.ts';
+import { type Proxy, startProxy } from './proxy.ts';
+import { seed, type Seeded } from './seed.ts';
+
+const STATUS = { throttled: 429, transient: 503, denied: 403 };
+const byAccount = (...site: Located[]) => site.sort((a, b) => (a.account < b.account ? -1 : 1));
+const tokensOf = ({ attempts }: TestContext) => attempts.filter(({ operation }) => operation === 'tokens').length;
+
+describe('Neutron and Keystone of Debian', { skip: missingChroot() }, () => {
+  let site: OpenStack;
+  let proxy: Proxy;
+  let seeded: Seeded;
+  let reader: string;
+  const as = (user: string, project: string, more = {}) =>
+    testContext({ environment: { ...site.variablesOf(user, project), OS_REGION_NAME: 'One', ...more } });
+  const networksOf = (provider: Provider, at: Located) => pagesOf(provider, 'network', at);
+
+  before(async () => {
+    site = await OpenStack.start(3);
+    proxy = await startProxy(site.neutron);
+    await site.publish(['One', 'Two'], proxy.url);
+    seeded = await seed(site);
+    await site.addUser('operator', 'admin', [site.adminProject]);
+    reader = await site.addUser('reader', 'reader', [seeded.projects.shop, seeded.projects.lab]);
+  });
+  after(async () => {
+    await site.chroot.stop();
+    proxy.close();
+  });
+
+  describeProvider('neutron', () => ({
+    type: NEUTRON,
+    settings: { projects: 'shop' },
+    environment: as('reader', 'shop').environment,
+    credentials: [PASSWORD, 'gAAAAA'],
+    expected: [seeded.shop],
+    fail(fault) {
+      proxy.refuse = () => STATUS[fault];
+      return () => (proxy.refuse = undefined);
+    },
+  }));
+
+  it('shows an administrator every project, with exactly what it has', async () => {
+    const context = as('operator', 'admin');
+    const empty = { account: `openstack:${site.adminProject}`, region: 'One', resources: [] };
+    assert.deepEqual(
+      await readSite(NEUTRON.create({}, context)),
+      byAccount(seeded.infra, seeded.shop, seeded.lab, empty),
+    );
+    assert.equal(tokensOf(context), 1);
+  });
+
+  it('shows a reader each project in which it has a role, and what others share as a sample', async () => {
+    const provider = NEUTRON.create({}, as('reader', 'shop'));
+    const accounts = await collect(provider.accounts(never()));
+    assert.deepEqual(
+      new Map(accounts.map(({ key, name }) => [key, name])),
+      new Map([
+        [seeded.infra.account, undefined],
+        [seeded.shop.account, 'shop'],
+        [seeded.lab.account, 'lab'],
+      ]),
+    );
+    for (const [at, isSample] of [
+      [seeded.lab, false],
+      [seeded.infra, true],
+    ] as const) {
+      const pages = await networksOf(provider, at);
+      assert.deepEqual(
+        resourcesOf(pages),
+        at.resources.filter(({ kind }) => kind === 'network'),
+      );
+      assert.equal(pages.at(-1)?.isSample, isSample);
+    }
+  });
+
+  it('accepts an application credential in an openrc file, which is bound to its project', async () => {
+    const { token } = await site.logIn('reader', 'lab');
+    const id = await site.create(
+      `${site.keystone}/users/${reader}`,
+      'application_credential',
+      { name: 'ippool', secret: 's3' },
+      token,
+    );
+    const openrc = (credential: string) =>
+      `export OS_AUTH_URL=${site.keystone}\nexport OS_APPLICATION_CREDENTIAL_ID=${credential}\nexport OS_APPLICATION_CREDENTIAL_SECRET=s3\n`;
+    const create = (text: string) =>
+      NEUTRON.create({ credentials: 'openrc', projects: 'lab' }, testContext({ secrets: { openrc: text } }));
+    const provider = create(openrc(id));
+    assert.deepEqual(await readSite(provider), [seeded.lab, { ...seeded.lab, region: 'Two' }]);
+    assert.deepEqual(await networksOf(provider, seeded.shop), [{ resources: [], isSample: true }]);
+    await assert.rejects(create(openrc('unknown')).validate(never()), { failure: 'denied' });
+  });
+
+  it('is denied with a wrong password, project, region, or interface', async () => {
+    for (const [settings, variables, message] of [
+      [{}, { OS_PASSWORD: 'wrong' }, /401: check/],
+      [{ projects: 'shop,admin' }, {}, /no project admin/],
+      [{ regions: 'Three' }, {}, /Three has no Neutron: use (One or Two|Two or One)/],
+      [{}, { OS_INTERFACE: 'internalURL' }, /no internal endpoint/],
+    ] as const) {
+      const provider = NEUTRON.create(settings, as('reader', 'shop', variables));
+      await assert.rejects(provider.validate(never()), { failure: 'denied', message });
+    }
+  });
+
+  it('replaces a token before it expires, whatever the time is on this machine', async () => {
+    let minutes = 0;
+    const context = { ...as('reader', 'lab'), now: () => minutes * 60_000 };
+    const provider = NEUTRON.create({}, context);
+    const counts = [];
+    for (minutes of [0, 45, 50]) {
+      await networksOf(provider, seeded.lab);
+      counts.push(tokensOf(context));
+    }
+    assert.deepEqual(counts, [1, 1, 2]);
+  });
+
+  it('replaces a token that is refused, but only once', async (t) => {
+    t.after(() => (proxy.refuse = undefined));
+    const context = as('reader', 'lab');
+    const provider = NEUTRON.create({}, context);
+    const refusals = [401];
+    proxy.refuse = () => refusals.pop();
+    assert.equal(resourcesOf(await networksOf(provider, seeded.lab)).length, 1);
+    assert.equal(tokensOf(context), 2);
+    proxy.refuse = () => 401;
+    await assert.rejects(networksOf(provider, seeded.lab), { failure: 'denied' });
+    assert.equal(tokensOf(context), 3);
+  });
+
+  it('reports a checkpoint as gone if its network has been deleted', async () => {
+    const id = await site.create(site.neutron, 'network', { project_id: seeded.projects.lab });
+    await site.send('DELETE', `${site.neutron}/networks/${id}`);
+    const provider = NEUTRON.create({}, as('reader', 'lab'));
+    await assert.rejects(pagesOf(provider, 'network', seeded.lab, `networks:${id}`), { failure: 'gone' });
+  });
+
+  it('does not take an empty response for an empty list', async (t) => {
+    t.after(() => (proxy.refuse = undefined));
+    proxy.refuse = () => 200;
+    await assert.rejects(networksOf(NEUTRON.create({}, as('reader', 'lab')), seeded.lab), { failure: 'denied' });
+  });
+});
