@@ -20,3 +20,10 @@ function assign(variables: Readonly<Record<string, string | undefined>>): void {
 export function without(prefix: RegExp): Record<string, undefined> {
   return Object.fromEntries(Object.keys(process.env).flatMap((name) => (prefix.test(name) ? [[name, undefined]] : [])));
 }
+
+/** The variables that have a value, for another process. */
+export function defined(variables: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(variables).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  );
+}
