@@ -1,4 +1,4 @@
-import { type Failure, ProviderError } from './error.ts';
+import { type Failure, isTemporary, ProviderError } from './error.ts';
 
 export interface CallLimits {
   /** Requests that are under way at the same time. One that waits for its next attempt does not count. */
@@ -115,10 +115,6 @@ export class Calls {
       admit();
     } else this.#running--;
   }
-}
-
-function isTemporary(error: unknown): error is ProviderError {
-  return error instanceof ProviderError && (error.failure === 'throttled' || error.failure === 'transient');
 }
 
 /** Resolves after so many milliseconds, or as soon as the signal is aborted. */

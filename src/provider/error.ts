@@ -18,6 +18,11 @@ export class ProviderError extends Error {
   }
 }
 
+/** Whether a later attempt may succeed. */
+export function isTemporary(error: unknown): error is ProviderError & { readonly failure: 'throttled' | 'transient' } {
+  return error instanceof ProviderError && (error.failure === 'throttled' || error.failure === 'transient');
+}
+
 /** What a status of HTTP means, unless the provider's body says more. RFC 9110 section 15, RFC 6585 section 4. */
 export function failureOfStatus(status: number): Failure {
   if (status === 429) return 'throttled';

@@ -1,12 +1,14 @@
 import type { ListingId, SyncProblem } from '../../drift/observed/events.ts';
 import { listingKey } from '../../drift/observed/key.ts';
 import { Reading } from '../../drift/observed/reading.ts';
+import type { Source } from '../../drift/observed/source.ts';
 import { PoolError } from '../../errors.ts';
-import { ProviderError } from '../../provider/error.ts';
+import { isTemporary, ProviderError } from '../../provider/error.ts';
 import { kindsOf, listPages } from '../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../provider/provider.ts';
 import type { Connections } from './connections.ts';
 import type { GiveWay } from './give-way.ts';
+import { Outages } from './outages.ts';
 import { PROGRESS_MS, type Recorder } from './recorder.ts';
 
 export interface SyncRunOptions {
@@ -18,8 +20,6 @@ export interface SyncRunOptions {
 
 /** Listings that are read at the same time. */
 const WORKERS = 8;
-/** After so many listings in a row that failed for a passing reason, the provider is away, and the rest is not tried. */
-const MOST_FAILURES = 16;
 /** Resources that are compared in one turn of the event loop. */
 const SLICE = 200;
 
@@ -33,7 +33,6 @@ export class SyncRun {
   readonly #controller = new AbortController();
   /** Those that are under way. */
   readonly #readings = new Set<Reading>();
-  #failures = 0;
 
   constructor(options: SyncRunOptions, recorder: Recorder) {
     this.#options = options;
@@ -83,12 +82,10 @@ export class SyncRun {
     );
     await recorder.begin(accounts, listings);
     const open = listings.filter((each) => source.listings.get(listingKey(each))?.completed?.sync !== sync.sync);
-    // What was throttled or cut off gets a second chance when the rest is done and the provider has calmed down.
-    const failed = await this.#readEach(
-      provider,
-      mapped(open, (listing) => new Reading(source, listing)),
-    );
-    for (const { reading, error } of await this.#readEach(provider, failed.map((each) => each.reading).values())) {
+    const failed = await this.#readEach(provider, readingsOf(source, open));
+    // A second chance, now that the provider may have calmed down. In reverse, so that what was not tried comes first.
+    const again = failed.map(({ reading }) => reading).reverse();
+    for (const { reading, error } of await this.#readEach(provider, again.values())) {
       this.#abandon(reading, problemOf(error));
     }
     const present = new Set(listings.map(listingKey));
@@ -102,17 +99,15 @@ export class SyncRun {
   /** @returns those that failed for a passing reason */
   async #readEach(provider: Provider, readings: IterableIterator<Reading>) {
     const failed: { reading: Reading; error: ProviderError }[] = [];
+    const outages = new Outages();
     const work = async () => {
       // Not `for of`, which would end the iterator of all workers with the first that fails.
       for (let next = readings.next(); !next.done; next = readings.next()) {
         const reading = next.value;
         this.#readings.add(reading);
-        const error = await this.#read(provider, reading);
-        if (error?.failure === 'throttled' || error?.failure === 'transient') {
-          if (++this.#failures >= MOST_FAILURES) throw error;
-          failed.push({ reading, error });
-        } else {
-          this.#failures = 0;
+        const error = outages.find(reading.listing) ?? (await this.#read(provider, reading, outages));
+        if (isTemporary(error)) failed.push({ reading, error });
+        else {
           this.#readings.delete(reading);
           if (error) this.#abandon(reading, problemOf(error));
         }
@@ -129,16 +124,18 @@ export class SyncRun {
   }
 
   /** @returns why the listing has not ended */
-  async #read(provider: Provider, reading: Reading): Promise<ProviderError | undefined> {
+  async #read(provider: Provider, reading: Reading, outages: Outages): Promise<ProviderError | undefined> {
     const isContinued = reading.checkpoint !== undefined;
     let isSample: boolean;
     try {
       isSample = await this.#readPages(provider, reading);
+      outages.responded(reading.listing);
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
+      if (isTemporary(error)) outages.failed(reading.listing, error);
       if (error.failure !== 'gone' || !isContinued) return error;
       reading.checkpoint = undefined; // it has expired
-      return this.#read(provider, reading);
+      return this.#read(provider, reading, outages);
     }
     if (isSample) {
       this.#recorder.add(reading.abandon(this.#options.now()));
@@ -184,8 +181,9 @@ export class SyncRun {
   }
 }
 
-function* mapped<T, U>(items: readonly T[], map: (item: T) => U): Generator<U> {
-  for (const item of items) yield map(item);
+/** One by one, so that only those take RAM that are under way. */
+function* readingsOf(source: Source, listings: readonly ListingId[]): Generator<Reading> {
+  for (const listing of listings) yield new Reading(source, listing);
 }
 
 function isOfStore(error: unknown): boolean {

@@ -98,12 +98,27 @@ describe('a sync', () => {
     assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
   });
 
-  it('gives up on a provider that is away', async () => {
-    const { sync, fake } = await startLab();
-    fake.accounts = Array.from({ length: 100 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
-    fake.faults.intercept = ({ account }) => (account ? 'transient' : undefined);
-    assert.equal((await sync()).status, 'failed');
-    assert.ok(fake.requests < 100, String(fake.requests));
+  for (const away of ['aws:0', 'region-0']) {
+    it(`soon gives up on ${away} if that is away, and reads the rest`, async () => {
+      const { sync, fake } = await startLab({ capabilities: ['subnets'] });
+      const names = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`);
+      const [accounts, regions] = away === 'aws:0' ? [2, 100] : [100, 2];
+      fake.accounts = names('aws:', accounts).map((key) => ({ key, regions: names('region-', regions) }));
+      const tried = new Set<string>();
+      fake.faults.intercept = ({ account, region }) =>
+        account === away || region === away ? (tried.add(`${account} ${region}`), 'transient') : undefined;
+      const { status, counts } = await sync();
+      assert.deepEqual([status, counts.listed], ['partial', 100]);
+      assert.ok(tried.size < 50, String(tried.size));
+    });
+  }
+
+  it('takes scattered failures for no outage', async () => {
+    const { sync, fake } = await startLab({ capabilities: ['subnets'] });
+    fake.accounts = Array.from({ length: 800 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
+    fake.faults.intercept = ({ account }) => (account?.endsWith('7') ? 'transient' : undefined);
+    const { counts, problems } = await sync();
+    assert.deepEqual([counts.listed, problems?.length], [720, 20]);
   });
 
   it('shows no message that nobody has classified', async () => {
@@ -156,7 +171,10 @@ describe('a sync whose process is killed', () => {
     const before = lab.store.commits.length;
     lab.fake.put(AMS, subnet(3, { name: 'web' }), subnet(6), subnet(7));
     lab.fake.remove(AMS, 'subnet', 's2');
-    lab.fake.faults.intercept = () => void lab.pass(PROGRESS_MS);
+    lab.fake.faults.intercept = () => {
+      lab.pass(PROGRESS_MS);
+      return undefined;
+    };
     const { counts } = await lab.sync();
     const requests: string[] = [];
     lab.fake.faults.intercept = ({ operation, account, after }) =>
