@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { MAIN, startServer } from '../support/server.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -77,6 +78,22 @@ describe('--otlp', () => {
         start !== undefined && end !== undefined && start >= began - 1000 && end >= start && end <= Date.now() + 1000,
       );
     }
+  });
+
+  it('sends a span for each call of a provider', async (context) => {
+    const collector = await startCollector();
+    context.after(() => collector.close());
+    const server = await startServer({ args: ['--memory', '--otlp', collector.url] });
+    const { providers } = new Client({ server: server.url });
+    await providers.set({ name: 'lab', type: 'fake', interval_seconds: 0 });
+    await providers.test('lab');
+    await server.stop();
+    const scopes = collector.received.flatMap(({ resourceSpans }) => resourceSpans.flatMap((each) => each.scopeSpans));
+    const calls = scopes.flatMap(({ spans }) => spans).filter(({ kind }) => kind === 3);
+    assert.deepEqual(
+      calls.map(({ name, attributes }) => [name, attributes[0]]),
+      [['GetCaller', { key: 'ippool.provider', value: { stringValue: 'lab' } }]],
+    );
   });
 
   it('names the package that is missing', async () => {
