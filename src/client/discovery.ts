@@ -37,7 +37,7 @@ export class DiscoveryClient {
   page(
     query: ResourceFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
   ): Promise<Page<DiscoveredResource>> {
-    return this.#transport.page(RESOURCES, { ...query });
+    return this.#transport.page(RESOURCES, { ...query }) as Promise<Page<DiscoveredResource>>;
   }
 
   get(key: string): Promise<DiscoveredResource> {

@@ -29,7 +29,8 @@ describe('calls of a provider', () => {
       Promise.reject(new ProviderError('throttled', 'no', retryAfter[times.push(now) - 1])),
     );
     const refused = assert.rejects(call, { failure: 'throttled' });
-    for (await turn(); now < 1000; await turn()) {
+    while (now < 1000) {
+      await turn();
       now += 50;
       t.mock.timers.tick(50);
     }

@@ -19,7 +19,7 @@ export interface SeededSite extends TestContextOptions {
   /** Text that no error, checkpoint, or resource may contain, besides the contents of `secrets`. */
   readonly credentials?: readonly string[];
   /** Makes every request fail in this way, until the function that it returns is called. Not called for a gap. */
-  fail?(fault: Fault): Undo | Promise<Undo>;
+  readonly fail?: (fault: Fault) => Undo | Promise<Undo>;
   close?(): unknown;
 }
 

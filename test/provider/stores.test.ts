@@ -37,12 +37,13 @@ async function succeed(...words: string[]): Promise<void> {
 
 /** Repeats a call until it has a result, also while a cluster is too busy for it. */
 async function eventually<T>(call: () => Promise<T | undefined>): Promise<T> {
-  for (; ; await sleep(20)) {
+  for (;;) {
     const result = await call().catch((error: unknown) => {
       if (error instanceof ApiError && error.status === 503) return undefined;
       throw error;
     });
     if (result !== undefined) return result;
+    await sleep(20);
   }
 }
 

@@ -12,8 +12,8 @@ export function observationKey(
   kind: ResourceKind,
   id: string,
 ): string {
-  const text = [provider, account, region, kind, id].join('\0');
-  return ['res-', digestOf(text)].join('');
+  // Joined, because that makes one flat text: `+` would keep its parts in RAM, too.
+  return ['res-', digestOf([provider, account, region, kind, id].join('\0'))].join('');
 }
 
 /** Identifies a listing among those of its provider. Keys sort by account, region, and kind. */

@@ -37,6 +37,7 @@ export interface Discovered extends Observation {
   readonly last_seen: number;
 }
 
+const PLACE = ['account', 'region', 'kind'] as const;
 /** Resources that are looked at, or compared, in one turn of the event loop. */
 const SLICE = 500;
 /** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
@@ -118,20 +119,12 @@ export class Discovery {
   }
 
   async *#slices(filter: ResourceFilter, after: string): AsyncGenerator<Discovered[]> {
-    const { provider, account, region, kind } = filter;
     const matches = matcherOf(filter);
     let visited = 0;
     for (const { spec, listings } of inOrder(this.#options.observed.sources)) {
-      if ((provider ?? spec.provider) !== spec.provider) continue;
+      if (filter.provider !== undefined && filter.provider !== spec.provider) continue;
       for (const listing of inOrder(listings)) {
-        if (
-          listingKey({
-            account: account ?? listing.account,
-            region: region ?? listing.region,
-            kind: kind ?? listing.kind,
-          }) !== listingKey(listing)
-        )
-          continue;
+        if (PLACE.some((name) => filter[name] !== undefined && filter[name] !== listing[name])) continue;
         const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
         if (prefix < after && !after.startsWith(prefix)) continue;
         const all = inOrder(listing.sightings);

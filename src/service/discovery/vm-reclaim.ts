@@ -1,7 +1,7 @@
 import type { ListingId, SyncEvent } from '../../drift/observed/events.ts';
 import { listingKey } from '../../drift/observed/key.ts';
 import type { Observed } from '../../drift/observed/observed.ts';
-import type { Source } from '../../drift/observed/source.ts';
+import type { KnownListing, Source } from '../../drift/observed/source.ts';
 import { PoolError } from '../../errors.ts';
 import type { Reclaim } from '../reclaim.ts';
 
@@ -33,10 +33,8 @@ export class VmReclaim {
   async run(source: Source, sync: SyncEvent, listings: readonly ListingId[]): Promise<Reclaimed> {
     const { reclaim: rule, provider } = source.spec;
     if (!rule || sync.accounts !== undefined) return {};
-    const inUse = [...source.listings.values()].filter(({ sightings }) => {
-      return [...sightings.values()].some(({ stale_since }) => stale_since === undefined);
-    });
-    const needed = [...listings, ...inUse].filter(({ kind }) => kind === 'vm');
+    const known = [...source.listings.values()].filter((listing) => vmsIn(listing).length > 0);
+    const needed = [...listings.filter(({ kind }) => kind === 'vm'), ...known];
     const isComplete = (listing: ListingId) => source.listings.get(listingKey(listing))?.completed?.sync === sync.sync;
     if (needed.length === 0 || !needed.every(isComplete)) return {};
     try {
@@ -63,9 +61,12 @@ export class VmReclaim {
   }
 }
 
-/** The ids and the names of the VMs that a provider has. */
 function vmsOf({ listings }: Source): string[] {
-  return [...listings.values()]
-    .flatMap(({ kind, sightings }) => (kind === 'vm' ? [...sightings.values()] : []))
-    .flatMap(({ stale_since, resource: { id, name = id } }) => (stale_since === undefined ? [id, name] : []));
+  return [...listings.values()].flatMap(vmsIn);
+}
+
+/** The ids and the names of the VMs that a listing has. */
+function vmsIn({ kind, sightings }: KnownListing): string[] {
+  const all = kind === 'vm' ? [...sightings.values()] : [];
+  return all.flatMap(({ stale_since, resource: { id, name = id } }) => (stale_since === undefined ? [id, name] : []));
 }
