@@ -60,7 +60,9 @@ export class Chroot {
     });
     await once(init.stdout, 'readable');
     if (init.stdout.read() === null) throw new Error(`The chroot in ${root} did not start`);
-    init.stdout.resume();
+    // A test that fails before it can stop the chroot still ends.
+    init.stdout.destroy();
+    init.unref();
     return new Chroot(folder, init, root);
   }
 
@@ -108,6 +110,7 @@ export class Chroot {
   }
 
   async stop(): Promise<void> {
+    this.#init.ref();
     const closed = once(this.#init, 'close');
     this.#init.stdin?.end();
     await closed;

@@ -65,7 +65,7 @@ export class Neutron {
     const link = withShape(Links, body[`${collection}_links`] ?? [], 'Neutron').find(({ rel }) => rel === 'next');
     // The link itself is not followed: behind a proxy, it often names another host or scheme.
     const next = link && new URLSearchParams(link.href.split('?')[1]).get('marker');
-    return { items: withShape(Type.Array(schema), body[collection], 'Neutron') as Item<C>[], next: next ?? undefined };
+    return { items: withShape(Type.Array(schema), body[collection], 'Neutron'), next: next ?? undefined };
   }
 
   /** The items of all pages. */

@@ -4,6 +4,12 @@ import { freePorts } from '../../support/etcd.ts';
 
 export const PASSWORD = 'a "pass" $word';
 
+interface OpenStackOptions {
+  /** The most items of a page of Neutron. */
+  readonly pageSize: number;
+  readonly hasRouters: boolean;
+}
+
 const KEYSTONE_CONF = `[database]
 connection = sqlite:////var/lib/keystone.db
 [identity]
@@ -12,9 +18,9 @@ password_hash_rounds = 4
 backend = dogpile.cache.memory
 `;
 
-const neutronConf = (port: number, keystone: string, pageSize: number) => `[DEFAULT]
+const neutronConf = (port: number, keystone: string, { pageSize, hasRouters }: OpenStackOptions) => `[DEFAULT]
 core_plugin = ml2
-service_plugins = router
+service_plugins = ${hasRouters ? 'router' : ''}
 bind_host = 127.0.0.1
 bind_port = ${port}
 transport_url = fake://
@@ -73,25 +79,19 @@ export class OpenStack {
     this.neutron = `http://127.0.0.1:${neutron}/v2.0`;
   }
 
-  /** @param pageSize the most items of a page of Neutron */
-  static async start(pageSize: number): Promise<OpenStack> {
+  static async start(options: OpenStackOptions): Promise<OpenStack> {
     const packages = ['python3-neutron', 'neutron-common', 'python3-keystone', 'keystone'];
     const chroot = await Chroot.start({ packages, network: 'host' });
     const [keystone = 0, neutron = 0] = await freePorts(2);
     const site = new OpenStack(chroot, keystone, neutron);
-    try {
-      await site.#start(keystone, neutron, pageSize);
-      return site;
-    } catch (error) {
-      await chroot.stop();
-      throw error;
-    }
+    await site.#start(keystone, neutron, options);
+    return site;
   }
 
-  async #start(keystone: number, neutron: number, pageSize: number): Promise<void> {
+  async #start(keystone: number, neutron: number, options: OpenStackOptions): Promise<void> {
     const { chroot } = this;
     chroot.write('etc/keystone/keystone.conf', KEYSTONE_CONF);
-    chroot.write('etc/neutron/neutron.conf', neutronConf(neutron, this.keystone, pageSize));
+    chroot.write('etc/neutron/neutron.conf', neutronConf(neutron, this.keystone, options));
     chroot.write('etc/neutron/plugins/ml2/ml2_conf.ini', '');
     chroot.write('serve.py', NEUTRON_PY);
     // Otherwise, a connection that reads locks out one that writes.

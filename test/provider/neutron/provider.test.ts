@@ -24,7 +24,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot() }, () => {
   const networksOf = (provider: Provider, at: Located) => pagesOf(provider, 'network', at);
 
   before(async () => {
-    site = await OpenStack.start(3);
+    site = await OpenStack.start({ pageSize: 3, hasRouters: true });
     proxy = await startProxy(site.neutron);
     await site.publish(['One', 'Two'], proxy.url);
     seeded = await seed(site);

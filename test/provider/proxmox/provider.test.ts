@@ -107,8 +107,10 @@ describe('Proxmox VE, against a fake', () => {
 
   it('has a partial list if a guest migrates while it is read, and reads the others of its node', async () => {
     fake.guests.set(103, { type: 'lxc', node: 'pve2', config: { net0: 'ip=10.1.0.7/24' } });
-    fake.intercept = (path) =>
-      void (path.includes('/101/') && fake.guests.set(101, { type: 'lxc', node: 'pve1', config: {} }));
+    fake.intercept = (path) => {
+      if (path.includes('/101/')) fake.guests.set(101, { type: 'lxc', node: 'pve1', config: {} });
+      return undefined;
+    };
     assert.deepEqual(await list('address'), [...OF_WEB, '103/net0/10.1.0.7', 'partial']);
   });
 
