@@ -29,7 +29,8 @@ export interface ChangeableSite extends Reach {
 /** The changes that a site cannot make or report, each with the reason. */
 export type ScenarioGaps = Partial<Record<'rename' | 'resize' | 'mac', string>>;
 
-function subnetOf(number: number, more: Partial<SiteSubnet> = {}): SiteSubnet {
+/** Every tenth has an interface. */
+export function subnetOf(number: number, more: Partial<SiteSubnet> = {}): SiteSubnet {
   const addresses = number % 10 === 0 ? [interfaceOf(number, 10)] : [];
   return {
     number,

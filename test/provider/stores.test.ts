@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError, Client, type DiscoveredResource, type Sync } from '../../src/client/client.ts';
+import { Client, type DiscoveredResource, type Sync } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
+import { eventually } from './eventually.ts';
 
 // Real servers are killed during a sync. Throttling makes it last some seconds; the tests hold wherever the kill lands.
 
@@ -33,18 +33,6 @@ function tools(t: TestContext) {
 async function succeed(...words: string[]): Promise<void> {
   const { code, stdout, stderr } = await runCli(words);
   assert.equal(code, 0, stdout + stderr);
-}
-
-/** Repeats a call until it has a result, also while a cluster is too busy for it. */
-async function eventually<T>(call: () => Promise<T | undefined>): Promise<T> {
-  for (;;) {
-    const result = await call().catch((error: unknown) => {
-      if (error instanceof ApiError && error.status === 503) return undefined;
-      throw error;
-    });
-    if (result !== undefined) return result;
-    await sleep(20);
-  }
 }
 
 const untilSync = ({ providers }: Client, isReached: (sync: Sync) => boolean) =>
