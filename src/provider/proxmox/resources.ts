@@ -8,9 +8,9 @@ export function toNetwork({ vnet, alias }: Vnet): ObservedNetwork {
   return { kind: 'network', id: vnet, name: alias || vnet, cidrs: [] };
 }
 
-/** None if its prefix is malformed. */
-export function toSubnets({ vnet }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
-  const known = present({ gateway: canonicalAddress(gateway), zone });
+/** It has the name of its vnet. None if its prefix is malformed. */
+export function toSubnets({ vnet, alias }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
+  const known = present({ name: alias || vnet, gateway: canonicalAddress(gateway), zone });
   return canonicalCidrs([cidr]).map((each) => ({ kind: 'subnet', id: subnet, network: vnet, cidrs: [each], ...known }));
 }
 

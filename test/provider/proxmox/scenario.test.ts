@@ -8,8 +8,8 @@ describeScenario(
     const fake = await FakeProxmox.start();
     const changes = rewriting((subnets) => {
       fake.vnets.clear();
-      for (const { number, cidr, gateway, addresses } of subnets) {
-        fake.vnets.set(`vnet${number}`, { zone: 'z1', subnets: [{ cidr, gateway }] });
+      for (const { number, name, cidr, gateway, addresses } of subnets) {
+        fake.vnets.set(`vnet${number}`, { zone: 'z1', alias: name, subnets: [{ cidr, gateway }] });
         for (const { ip, mac } of addresses) {
           const config = { net0: `virtio=${mac},bridge=vnet${number}`, ipconfig0: `ip=${ip}/25` };
           fake.guests.set(100 + number, { type: 'qemu', node: 'pve1', config });
@@ -18,5 +18,5 @@ describeScenario(
     });
     return { type: PROXMOX, settings: fake.settings, secrets: fake.secrets, ...changes, close: () => fake.close() };
   },
-  { rename: 'a subnet of Proxmox has no name', resize: 'its CIDR is a part of its id' },
+  { resize: 'its CIDR is a part of its id' },
 );
