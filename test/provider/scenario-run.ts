@@ -51,7 +51,7 @@ export class ScenarioRun {
     this.#running.pass(60_000);
     if (this.mishap === 'cut off') {
       const before = await this.drift();
-      this.#cutAt = this.#calls + 4;
+      this.#cutAt = this.#calls + 3;
       assert.notEqual(await this.#sync(), 'succeeded');
       this.#cutAt = Infinity;
       const known = new Set(before.map(({ id }) => id));

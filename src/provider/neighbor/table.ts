@@ -17,6 +17,7 @@ export const Links = Type.Array(
     addr_info: Type.Array(
       Type.Object({
         local: Text,
+        address: Text,
         prefixlen: Type.Optional(Type.Number()),
         scope: Text,
         temporary: Type.Optional(Type.Boolean()),
@@ -44,11 +45,11 @@ const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PR
 const MAX_AGE_SECONDS = 3600;
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
-/** The prefixes of an interface, without those of a single address. */
+/** The prefixes of an interface, without those of a single address. Where it has a peer, the prefix is that of the peer. */
 export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
   const cidrs = addr_info
     .filter(({ scope, local = '', prefixlen }) => scope === 'global' && prefixlen !== (local.includes(':') ? 128 : 32))
-    .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
+    .map(({ local, address = local, prefixlen }) => `${address}/${prefixlen}`);
   return canonicalCidrs(cidrs).map((cidr) => ({
     kind: 'subnet',
     id: `${ifname}/${cidr}`,
@@ -69,7 +70,7 @@ export function addressesOf({ ifname, address, addr_info }: Link, neighbors: rea
   const own = addr_info.filter(({ scope, temporary }) => scope === 'global' && temporary !== true);
   const others = neighbors.filter((each) => each.dev === ifname && hasResponded(each));
   return [
-    ...own.flatMap(({ local }) => toAddress('interface', local, address)),
+    ...[...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', local, address)),
     ...others.flatMap(({ dst, lladdr }) => toAddress('neighbor', dst, lladdr)),
   ];
 }
