@@ -146,6 +146,21 @@ describe('libvirt, with a real libvirtd', { skip: missingChroot() }, () => {
     assert.deepEqual(await pagesOf(provider, 'address', AT), [{ resources: [], isPartial: true }]);
   });
 
+  it('lets SSH ask nothing, and is denied by a host that it does not know', async () => {
+    // A fake of ssh, which libvirt calls.
+    libvirtd.chroot.write(
+      'ssh',
+      '#!/bin/sh\necho "$@" > /tmp/ssh.args; echo Host key verification failed. >&2; exit 255',
+    );
+    await libvirtd.chroot.run('install ssh /run/bin');
+    const provider = LIBVIRT.create({ uri: 'qemu+ssh://reader@127.0.0.1:2222/system' }, context());
+    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /Host key/ });
+    assert.match(
+      await libvirtd.chroot.run('cat ssh.args'),
+      /^-p 2222 -l reader .*BatchMode=yes.* -- 127\.0\.0\.1 .*-r /,
+    );
+  });
+
   it('is denied without a client certificate for TLS', async () => {
     const provider = LIBVIRT.create({ uri: 'qemu+tls://127.0.0.1/system' }, context());
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /cacert\.pem/ });
