@@ -6,6 +6,6 @@ const form: ShortForm = { database: 'etcd', skip: missingTools(TOOLS) || missing
 shortForm(form);
 flawedForms(form, {
   'no-claims': ['none', /^duplicate: [1-9]/m],
-  'no-fence': ['late', /undead: [1-9]/],
+  'no-fence': ['late', /the late attempt took effect/],
   'no-write': ['none', /lost: [1-9]/],
 });

@@ -14,6 +14,6 @@ const form: ShortForm = {
 shortForm(form);
 flawedForms(form, {
   'no-claims': ['none', /disagree on whether a change/], // the database judges the claims, too
-  'no-fence': ['late', /undead: [1-9]/],
+  'no-fence': ['late', /the late attempt took effect/],
   'no-write': ['none', /lost: [1-9]/],
 });

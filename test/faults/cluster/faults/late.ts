@@ -56,9 +56,10 @@ async function arrivesLate({ nodes, delays }: Cluster, caller: Caller, owner: st
   const released = await caller.release(node, owner);
   const late = holding?.flush() ?? '';
   await sleep(ARRIVAL_MS);
-  await caller.lookup(node, owner);
-  await caller.lookup(other, owner);
+  const found = [await caller.lookup(node, owner), await caller.lookup(other, owner)].find((each) => each.ip);
+  if (outcome !== 'done' || released.outcome !== 'done') return 0;
+  // The checker cannot tell if the caller has retried: it allows a request without a response to take effect at any time.
+  if (found) throw new Error(`the late attempt took effect: ${owner} has ${found.ip} after its release`);
   // Of two attempts with the same address the claims of the late one would not hold either.
-  const isTelling = outcome === 'done' && released.outcome === 'done' && !late.includes(`"ip":"${ip}"`);
-  return isTelling ? late.length : 0;
+  return late.includes(`"vm_id":"${owner}"`) && !late.includes(`"ip":"${ip}"`) ? late.length : 0;
 }
