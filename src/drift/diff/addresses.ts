@@ -130,40 +130,35 @@ export class AddressDiff {
 
   /** Time is that of the listings: a provider that cannot be reached makes nothing unseen. */
   *#findUnseen(): Steps {
-    const { observed, desired, records } = this.#input;
+    const { desired, records } = this.#input;
     let vms: Set<string> | undefined;
-    for (const [id, links] of records.links) {
+    for (const block of records.links.size === 0 ? [] : desired.networks()) {
       yield;
-      for (const link of links) {
-        const listedAt =
-          link.resource_kind === 'subnet' ? observed.listedAt(link.provider, link, 'address') : undefined;
-        const block = listedAt === undefined ? undefined : desired.find(id);
-        if (listedAt === undefined || !block) continue;
-        const subject = observed.find(link.observation) ?? link;
-        const latest = listedAt - (findEffect(records.rules, 'unseen_days', subject, 'unseen') ?? UNSEEN_DAYS) * DAY_MS;
-        for (const allocation of link.at <= latest ? desired.allocations(block) : []) {
-          const since = Math.max(
-            link.at,
-            allocation.allocated_at,
-            this.#uses.get(id)?.get(allocation.ip)?.unseenSince ?? 0,
-          );
-          const isUnseen = since <= latest && !hasVm((vms ??= yield* this.#findVms()), allocation);
-          yield isUnseen
-            ? {
-                kind: 'unseen',
-                vrf: block.vrf,
-                subject: allocation.ip,
-                remedies: ['release'],
-                block,
-                allocation,
-                link,
-                since,
-              }
-            : undefined;
-        }
-        break;
+      const watch = block.count === 0 ? undefined : this.#findWatch(block);
+      if (!watch || watch.link.at > watch.latest) continue;
+      const { link, latest } = watch;
+      const uses = this.#uses.get(block.id);
+      for (const allocation of desired.allocations(block)) {
+        const { ip: subject, allocated_at } = allocation;
+        const since = Math.max(link.at, allocated_at, uses?.get(subject)?.unseenSince ?? 0);
+        const isUnseen = since <= latest && !hasVm((vms ??= yield* this.#findVms()), allocation);
+        yield isUnseen
+          ? { kind: 'unseen', vrf: block.vrf, subject, remedies: ['release'], block, allocation, link, since }
+          : undefined;
       }
     }
+  }
+
+  /** The first link of a network whose addresses are listed completely, and the time by which an address must have been seen. */
+  #findWatch({ id }: DesiredBlock): { readonly link: Link; readonly latest: number } | undefined {
+    const { observed, records } = this.#input;
+    for (const link of records.links.get(id) ?? []) {
+      const listedAt = observed.listedAt(link.provider, link, 'address');
+      if (listedAt === undefined) continue;
+      const days = findEffect(records.rules, 'unseen_days', observed.find(link.observation) ?? link, 'unseen');
+      return { link, latest: listedAt - (days ?? UNSEEN_DAYS) * DAY_MS };
+    }
+    return undefined;
   }
 
   /** The ids and names of the VMs that exist, in lower case. */

@@ -38,7 +38,8 @@ export interface DesiredAllocation {
 /** The plan, as far as it is compared with the real network. It may change between two calls. */
 export interface DesiredState {
   find(id: string): DesiredBlock | undefined;
-  networks(): Iterable<DesiredBlock>;
+  /** Each with the number of its allocations. */
+  networks(): Iterable<DesiredBlock & { readonly count: number }>;
   /** The block of a kind with exactly this CIDR. */
   findExact(kind: DesiredBlock['kind'], cidr: Cidr, vrf: string): DesiredBlock | undefined;
   /** A block that leaves no room for a new one of a kind, given that none has exactly this CIDR. */

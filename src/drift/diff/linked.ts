@@ -31,6 +31,7 @@ export function pairCidrs({ desired, records }: DiffInput, key: string, cidrs: r
     const block = desired.find(link.block);
     if (block) rest.push({ link, block });
   }
+  if (cidrs.length === 1 && rest.length === 1 && rest[0]?.block.cidrText === cidrs[0]) return rest; // nearly always
   for (const fits of FITS) {
     if (rest.length === 0) break;
     cidrs.forEach((text, index) => {
@@ -50,11 +51,11 @@ export function compareLinked(
 ): Difference[] {
   const { block, link } = linked;
   const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
-  if (isDescribedBy(input, link)) {
-    if (isElsewhere(block, observation)) kinds.push('moved');
-    if (hasOtherName(block, observation, subject)) kinds.push('name_mismatch');
-    if (hasOtherLabels(linked, observation)) kinds.push('tag_mismatch');
-  }
+  const details: Difference['kind'][] = [];
+  if (isElsewhere(block, observation)) details.push('moved');
+  if (hasOtherName(block, observation, subject)) details.push('name_mismatch');
+  if (hasOtherLabels(linked, observation)) details.push('tag_mismatch');
+  if (details.length > 0 && isDescribedBy(input, link)) kinds.push(...details);
   return kinds.map((kind) => {
     const remedies = kind === 'cidr_mismatch' ? (['correct', 'unlink'] as const) : CORRECT;
     return { kind, vrf: block.vrf, subject, remedies, observation, block, link };
