@@ -19,9 +19,10 @@ const LONGEST_WAIT_MS = 300_000;
  */
 export class DriftAnnouncer {
   readonly #options: DriftOptions;
-  /** Versions of the observed state: at the last call, and at the last round. 0: nothing was ever observed. */
+  /** Versions of the observed state: at the last call, at the last diff, and at the last announcement. 0: nothing was ever observed. */
   #seen = 0;
-  #handled = 0;
+  #compared = 0;
+  #announced = 0;
   #deadline: number | undefined;
   #running: Promise<void> | undefined;
   #isClosed = false;
@@ -51,13 +52,15 @@ export class DriftAnnouncer {
     const { version } = observed;
     const isSettled = version === this.#seen;
     this.#seen = version;
-    if (version === this.#handled) return;
+    if (version === (isTurn() ? this.#announced : this.#compared)) return;
     this.#deadline ??= transactions.now() + LONGEST_WAIT_MS;
     if (!isSettled && transactions.now() < this.#deadline) return;
     const { drifts } = await reports.inBackground();
-    if (isTurn()) await this.#announce(drifts);
-    this.#handled = version;
+    this.#compared = version;
     this.#deadline = undefined;
+    if (!isTurn()) return;
+    await this.#announce(drifts);
+    this.#announced = version;
   }
 
   async #announce(drifts: readonly Drift[]): Promise<void> {

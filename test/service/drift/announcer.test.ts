@@ -47,6 +47,13 @@ describe('the announcement of drift', () => {
     assert.deepEqual(await site.announced(), []);
   });
 
+  it('is made up for by a node whose turn comes after the sync', async () => {
+    const site = await start();
+    await site.see([subnet('a', '10.0.1.0/24')]);
+    for (const isTurn of [false, false, true]) await site.look(isTurn);
+    assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
+  });
+
   it('does not wait for ever while syncs follow each other', async () => {
     const site = await start();
     for (let minutes = 0; minutes <= 5; minutes++) {
