@@ -1,39 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
-import { Client, type DiscoveredResource, type Sync } from '../../src/client/client.ts';
+import { describe, it } from 'node:test';
+import type { Client, DiscoveredResource, Sync } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
 import { eventually } from './eventually.ts';
+import { succeed, tools } from './servers.ts';
 
 // Real servers are killed during a sync. Throttling makes it last some seconds; the tests hold wherever the kill lands.
 
 const settings = { accounts: '10', regions: '10', subnets: '10', page_size: '4', throttle_every: '5' };
 const COUNTS = { listings: 200, listed: 200, created: 1100, updated: 0, stale: 0, reclaimed: 0 };
-
-function tools(t: TestContext) {
-  const folder = mkdtempSync(join(tmpdir(), 'ippool-discovery-'));
-  const kills: (() => Promise<unknown>)[] = [];
-  t.after(async () => {
-    await Promise.all(kills.map((kill) => kill()));
-    rmSync(folder, { recursive: true });
-  });
-  const start = async (...args: string[]) => {
-    const server = await startServer({ args });
-    const kill = () => server.kill('SIGKILL');
-    kills.push(kill);
-    return { ...server, kill, client: new Client({ server: server.url }) };
-  };
-  return { folder, start };
-}
-
-async function succeed(...words: string[]): Promise<void> {
-  const { code, stdout, stderr } = await runCli(words);
-  assert.equal(code, 0, stdout + stderr);
-}
 
 const untilSync = ({ providers }: Client, isReached: (sync: Sync) => boolean) =>
   eventually(async () => (await providers.syncs('lab')).slice(0, 1).find(isReached));
