@@ -46,6 +46,24 @@ export function planPage(page: Page) {
   };
 }
 
+/** The page of drift, whose cards are found by their headings. */
+export function driftPage(page: Page) {
+  const card = (subject: string) => page.locator('.drift', { has: page.getByRole('heading', { name: subject }) });
+  return {
+    card,
+    press: (subject: string, button: string) => card(subject).getByRole('button', { name: button }).click(),
+    select: (subject: string) =>
+      page
+        .locator('tr', { has: card(subject) })
+        .getByRole('checkbox')
+        .click(),
+    /** The card with the count of a severity, such as `warning 2`. */
+    severity: (name: string) => page.getByRole('group', { name: 'Drift by severity' }).getByRole('button', { name }),
+    /** Waits until the open form says this. */
+    says: (text: string | RegExp) => page.getByRole('dialog').getByText(text).first().waitFor(),
+  };
+}
+
 /** The page of a network, as its reader sees it. */
 export function networkPage(page: Page) {
   const map = page.locator('.map');

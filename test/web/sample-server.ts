@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '../../src/client/client.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { addDiscovery } from './sample-discovery.ts';
 import { addToday, writeSample } from './sample.ts';
 
 /** Starts the built server on a journal with the sample data. The folder is deleted when it exits. */
@@ -13,6 +14,7 @@ export async function startSample(now: number): Promise<{ readonly server: Serve
   server.child.once('exit', () => rmSync(folder, { recursive: true }));
   const client = new Client({ server: server.url });
   try {
+    await addDiscovery(client);
     await addToday(client);
   } catch (error) {
     await server.stop();

@@ -8,6 +8,7 @@ import { assertAccessible, openPage } from '../support/chromium.ts';
 import { freePorts } from '../support/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
 const SECRET = 'a-secret-of-thirty-two-characters-';
@@ -60,6 +61,7 @@ describe('a session with a token', () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'reader', role: 'viewer' });
     await admin.networks.add({ cidr: '10.0.0.0/8', kind: 'container' });
+    await push(admin, 'hv-7', [{ kind: 'network', id: 'br0', cidrs: ['192.168.0.0/16'] }]);
     const { id } = await admin.allocations.create({ network: 'default', vm_id: 'seen' });
     const { page } = await openPage((await consoleSite()).browser, local);
     await page.getByLabel('Token').fill(secret);
@@ -68,12 +70,16 @@ describe('a session with a token', () => {
     for (const [hash, selector] of [
       ['#/networks', '.tree'],
       ['#/networks/default', '.legend'],
-      ['#/allocations', '.list tbody'],
+      ['#/drift', '.drift'],
+      ['#/allocations', '.list .address'],
+      ['#/discovery', '.links'],
       [`#/allocations/${id}`, '.facts'],
     ] as const) {
       await page.goto(`${local}/${hash}`);
-      await page.locator(selector).waitFor();
-      const actions = page.getByRole('button', { name: /^(?:Add|Allocate|Carve|Delete|Edit|Release|Reserve)/ });
+      await page.locator(selector).first().waitFor();
+      const actions = page.getByRole('button', {
+        name: /^(?:Add|Allocate|Carve|Delete|Edit|Ignore|Release|Remedy|Reserve)/,
+      });
       assert.deepEqual(await actions.allInnerTexts(), [], hash);
       assert.equal(await page.getByRole('checkbox').count(), 0, hash);
     }

@@ -24,11 +24,17 @@ export const MARKUP = '<img src=x onerror=alert(1)>';
 const folder = mkdtempSync(join(tmpdir(), 'ippool-console-'));
 let chromium: Promise<Browser> | undefined;
 let plain: Promise<Site> | undefined;
+let observed: Promise<Site> | undefined;
 let sample: Promise<Site> | undefined;
 
 /** The site that starts with an empty journal. */
 export function consoleSite(): Promise<Site> {
-  return (plain ??= startServer({ args: ['--data', folder] }).then(siteOf));
+  return (plain ??= startServer({ args: ['--data', join(folder, 'plain')] }).then(siteOf));
+}
+
+/** Another empty site, because what providers report would overlap the networks of the other tests. */
+export function discoverySite(): Promise<Site> {
+  return (observed ??= startServer({ args: ['--data', join(folder, 'observed')] }).then(siteOf));
 }
 
 /** The site with weeks of history. */
@@ -52,6 +58,6 @@ afterEach(async () => {
 
 after(async () => {
   await (await chromium?.catch(() => undefined))?.close();
-  for (const site of [plain, sample]) await (await site?.catch(() => undefined))?.server.stop();
+  for (const site of [plain, observed, sample]) await (await site?.catch(() => undefined))?.server.stop();
   rmSync(folder, { recursive: true });
 });

@@ -35,6 +35,7 @@ const COLUMNS: readonly Column<Account>[] = [
   {
     name: 'links',
     title: '',
+    look: 'medium',
     value: () => '',
     cell: ({ key: account }) => (
       <span class="links">

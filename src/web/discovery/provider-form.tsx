@@ -63,24 +63,26 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
           />
         </div>
       )}
-      {known.map(([setting, help]) => (
-        <Field
-          key={setting}
-          label={setting}
-          hint={help}
-          value={settings[setting] ?? ''}
-          onInput={(value) => setSettings({ ...settings, [setting]: value })}
-        />
-      ))}
-      <Select<string>
-        label="Sync"
-        value={seconds}
-        options={{ [seconds]: `every ${seconds} seconds`, ...INTERVALS }}
-        onChange={setSeconds}
-      />
       <p class="hint">
         Settings are stored and shown. Never enter a secret: name its file in the server's folder of secrets.
       </p>
+      <div class="pairs provider-settings">
+        {known.map(([setting, help]) => (
+          <Field
+            key={setting}
+            label={setting}
+            hint={help}
+            value={settings[setting] ?? ''}
+            onInput={(value) => setSettings({ ...settings, [setting]: value })}
+          />
+        ))}
+        <Select<string>
+          label="Sync"
+          value={seconds}
+          options={{ [seconds]: `every ${seconds} seconds`, ...INTERVALS }}
+          onChange={setSeconds}
+        />
+      </div>
       <Command method="POST" path="/api/v1/providers" body={body} />
     </Dialog>
   );

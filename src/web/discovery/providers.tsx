@@ -36,7 +36,7 @@ const COLUMNS: readonly Column<Provider>[] = [
     title: 'Accounts',
     look: 'medium text',
     value: ({ accounts }) => accounts.join(' '),
-    cell: ({ accounts }) => (accounts.length === 1 ? accounts[0] : counted(accounts.length, 'account')),
+    cell: ({ accounts }) => (accounts.length <= 1 ? accounts[0] : counted(accounts.length, 'account')),
   },
   {
     name: 'resources',

@@ -10,7 +10,7 @@ import { LOCATION_FILTERS } from './filters.ts';
 type Row = DiscoveredResource;
 
 const FILTERS: readonly Filter[] = [
-  { name: 'text', title: 'Search', example: 'Name, id, CIDR, address, MAC, or tag' },
+  { name: 'text', title: 'Search', example: 'Name, id, address, MAC, or tag' },
   ...LOCATION_FILTERS,
   { name: 'kind', title: 'Kind', options: ['network', 'subnet', 'address', 'vm'] },
   { name: 'status', title: 'Status', options: ['active', 'stale'] },

@@ -24,6 +24,7 @@ export function SyncState({ sync }: { readonly sync: Sync }) {
     counts: { listed, listings },
     problems,
   } = sync;
+  const [first] = problems;
   return (
     <div class="sync">
       <span class={`tag ${LOOKS[status]}`}>{status}</span>
@@ -37,9 +38,12 @@ export function SyncState({ sync }: { readonly sync: Sync }) {
       ) : (
         <Time at={ended_at} />
       )}
-      {problems.length > 0 && (
-        <details open={problems.length === 1}>
-          <summary>{counted(problems.length, 'problem')}</summary>
+      {first && (
+        <details>
+          <summary class="text">
+            {first.message}
+            {problems.length > 1 && ` (and ${problems.length - 1} more)`}
+          </summary>
           {problems.map(({ failure, message, account, region, kind }) => (
             <div class="text">
               {message} <small>{[failure, account, region, kind].filter(Boolean).join(', ')}</small>
