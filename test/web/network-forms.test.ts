@@ -6,7 +6,7 @@ import { consoleSite } from './site.ts';
 describe('the forms for networks', () => {
   it('keep what somebody else has changed while they were open', async () => {
     const { client, open } = await consoleSite();
-    const { id } = await client.networks.add({ cidr: '10.72.0.0/24', name: 'edited' });
+    const { id } = await client.networks.add({ cidr: '10.172.0.0/24', name: 'edited' });
     const { page } = await open(`#/networks/${id}`);
     await page.getByRole('button', { name: 'Edit' }).click();
     await page.getByLabel('Description').fill('mine');
@@ -19,7 +19,7 @@ describe('the forms for networks', () => {
 
   it('do not take a blocked network for one that drains', async () => {
     const { client, open } = await consoleSite();
-    const { id } = await client.networks.add({ cidr: '10.72.1.0/24', status: 'blocked' });
+    const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
     await page.getByText('blocked: it gives no new addresses').waitFor();
     await page.getByRole('button', { name: 'Make active' }).click();
@@ -28,13 +28,13 @@ describe('the forms for networks', () => {
 
   it('name the one of several that fails, and go on from there', async () => {
     const { client, open } = await consoleSite();
-    for (const cidr of ['10.73.0.0/24', '10.73.1.0/24']) await client.networks.add({ cidr });
-    const { id } = await client.allocations.create({ network: '10.73.1.0/24', vm_id: 'stays' });
-    const { page } = await open('#/networks?within=10.73.0.0/16');
-    for (const cidr of ['10.73.0.0/24', '10.73.1.0/24']) await page.getByLabel(`Select ${cidr}`).click();
+    for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await client.networks.add({ cidr });
+    const { id } = await client.allocations.create({ network: '10.173.1.0/24', vm_id: 'stays' });
+    const { page } = await open('#/networks?within=10.173.0.0/16');
+    for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await page.getByLabel(`Select ${cidr}`).click();
     await page.getByRole('button', { name: 'Delete' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
-    assert.match(await page.getByRole('alert').innerText(), /^10\.73\.1\.0\/24: .*request \w+/s);
+    assert.match(await page.getByRole('alert').innerText(), /^10\.173\.1\.0\/24: .*request \w+/s);
     await client.allocations.release(id);
     await submit(page, 'Delete');
     await page.getByText('No network matches').waitFor();
@@ -44,13 +44,13 @@ describe('the forms for networks', () => {
 describe('the lists of networks', () => {
   it('are saved from the tree, and filtered by metadata in the utilization report', async () => {
     const { client, open } = await consoleSite();
-    await client.networks.add({ cidr: '10.74.0.0/24', platform: 'exported' });
-    await client.networks.add({ cidr: '10.74.1.0/24' });
+    await client.networks.add({ cidr: '10.174.0.0/24', platform: 'exported' });
+    await client.networks.add({ cidr: '10.174.1.0/24' });
     for (const hash of ['#/networks', '#/reports/utilization']) {
       const { page } = await open(`${hash}?platform=exported`);
       const [, ...lines] = (await tablePage(page).csv()).trim().split('\r\n');
       const cidrs = lines.map((line) => line.split(',')[0]);
-      assert.deepEqual(cidrs, ['10.74.0.0/24'], hash);
+      assert.deepEqual(cidrs, ['10.174.0.0/24'], hash);
     }
   });
 });

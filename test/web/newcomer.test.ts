@@ -44,13 +44,13 @@ describe('a newcomer who does not begin on the overview', () => {
 
   it('sees what is free before reserving, and may shorten the end of a range', async () => {
     const { client, open } = await consoleSite();
-    const { id } = await client.networks.add({ cidr: '10.71.0.0/24' });
-    await client.allocations.create({ network: id, ip: '10.71.0.99', vm_id: 'in-the-way' });
+    const { id } = await client.networks.add({ cidr: '10.171.0.0/24' });
+    await client.allocations.create({ network: id, ip: '10.171.0.99', vm_id: 'in-the-way' });
     const { page } = await open('#/networks?reserve=1');
-    await page.getByLabel('Addresses', { exact: true }).fill('10.71.0.90-110');
-    await page.getByText(/Free: .*-10\.71\.0\.98, 10\.71\.0\.100-/).waitFor();
-    await submit(page, 'Reserve', { Addresses: '10.71.0.100-120', Reason: 'printers' });
-    await page.locator('.reservations li', { hasText: '10.71.0.100-10.71.0.120' }).waitFor();
+    await page.getByLabel('Addresses', { exact: true }).fill('10.171.0.90-110');
+    await page.getByText(/Free: .*-10\.171\.0\.98, 10\.171\.0\.100-/).waitFor();
+    await submit(page, 'Reserve', { Addresses: '10.171.0.100-120', Reason: 'printers' });
+    await page.locator('.reservations li', { hasText: '10.171.0.100-10.171.0.120' }).waitFor();
   });
 
   it('types into the first field that still needs a value', async () => {
