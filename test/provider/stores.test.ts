@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import type { Client, DiscoveredResource, Sync } from '../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../cli/databases/shared-databases.ts';
@@ -14,6 +17,15 @@ const COUNTS = { listings: 200, listed: 200, created: 1100, updated: 0, stale: 0
 
 const untilSync = ({ providers }: Client, isReached: (sync: Sync) => boolean) =>
   eventually(async () => (await providers.syncs('lab')).slice(0, 1).find(isReached));
+
+const untilAudited = (client: Client, action: string) =>
+  eventually(async () => (await client.audit({ action }).next()).value ?? undefined);
+
+/** Whether a node has called a provider. It asks on a connection of its own, which no server is about to close. */
+async function hasCalled(url: string): Promise<boolean> {
+  const [response] = (await once(get(`${url}/metrics`, { agent: false }), 'response')) as [IncomingMessage];
+  return /^ippool_provider_calls_total/m.test(await text(response));
+}
 
 async function beginSync(client: Client): Promise<void> {
   await eventually(() => client.providers.set({ name: 'lab', type: 'fake', settings, interval_seconds: 0 }));
@@ -53,14 +65,13 @@ describe('a sync in a real server', { timeout: 600_000 }, () => {
       const database = await startDatabase();
       t.after(() => database.stop());
       const a = await start(...database.flags(1), '--node-id', 'a');
-      await eventually(async () => (await a.client.audit({ action: 'node_joined' }).next()).value ?? undefined);
+      await untilAudited(a.client, 'node_joined');
       const b = await start(...database.flags(1), '--node-id', 'b');
       await beginSync(b.client);
-      const hasCalled = async (url: string) =>
-        /^ippool_provider_calls_total/m.test(await (await fetch(`${url}/metrics`)).text());
       assert.deepEqual([await hasCalled(a.url), await hasCalled(b.url)], [true, false]);
       await a.kill();
       const resources = await assertSynced(b.client);
+      await untilAudited(b.client, 'node_left'); // a migration refuses a cluster with a node
       await b.stop();
       const data = join(folder, 'data');
       await succeed('migrate', `--from-${name}`, ...database.flags(1).slice(1), '--to', data);
