@@ -1,16 +1,33 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
 import type { Link } from '../records/events.ts';
-import type { Observation, ObservedNetwork, ObservedSubnet } from '../resource.ts';
-import { isUntouched, type MappedDomain } from './domain.ts';
+import type { Observation } from '../resource.ts';
+import { type Domain, isUntouched, type MappedDomain } from './domain.ts';
 import { blockKindOf, type Difference, type DiffInput, type Prefix, type Steps } from './drift.ts';
-import { compareLinked, isElsewhere, pairCidrs } from './linked.ts';
+import { compareLinked, isElsewhere, pairCidrs, resolveLinks } from './linked.ts';
 import { cidrsOf, type Routed } from './overlaps.ts';
 
-/** Compares observed networks and subnets with the containers and networks of the plan. */
+const IMPORT = ['import'] as const;
+const LINK = ['link', 'import'] as const;
+
+/** What the links of a domain leave to do. */
+interface Rest {
+  /** Those of its linked blocks. */
+  readonly vrfs: ReadonlySet<string>;
+  readonly unlinked: readonly Prefix[];
+}
+
+/**
+ * Compares observed networks and subnets with the containers and networks of the plan. A lookup in a map of 200,000 entries takes
+ * about a microsecond, so a linked subnet that has not changed gets only two.
+ */
 export class BlockDiff {
   readonly #input: DiffInput;
-  /** Ids of the blocks that something observed stands for, whether it is linked or not. */
-  readonly #present = new Set<string>();
+  /** Ids of the blocks with the CIDR of something observed that is not linked to them. */
+  readonly #matched = new Set<string>();
+  /** Ids of the blocks with a link to what is stale, or has lost their CIDR. */
+  readonly #suspects = new Set<string>();
+  /** How many links lead to an observation. */
+  #reached = 0;
   /** When subnets were listed completely, by account and region. */
   readonly #listed = new Map<string, number>();
 
@@ -18,41 +35,62 @@ export class BlockDiff {
     this.#input = input;
   }
 
-  /** @param contested its prefixes that overlap those of another domain */
-  *compare(domain: MappedDomain, contested: readonly Routed[]): Steps {
-    const { network, subnets, vrf } = domain;
+  /** The first pass, which needs no VRF. */
+  *compareLinked(domain: Domain): Steps<Rest> {
+    const { network, subnets } = domain;
+    const [vrfs, unlinked] = [new Set<string>(), [] as Prefix[]];
     this.#noteListing(domain);
-    if (network && isUntouched(domain)) return yield* noteDefault(domain, network);
+    for (const observation of network ? [network, ...subnets] : subnets) {
+      const [cidrs, links] = [cidrsOf(observation), this.#input.records.linksOf(observation.key)];
+      const linked = resolveLinks(this.#input, links);
+      const pairs = pairCidrs(cidrs, linked);
+      this.#reached += links.length;
+      for (const each of linked) {
+        vrfs.add(each.block.vrf);
+        if (!pairs.includes(each)) this.#suspects.add(each.block.id);
+      }
+      let index = 0;
+      for (const text of cidrs) {
+        const pair = pairs[index++];
+        if (pair) for (const difference of compareLinked(this.#input, observation, text, pair)) yield difference;
+        else if (observation !== network || !isAllOfSubnet(domain, text)) unlinked.push({ observation, text });
+      }
+      if (observation.region !== domain.region) this.#noteListing(observation);
+      yield;
+    }
+    return { vrfs, unlinked };
+  }
+
+  /** The second pass. @param contested its prefixes that overlap those of another domain */
+  *compareUnlinked(domain: MappedDomain, unlinked: readonly Prefix[], contested: readonly Routed[]): Steps {
+    const { network, vrf } = domain;
+    if (network && isUntouched(domain)) {
+      if (network.stale_since !== undefined) return;
+      const [subject = ''] = network.resource.cidrs;
+      const remedies = unlinked.length === 0 ? [] : IMPORT;
+      yield { kind: 'default_network', vrf, subject, remedies, observation: network, prefixes: unlinked };
+      return;
+    }
     for (const { observation, text, rival: other } of contested)
       yield { kind: 'overlap', vrf, subject: text, remedies: [], observation, other };
-    const contestedTexts = new Set(contested.map(({ text }) => text));
+    const texts = new Set(contested.map(({ text }) => text));
     const outer = contested.filter(({ observation }) => observation === network);
-    for (const observation of network ? [network, ...subnets] : subnets) {
-      const cidrs = cidrsOf(observation);
-      const pairs = pairCidrs(this.#input, observation.key, cidrs);
-      if (observation.region !== domain.region) this.#noteListing(observation);
-      for (const [index, text] of cidrs.entries()) {
-        const linked = pairs[index];
-        if (linked) {
-          this.#present.add(linked.block.id);
-          for (const difference of compareLinked(this.#input, observation, text, linked)) yield difference;
-        } else if (observation !== network || !isAllOfSubnet(domain, text)) {
-          const difference = this.#compareUnlinked({ observation, text }, vrf);
-          // Until the networks are in different VRFs, nobody knows which of them the plan means.
-          if (!contestedTexts.has(text) && !liesIn(outer, text)) yield difference;
-        }
-      }
-      yield;
+    for (const prefix of unlinked) {
+      const difference = this.#compare(prefix, vrf);
+      // Until the networks are in different VRFs, nobody knows which of them the plan means.
+      yield contested.length > 0 && (texts.has(prefix.text) || liesIn(outer, prefix.text)) ? undefined : difference;
     }
   }
 
-  /** What the plan has and no provider reports. Call it after all domains were compared. */
+  /** What the plan has and no provider reports. Call it after both passes. */
   *findMissing(): Steps {
     const { desired, records, observed } = this.#input;
-    for (const [id, links] of records.links) {
-      const block = this.#present.has(id) ? undefined : desired.find(id);
-      const link = block && links.find((each) => this.#isGone(each));
-      if (!block || !link) yield;
+    // A link to what is forgotten is not among the suspects.
+    for (const id of this.#reached === records.linkCount ? this.#suspects : records.links.keys()) {
+      const links = this.#matched.has(id) ? [] : (records.links.get(id) ?? []);
+      const link = links.some((each) => this.#isThere(each)) ? undefined : links.find((each) => this.#isGone(each));
+      const block = link && desired.find(id);
+      if (!block) yield;
       else {
         const observation = observed.find(link.observation);
         const remedies = ['correct', 'unlink'] as const;
@@ -62,18 +100,16 @@ export class BlockDiff {
     if (this.#listed.size === 0) return;
     for (const block of desired.networks()) {
       const { meta, drain } = block.settings;
-      const isExpected = meta?.account !== undefined && !drain && !this.#present.has(block.id);
-      const listedAt =
-        isExpected && !records.links.has(block.id)
-          ? this.#listed.get(`${meta.account} ${meta.region ?? ''}`)
-          : undefined;
+      const isExpected =
+        meta?.account !== undefined && !drain && !records.links.has(block.id) && !this.#matched.has(block.id);
+      const listedAt = isExpected ? this.#listed.get(`${meta.account} ${meta.region ?? ''}`) : undefined;
       yield listedAt !== undefined && listedAt > block.created_at
         ? { kind: 'missing', vrf: block.vrf, subject: block.cidrText, remedies: [], block }
         : undefined;
     }
   }
 
-  #compareUnlinked({ observation, text: subject }: Prefix, vrf: string): Difference | undefined {
+  #compare({ observation, text: subject }: Prefix, vrf: string): Difference | undefined {
     const { desired, records } = this.#input;
     const cidr = parseCidr(subject);
     if (!cidr) return undefined;
@@ -82,12 +118,13 @@ export class BlockDiff {
     if (!block) {
       const conflict = desired.findConflict(kind, cidr, vrf);
       if (conflict) return { kind: 'overlap', vrf, subject, remedies: [], observation, block: conflict };
-      return { kind: 'unmanaged', vrf, subject, remedies: ['import'], observation };
+      return { kind: 'unmanaged', vrf, subject, remedies: IMPORT, observation };
     }
-    this.#present.add(block.id);
-    const isMoved = isElsewhere(block, observation) && records.links.get(block.id)?.every((link) => this.#isGone(link));
+    const links = records.links.get(block.id);
+    if (links ?? block.settings.meta?.account) this.#matched.add(block.id); // no other could be missing
+    const isMoved = isElsewhere(block, observation) && links?.every((link) => this.#isGone(link));
     if (isMoved) return { kind: 'moved', vrf, subject, remedies: ['correct'], observation, block };
-    return { kind: 'unlinked', vrf, subject, remedies: ['link', 'import'], observation, block };
+    return { kind: 'unlinked', vrf, subject, remedies: LINK, observation, block };
   }
 
   /** Whether a provider has shown that a linked resource, or the CIDR of it, no longer exists. */
@@ -95,11 +132,15 @@ export class BlockDiff {
     const { observed } = this.#input;
     const observation = observed.find(link.observation);
     if (!observation) return observed.listedAt(link.provider, link, link.resource_kind) !== undefined;
-    return observation.stale_since !== undefined || !this.#isPaired(observation, link);
+    return !this.#isThere(link);
   }
 
-  #isPaired({ key, resource }: Observation, link: Link): boolean {
-    return 'cidrs' in resource && pairCidrs(this.#input, key, resource.cidrs).some((pair) => pair?.link === link);
+  #isThere(link: Link): boolean {
+    const { observed, records } = this.#input;
+    const observation = observed.find(link.observation);
+    if (!observation || observation.stale_since !== undefined || !('cidrs' in observation.resource)) return false;
+    const linked = resolveLinks(this.#input, records.linksOf(link.observation));
+    return pairCidrs(observation.resource.cidrs, linked).some((pair) => pair?.link === link);
   }
 
   #noteListing({ provider, account, region }: Pick<Observation, 'provider' | 'account' | 'region'>): void {
@@ -109,19 +150,8 @@ export class BlockDiff {
   }
 }
 
-function* noteDefault(domain: MappedDomain, observation: Observation<ObservedNetwork>): Steps {
-  if (observation.stale_since !== undefined) return;
-  const prefixesOf = (each: Observation<ObservedNetwork | ObservedSubnet>) =>
-    cidrsOf(each).map((text) => ({ observation: each, text }));
-  const own = prefixesOf(observation).filter(({ text }) => !isAllOfSubnet(domain, text));
-  const prefixes = [...own, ...domain.subnets.flatMap(prefixesOf)];
-  const subject = cidrsOf(observation)[0] ?? '';
-  const remedies = prefixes.length === 0 ? [] : (['import'] as const);
-  yield { kind: 'default_network', vrf: domain.vrf, subject, remedies, observation, prefixes };
-}
-
 /** A network that is one subnet, as in libvirt, needs no container. */
-function isAllOfSubnet({ subnets }: MappedDomain, text: string): boolean {
+function isAllOfSubnet({ subnets }: Domain, text: string): boolean {
   return subnets.some((subnet) => cidrsOf(subnet).includes(text));
 }
 

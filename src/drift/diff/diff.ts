@@ -3,8 +3,8 @@ import { DEFAULT_SEVERITIES } from '../kind.ts';
 import { findEffect } from '../records/rules.ts';
 import { AddressDiff, type Unplanned } from './addresses.ts';
 import { BlockDiff } from './blocks.ts';
-import { findDomains, type MappedDomain } from './domain.ts';
-import type { Difference, DiffInput, Drift, Steps } from './drift.ts';
+import { findDomains, mapDomain, type MappedDomain } from './domain.ts';
+import type { Difference, DiffInput, Drift, Prefix, Steps } from './drift.ts';
 import { findOverlaps } from './overlaps.ts';
 
 export interface Diff {
@@ -38,11 +38,16 @@ export function* diff(input: DiffInput): Generator<undefined, Diff, void> {
 }
 
 function* findDifferences(input: DiffInput): Steps<Omit<Diff, 'drifts'>> {
-  const domains = yield* findDomains(input);
-  const contested = yield* findOverlaps(domains);
   const [blocks, addresses] = [new BlockDiff(input), new AddressDiff(input)];
-  for (const domain of domains) {
-    yield* blocks.compare(domain, contested.get(domain) ?? []);
+  const rests = new Map<MappedDomain, readonly Prefix[]>();
+  for (const domain of yield* findDomains(input)) {
+    const { vrfs, unlinked } = yield* blocks.compareLinked(domain);
+    rests.set(mapDomain(input, domain, vrfs), unlinked);
+  }
+  const domains = [...rests.keys()];
+  const contested = yield* findOverlaps(domains);
+  for (const [domain, unlinked] of rests) {
+    yield* blocks.compareUnlinked(domain, unlinked, contested.get(domain) ?? []);
     yield* addresses.collect(domain, contested.has(domain));
   }
   yield* blocks.findMissing();

@@ -26,8 +26,8 @@ export interface MappedDomain extends Domain {
 /** The VRF of a network that the provider has made by itself, often with the same CIDR in every region. */
 const OWN_VRF = '{account}-{region}-{id}';
 
-/** Groups what is observed by its network, and maps each of those to a VRF. */
-export function* findDomains(input: DiffInput): Steps<MappedDomain[]> {
+/** Groups what is observed by its network. */
+export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
   const index = new DomainIndex();
   for (const observation of input.observed.all()) {
     const { resource, provider, account, region } = observation;
@@ -45,22 +45,17 @@ export function* findDomains(input: DiffInput): Steps<MappedDomain[]> {
     }
     yield;
   }
-  const domains: MappedDomain[] = [];
-  for (const domain of index.all.values()) domains.push(yield* mapDomain(input, domain));
-  return domains;
+  return index.all.values();
 }
 
-/** A link is a fact, so it comes before the mapping by hand, and that before the rules. */
-function* mapDomain({ desired, records }: DiffInput, domain: Domain): Steps<MappedDomain> {
-  const { network, subnets, provider, account, region, id } = domain;
-  const linkedVrfs: string[] = [];
-  for (const { key } of network ? [network, ...subnets] : subnets) {
-    for (const link of records.linksOf(key)) {
-      const vrf = desired.find(link.block)?.vrf;
-      if (vrf !== undefined && !linkedVrfs.includes(vrf)) linkedVrfs.push(vrf);
-    }
-    yield;
-  }
+/**
+ * Chooses the VRF. A link is a fact, so it comes before the mapping by hand, and that before the rules.
+ *
+ * @param vrfs those of the blocks that its network and subnets are linked to
+ */
+export function mapDomain({ records }: DiffInput, domain: Domain, vrfs: Iterable<string>): MappedDomain {
+  const { network, provider, account, region, id } = domain;
+  const linkedVrfs = [...vrfs];
   const mapped = (vrf: string, mappedBy: MappedDomain['mappedBy']) =>
     Object.assign(domain, { vrf, mappedBy, linkedVrfs });
   const [linked] = linkedVrfs.sort(compareVrfs);

@@ -23,17 +23,23 @@ const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
   (text, block) => parseCidr(text)?.family === block.cidr.family,
 ];
 
-/** For each CIDR of an observation, the linked block that stands for it; undefined: none does. */
-export function pairCidrs({ desired, records }: DiffInput, key: string, cidrs: readonly string[]) {
-  const pairs: (Linked | undefined)[] = cidrs.map(() => undefined);
-  const rest: Linked[] = [];
-  for (const link of records.linksOf(key)) {
+/** Those links whose blocks exist. */
+export function resolveLinks({ desired }: DiffInput, links: readonly Link[]): Linked[] {
+  const linked: Linked[] = [];
+  for (const link of links) {
     const block = desired.find(link.block);
-    if (block) rest.push({ link, block });
+    if (block) linked.push({ link, block });
   }
-  if (cidrs.length === 1 && rest.length === 1 && rest[0]?.block.cidrText === cidrs[0]) return rest; // nearly always
+  return linked;
+}
+
+/** For each CIDR of an observation, the one of its linked blocks that stands for it; undefined: none does. */
+export function pairCidrs(cidrs: readonly string[], linked: readonly Linked[]): readonly (Linked | undefined)[] {
+  if (linked.length === 0) return linked;
+  if (cidrs.length === 1 && linked.length === 1 && linked[0]?.block.cidrText === cidrs[0]) return linked; // nearly always
+  const pairs: (Linked | undefined)[] = cidrs.map(() => undefined);
+  const rest = [...linked];
   for (const fits of FITS) {
-    if (rest.length === 0) break;
     cidrs.forEach((text, index) => {
       const at = pairs[index] ? -1 : rest.findIndex(({ block }) => fits(text, block));
       if (at >= 0) [pairs[index]] = rest.splice(at, 1);

@@ -11,11 +11,16 @@ export class DriftRecords {
   readonly #declined = new Map<string, AddressDeclined>();
   readonly #announced = new Map<string, DriftFound>();
   #rules: readonly DriftRule[] = [];
+  #linkCount = 0;
   #prunedAt: number | undefined;
 
   /** By the id of their block, the oldest first. A link stays when its block is deleted, which may be restored. */
   get links(): ReadonlyMap<string, readonly Link[]> {
     return this.#byBlock;
+  }
+
+  get linkCount(): number {
+    return this.#linkCount;
   }
 
   /** By the key of the observed network. */
@@ -110,6 +115,7 @@ export class DriftRecords {
       else index.set(key, links);
       return links;
     };
+    this.#linkCount += Number(link !== undefined) - Number(this.linksOf(observation).some(isIt));
     change(this.#byBlock, block);
     change(this.#byObservation, observation).sort((a, b) => (a.block < b.block ? -1 : 1));
   }

@@ -38,7 +38,11 @@ describe('the event family of drift', () => {
       eventsAt(random, 0).map(({ type }) => type),
       family.types,
     );
-    const stateOf = ({ records }: DriftFamily) => [records.snapshot(), NAMES.map((key) => records.linksOf(key))];
+    const stateOf = ({ records }: DriftFamily) => [
+      records.snapshot(),
+      records.linkCount,
+      NAMES.map((key) => records.linksOf(key)),
+    ];
     let restored = family.offline.empty();
     for (let step = 0; step < 3000; step++) {
       const event = random.pick(eventsAt(random, step + random.below(10)));
