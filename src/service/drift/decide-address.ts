@@ -20,7 +20,8 @@ import { type Change, exclusionsOf, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
 /** As in api/schema.ts. What a provider reports need not follow these rules. */
-const VM_ID = /^[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
+const VM_ID =
+  /^(?!(?:allocate|allocations|release|release-by-ip|stats)$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
 const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;
 const NOBODY: Owner = { vm_id: '', nic: '' };
 

@@ -8,7 +8,9 @@ import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from
 import { findNamesake } from '../../pool/decide/misfit.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { violation } from '../../pool/invariants.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
+import { Pool } from '../../pool/pool.ts';
 import type { Block } from '../../pool/tree.ts';
 import { newId } from '../id.ts';
 import type { Scope } from '../scope.ts';
@@ -95,8 +97,10 @@ export class BlockRemedies {
       const result = `Add ${kind} ${text}${name === undefined ? '' : ` as ${name}`} to the VRF ${vrf}`;
       return [{ events, also: relink(this.#options, observation, id, this.#origin), result }];
     });
+    const events = changes.flatMap((change) => change.events);
+    if (changes.length > 1) refuseClash(events);
     return {
-      events: changes.flatMap(({ events }) => events),
+      events,
       also: changes.flatMap(({ also = [] }) => also),
       result: changes.map(({ result }) => result).join('. '),
     };
@@ -183,6 +187,19 @@ export class BlockRemedies {
   /** Those names of a resource that nothing else has, the best first. */
   #freeNames(observation: Linkable, cidr: string, vrf: string, own?: Block): string[] {
     return namesOf(observation, cidr).filter((name) => !findNamesake(this.#options.pool, own, vrf, name));
+  }
+}
+
+/** Each addition was decided on the plan alone, and a provider may report subnets that overlap each other. */
+function refuseClash(events: readonly PoolEvent[]): void {
+  const added = new Pool();
+  for (const event of events) {
+    if (event.type !== 'network_added' && event.type !== 'container_added') continue;
+    if (violation(added, event) !== undefined) {
+      const text = `${event.cidr} overlaps another part of its network: map that to a VRF (ippool mapping set), and import each part`;
+      throw new PoolError('network_overlap', text, { cidr: event.cidr });
+    }
+    added.apply(event);
   }
 }
 

@@ -66,6 +66,18 @@ describe('the remedy import', () => {
     assert.equal(site.networkAt('172.31.0.9', 'aws-1-south-vpc').count, 1);
   });
 
+  it('adds nothing of a default network whose parts overlap each other', async () => {
+    const site = await startDriftSite();
+    for (const cidrs of [
+      ['172.31.0.0/20', '172.31.0.0/21'],
+      ['172.31.0.0/20', '172.30.0.0/15'],
+    ]) {
+      await site.see([vpc('172.31.0.0/16', { is_default: true }), subnet('a', '', { cidrs })]);
+      assert.equal((await site.apply('import')).results[0]?.code, 'network_overlap');
+    }
+    assert.deepEqual(site.pool.tree.vrfs, ['default']);
+  });
+
   it('adds one network for two providers that see the same wire', async () => {
     const site = await startDriftSite();
     for (const provider of ['a', 'b'])
