@@ -13,13 +13,21 @@ import { succeed, tools } from './servers.ts';
 const SUBNETS = 100;
 const IMPORT = { remedy: 'import', dry_run: false } as const;
 
+/** With addresses, the site has also changed: its network is larger, and its last subnet smaller. */
 function push({ discovery }: Client, addresses: readonly string[] = []) {
+  const [outer, last] = addresses.length > 0 ? ['10.0.0.0/15', 25] : ['10.1.0.0/16', 24];
   const subnets = Array.from({ length: SUBNETS }, (_, nth) => {
-    return { kind: 'subnet', id: `s${nth}`, name: `net-${nth}`, network: 'n', cidrs: [`10.1.${nth}.0/24`] } as const;
+    return {
+      kind: 'subnet',
+      id: `s${nth}`,
+      name: `net-${nth}`,
+      network: 'n',
+      cidrs: [`10.1.${nth}.0/${nth === SUBNETS - 1 ? last : 24}`],
+    } as const;
   });
   const inUse = addresses.map((ip) => ({ kind: 'address', id: ip, ip, source: 'neighbor', network: 'n' }) as const);
   const listings = [
-    { kind: 'network', complete: true, resources: [{ kind: 'network', id: 'n', cidrs: ['10.1.0.0/16'] }] },
+    { kind: 'network', complete: true, resources: [{ kind: 'network', id: 'n', cidrs: [outer] }] },
     { kind: 'subnet', complete: true, resources: subnets },
     { kind: 'address', complete: true, resources: inUse },
   ] as const;
@@ -34,10 +42,11 @@ async function prepare(client: Client): Promise<void> {
   await eventually(() => client.drift.setRule({ name: 'loud', kind: 'declined', severity: 'critical' }));
 }
 
-/** Declines one address, ignores another, and waits until the first is announced. */
+/** Corrects the plan, declines one address, ignores another, and waits until the first is announced. */
 async function decide(client: Client): Promise<void> {
   const { drift } = client;
   await push(client, ['10.1.0.8', '10.1.0.9']);
+  await eventually(() => drift.remedy({ remedy: 'correct', dry_run: false }));
   const [{ id } = assert.fail()] = await eventually(() => collect(drift.list()));
   await eventually(() => drift.ignore(id, { reason: 'a printer', until: '2999-01-01' }));
   await eventually(() => drift.remedy({ remedy: 'decline', dry_run: false }));
