@@ -1,9 +1,10 @@
 import type { Event } from '../api/events.ts';
 import { ApiError, Unreachable } from './errors.ts';
+import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
 
 /** Which events. All fields that are set must match. */
-export interface EventFilter {
+export interface EventFilter extends PlacementQuery {
   /** Types, separated by commas. */
   readonly type?: string | undefined;
   readonly network?: string | undefined;

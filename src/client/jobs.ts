@@ -1,4 +1,5 @@
 import type { Job, JobResult, UseOfNetwork } from '../api/jobs.ts';
+import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
 
 /** Background jobs, and the report that one of them sums up. */
@@ -19,7 +20,7 @@ export class JobsClient {
   }
 
   /** How each network is used. */
-  report(): Promise<UseOfNetwork[]> {
-    return this.#transport.json('GET', '/api/v1/report');
+  report(query: PlacementQuery = {}): Promise<UseOfNetwork[]> {
+    return this.#transport.json('GET', '/api/v1/report', { query: { ...query } });
   }
 }

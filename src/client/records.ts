@@ -2,7 +2,15 @@ import type { BulkItem } from '../api/allocations.ts';
 import type { ImportResponse } from '../api/imports.ts';
 import type { NetworkRequest } from '../api/networks.ts';
 
-export interface AuditFilter {
+/** Selects the entries of a list by their addresses. */
+export interface PlacementQuery {
+  /** Only what lies in this CIDR or range. */
+  readonly within?: string | undefined;
+  /** Only what has this address, or all of this CIDR or range. */
+  readonly containing?: string | undefined;
+}
+
+export interface AuditFilter extends PlacementQuery {
   readonly limit?: number | undefined;
   /** RFC 3339. */
   readonly since?: string | undefined;
@@ -33,7 +41,7 @@ export interface UsageQuery {
   readonly step?: 'hour' | 'day' | 'week' | undefined;
 }
 
-export interface HistoryQuery {
+export interface HistoryQuery extends PlacementQuery {
   readonly vrf?: string | undefined;
   readonly ip?: string | undefined;
   /** RFC 3339; only what was allocated at this time. */

@@ -93,7 +93,7 @@ export class EventStreams {
         },
         caughtUp: () => {
           own.close();
-          if (!stream.destroyed) this.#join({ scope, filter: JSON.stringify(filter), selects }, stream);
+          if (!stream.destroyed) this.#join({ scope, filter: textOf(filter), selects }, stream);
           resolve();
         },
         ended: (error) => {
@@ -214,4 +214,9 @@ export function published(selects: Selects): Selects {
 function isSame(a: Group, b: Group): boolean {
   if (a.after !== undefined || b.after !== undefined || a.filter !== b.filter) return false;
   return a.scope.networks === b.scope.networks && a.scope.tenant === b.scope.tenant && a.scope.host === b.scope.host;
+}
+
+/** Equal filters have equal texts. */
+function textOf(filter: EventFilter): string {
+  return JSON.stringify(filter, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
 }

@@ -1,17 +1,19 @@
 export { isBehind } from '../store/history.ts';
 import { PoolError } from '../errors.ts';
+import type { Placement } from '../net/placement.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { isPoolEvent } from '../pool/family.ts';
 import type { Delivered } from '../store/delivered.ts';
 import type { DomainEvent } from '../store/families.ts';
 import { type History, isBehind, type Recorded, type Where } from '../store/history.ts';
 import type { Feed, Subscription } from './feed.ts';
+import { isPlacedRecord } from './past-filter.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 
 /** Which events. An event must match all fields that are set. */
-export interface EventFilter {
+export interface EventFilter extends Placement {
   /** The id of a network; see {@link Events.resolve}. */
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
@@ -85,7 +87,7 @@ export class Events {
   }
 
   /** Makes a filter of what a caller wants and may see. */
-  selects(scope: Scope, { network, vrf, tenant, types }: EventFilter): Selects {
+  selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventFilter): Selects {
     const { visibility } = this.#options;
     const wanted = types && new Set(types);
     return (event) => {
@@ -94,7 +96,7 @@ export class Events {
       if (vrf !== undefined && (!isPoolEvent(event) || !('network' in event) || (event.vrf ?? DEFAULT_VRF) !== vrf))
         return false;
       if (tenant !== undefined && !visibility.canSeeEvent({ tenant }, event)) return false;
-      return visibility.canSeeEvent(scope, event);
+      return isPlacedRecord(event, placement) && visibility.canSeeEvent(scope, event);
     };
   }
 

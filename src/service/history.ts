@@ -2,6 +2,7 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import type { IpAllocated, IpReleased } from '../pool/events.ts';
 import type { History, HistoryQuery, Recorded } from '../store/history.ts';
 import { isPoolEvent } from '../pool/family.ts';
+import type { Placement } from '../net/placement.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { isSameVm } from '../pool/spelling.ts';
 import type { Network } from '../pool/network.ts';
@@ -13,7 +14,7 @@ import { isSyncDetail } from '../drift/observed/family.ts';
 import { isUpkeep } from '../site/family.ts';
 import type { Scope } from './scope.ts';
 import type { ListFilter, Listing } from './listing.ts';
-import { isListed } from './past-filter.ts';
+import { isListed, isPlacedRecord } from './past-filter.ts';
 import { resourceQuery, vrfAt } from './resource.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -40,7 +41,7 @@ export interface PastAllocation {
 }
 
 /** The filter of the audit log. */
-export interface AuditQuery {
+export interface AuditQuery extends Placement {
   readonly since?: number | undefined;
   readonly until?: number | undefined;
   /** An event type, or `network_created` or `network_deleted`. */
@@ -87,7 +88,7 @@ export class HistoryService {
 
   /** The audit log: who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
   async *audit(scope: Scope, filter: AuditQuery): AsyncGenerator<Recorded> {
-    const { action, resource, vrf, user, request_id, ...rest } = filter;
+    const { action, resource, vrf, user, request_id, within, containing, ...rest } = filter;
     const query: HistoryQuery = {
       ...defined(rest),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
@@ -95,6 +96,7 @@ export class HistoryService {
     };
     for await (const recorded of this.#search(scope, query)) {
       const origin = recorded.event as Partial<Readonly<Record<'actor' | 'request_id', string>>>;
+      if (!isPlacedRecord(recorded.event, { within, containing })) continue;
       if (user !== undefined && user !== (origin.actor ?? '')) continue;
       if (request_id === undefined || request_id === origin.request_id) yield recorded;
     }
@@ -107,9 +109,9 @@ export class HistoryService {
    * @param at only allocations that existed at this moment; milliseconds since 1970
    * @throws PoolError `ambiguous_vrf`
    */
-  async *tenures(scope: Scope, { ip, vrf, vmId, at }: HistoryFilter): AsyncGenerator<Tenure> {
-    const isWanted = ({ from, until }: Tenure) =>
-      at === undefined || (from <= at && (until === undefined || until > at));
+  async *tenures(scope: Scope, { ip, vrf, vmId, at, ...placement }: HistoryFilter): AsyncGenerator<Tenure> {
+    const isWanted = (tenure: Tenure) =>
+      isPlacedRecord(tenure, placement) && (at === undefined || (tenure.from <= at && (tenure.until ?? Infinity) > at));
     const isOnlyOne = at !== undefined && ip !== undefined;
     const where = ip === undefined ? defined({ vrf }) : vrfAt(this.#visibility, scope, ip, vrf);
     const current = await this.#current(scope, ip, where.vrf, vmId);

@@ -1,10 +1,22 @@
 import { parseAddress } from '../net/address.ts';
 import { lastAddress } from '../net/cidr.ts';
-import { isPlaced } from '../net/placement.ts';
+import { isPlaced, type Placement } from '../net/placement.ts';
+import { parseRange } from '../net/range.ts';
 import type { IpReleased } from '../pool/events.ts';
 import { hasMetadata } from '../pool/metadata.ts';
 import { isSameHost } from '../pool/spelling.ts';
 import type { ListFilter } from './listing.ts';
+
+/** The addresses that an event or a tenure names. */
+type Named = Readonly<Partial<Record<'ip' | 'end_ip' | 'range' | 'cidr' | 'address', string | undefined>>>;
+
+/** Whether a list has an event or a tenure. One that names no address is only in lists that ask for none. */
+export function isPlacedRecord(record: Named, placement: Placement): boolean {
+  if (!placement.within && !placement.containing) return true;
+  const { ip, end_ip = '', range, cidr, address } = record;
+  const named = parseRange(end_ip === '' ? (ip ?? range ?? address ?? cidr ?? '') : `${ip ?? ''}-${end_ip}`);
+  return named !== undefined && isPlaced(named, placement);
+}
 
 /** Whether a list has an allocation that has ended. Its network, address, and VM are those that the history was searched for. */
 export function isListed(event: IpReleased, filter: ListFilter): boolean {

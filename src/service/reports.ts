@@ -1,4 +1,5 @@
 import type { TenantTable } from '../access/tenant-table.ts';
+import { isPlaced, type Placement, rangeOf } from '../net/placement.ts';
 import type { Network } from '../pool/network.ts';
 import { type NetworkStats, statsOf } from './network-stats.ts';
 import { Pace, Turns } from './pace.ts';
@@ -35,13 +36,14 @@ export class Reports {
   }
 
   /** @param isAbandoned whether nobody waits for the result any more */
-  async utilization(scope: Scope, isAbandoned = () => false): Promise<NetworkReport[]> {
+  async utilization(scope: Scope, isAbandoned = () => false, placement: Placement = {}): Promise<NetworkReport[]> {
     const { transactions, visibility, tenants } = this.#options;
     const pace = new Pace(this.#turns, isAbandoned);
     await pace.pause();
     transactions.local();
     const rows: NetworkReport[] = [];
     for (const network of visibility.networks(scope)) {
+      if (!isPlaced(rangeOf(network.cidr), placement)) continue;
       const counts = await this.#count(network, pace);
       rows.push({ ...statsOf(network), tenant: tenants.nameOf(network), ...counts });
       if (pace.isDue(COUNT)) await pace.pause();

@@ -1,4 +1,5 @@
 import { PoolError } from '../errors.ts';
+import type { Placement } from '../net/placement.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { sidesOf } from '../pool/adoption.ts';
 import type { IpAllocated, IpReleased } from '../pool/events.ts';
@@ -27,7 +28,7 @@ export interface Tenure {
 }
 
 /** Which tenures: those of an address, or of a VM. */
-export interface HistoryFilter {
+export interface HistoryFilter extends Placement {
   readonly ip?: string | undefined;
   readonly vrf?: string | undefined;
   readonly vmId?: string | undefined;

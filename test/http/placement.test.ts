@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { parseRange, type Range } from '../../src/net/range.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';
+import { serve } from './serve-handler.ts';
 
 /** What the lists of the site have, as texts that name the addresses of each entry. */
 const LISTS = {
@@ -14,6 +16,10 @@ const LISTS = {
   '/allocations': 'ip',
   '/allocations?all=true': 'ip',
   '/ip/allocations?network=default': 'ip',
+  '/history?vm_id=vm-2': 'ip',
+  '/history?ip=10.1.0.22': 'ip',
+  '/report': 'cidr',
+  '/audit': 'resource',
 } as const;
 const PLACES = [
   '10.0.0.0/8',
@@ -76,6 +82,33 @@ describe('?within= and ?containing=', () => {
       }
       assert.notEqual(listed, 0, path);
     }
+  });
+
+  it('select events as they select the audit log, without those that name no address', async () => {
+    const { get, post } = await startLists();
+    assert.equal((await post('/accounts', { key: 'aws:1', name: '10.1.0.77' })).status, 200);
+    for (const query of ['within=10.1.0.0/24', 'containing=10.1.0.22']) {
+      const ids = async (list: string) => (await get<{ id: string }[]>(`${list}?${query}`)).body.map(({ id }) => id);
+      assert.deepEqual(await ids('/events'), (await ids('/audit')).reverse(), query);
+    }
+    const { body } = await get<{ resource: string }[]>('/audit?containing=10.1.0.77');
+    assert.deepEqual(
+      body.map(({ resource }) => resource),
+      ['10.1.0.0/24', '10.1.0.0/16', '10.0.0.0/8'],
+    );
+  });
+
+  it('select the events of a stream, past and new', async (t) => {
+    const { give, handler } = await startSite();
+    const client = new Client({ server: (await serve(t, handler)).url });
+    const take = (ip: string) => give({ network: 'default', vm_id: ip, ip });
+    for (const ip of ['172.16.0.5', '172.16.0.9']) await take(ip);
+    const found: string[] = [];
+    for await (const { resource } of client.watch({ within: '172.16.0.8/30', since: '2000-01-01T00:00:00Z' })) {
+      if (found.push(resource) === 2) break;
+      for (const ip of ['172.16.0.12', '172.16.0.10']) await take(ip);
+    }
+    assert.deepEqual(found, ['172.16.0.9', '172.16.0.10']);
   });
 
   it('refuse what is no address', async () => {

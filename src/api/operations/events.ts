@@ -1,5 +1,5 @@
 import { Event, EVENT_TYPE_LIST, EventList } from '../events.ts';
-import { type Operations, PAGE } from './operation.ts';
+import { type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
 
 /** What happened, and what happens. */
@@ -15,6 +15,7 @@ export const EVENT_OPERATIONS = {
         query('network', 'only of this network: its id, or its name or CIDR while it exists', NAME),
         query('vrf', 'only of networks in this VRF', VRF),
         query('tenant', 'only of networks that this tenant had at the time', NAME),
+        ...PLACEMENT,
       ],
       responses: { 200: EventList },
       lines: Event,

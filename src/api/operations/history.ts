@@ -1,6 +1,6 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../history.ts';
-import { ACTOR, CHANGE, LIMIT_QUERY, type Operations, PAGE, VRF_QUERY } from './operation.ts';
+import { ACTOR, CHANGE, LIMIT_QUERY, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
 import { ID_TEXT, NAME, oneOf, query, TEXT, TIME } from './parameter.ts';
 
 /** The audit log, the history of addresses, and the reclaiming of addresses of deleted VMs. */
@@ -22,6 +22,7 @@ export const HISTORY_OPERATIONS = {
         query('user', 'only changes that this user, token, or client made', NAME),
         query('request_id', 'only changes of the request with this id', NAME),
         VRF_QUERY,
+        ...PLACEMENT,
         query('details', 'text, the default of an array, or object, the default of lines', oneOf('text', 'object')),
       ],
       responses: { 200: AuditList },
@@ -37,6 +38,7 @@ export const HISTORY_OPERATIONS = {
         VRF_QUERY,
         query('vm_id', 'the VM, instead of an address', ID_TEXT),
         query('at', 'only what was allocated at this time', TIME),
+        ...PLACEMENT,
         LIMIT_QUERY,
       ],
       responses: { 200: TenureList },

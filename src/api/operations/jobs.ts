@@ -1,5 +1,5 @@
 import { Job, JobList, JobRequest, JobResult, UseOfNetwork, UtilizationReport } from '../jobs.ts';
-import { ACTOR, CHANGE, type Operations } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PLACEMENT } from './operation.ts';
 import { oneOf, path } from './parameter.ts';
 
 const JOB = oneOf('expired_allocations', 'expired_reservations', 'utilization_report', 'ip_conflicts');
@@ -27,6 +27,7 @@ export const JOB_OPERATIONS = {
   '/api/v1/report': {
     get: {
       summary: 'Report how each network is used',
+      parameters: PLACEMENT,
       responses: { 200: UtilizationReport },
       lines: UseOfNetwork,
       errors: [400, 503],

@@ -42,7 +42,7 @@ export function historyHandlers(
       await respondList(ctx, selection, slicesOf(entries), view, ({ id }) => callerIds.show(scope, id));
     },
 
-    'GET /api/v1/history': async (ctx, { query: { ip, vm_id: vmId, vrf, at, limit } }) => {
+    'GET /api/v1/history': async (ctx, { query: { ip, vm_id: vmId, limit, ...filter } }) => {
       if ((ip === undefined) === (vmId === undefined)) {
         throw new PoolError('invalid_request', 'ip is missing: set either ?ip=, optionally with &at=, or ?vm_id=', {
           field: 'ip',
@@ -50,9 +50,8 @@ export function historyHandlers(
       }
       const tenures = history.tenures(scopeOf(ctx), {
         ip: ip === undefined ? undefined : canonicalAddress(ip),
-        vrf,
         vmId,
-        at,
+        ...filter,
       });
       await respondList(ctx, selectionOf(ctx, limit, DEFAULT_LIMIT), slicesOf(tenures), viewHistory);
     },

@@ -19,8 +19,8 @@ export function jobHandlers({ jobs, reports }: UseCases): Handlers<typeof JOB_OP
       respondJson(ctx, 200, viewResult(await jobs.run(scopeOf(ctx), params.job, body?.dry_run ?? true)));
     },
 
-    'GET /api/v1/report': async (ctx) => {
-      const rows = await reports.utilization(scopeOf(ctx), () => ctx.res.destroyed);
+    'GET /api/v1/report': async (ctx, { query }) => {
+      const rows = await reports.utilization(scopeOf(ctx), () => ctx.res.destroyed, query);
       await respondAll(ctx, rows.map(viewReport));
     },
   };
