@@ -59,7 +59,9 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const { kind, observation, link, block, declined } = difference;
   const subject = observation ?? link ?? declined ?? block?.settings.meta ?? {};
   const severity = findEffect(records.rules, 'severity', subject, kind) ?? DEFAULT_SEVERITIES[kind];
-  return Object.assign(difference, { id: `drift-${digestOf(`${kind} ${identityOf(difference)}`)}`, severity });
+  // Joined, because a concatenation keeps its parts, which take several times the RAM.
+  const id = ['drift-', digestOf(`${kind} ${identityOf(difference)}`)].join('');
+  return Object.assign(difference, { id, severity });
 }
 
 /** What a drift is about. Which of several providers reports an address does not matter, nor how a linked block differs. */
