@@ -3,7 +3,7 @@ import { diff } from '../../../src/drift/diff/diff.ts';
 import type { Drift } from '../../../src/drift/diff/drift.ts';
 import type { DriftEvent } from '../../../src/drift/records/events.ts';
 import { DriftRecords } from '../../../src/drift/records/records.ts';
-import type { Location, Observation, ObservedState, Resource } from '../../../src/drift/resource.ts';
+import type { Observation, ObservedState, Resource } from '../../../src/drift/resource.ts';
 import { cidrField } from '../../../src/api/fields.ts';
 import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
@@ -35,7 +35,7 @@ export class World implements ObservedState {
   lastSeen({ stale_since }: Observation): number {
     return stale_since ?? this.listed ?? 2 * DAY;
   }
-  listedAt(_provider: string, _location: Location): number | undefined {
+  listedAt(): number | undefined {
     return this.listed;
   }
 
