@@ -40,7 +40,7 @@ export class DriftClient {
       readonly cursor?: string | undefined;
     } = {},
   ): Promise<Page<Drift>> {
-    return this.#transport.page(PATH, { ...query });
+    return this.#transport.page(PATH, { ...query }) as Promise<Page<Drift>>;
   }
 
   summary(filter: DriftFilter = {}): Promise<DriftSummary> {
@@ -63,10 +63,10 @@ export class DriftClient {
   async remedy(request: RemedyRequest, filter: DriftFilter = {}): Promise<RemedyReport> {
     const applied: RemedyReport['results'] = [];
     for (;;) {
-      const report: RemedyReport = await this.#transport.json('POST', `${PATH}/remedies`, {
+      const report = (await this.#transport.json('POST', `${PATH}/remedies`, {
         query: filter,
         body: request,
-      });
+      })) as RemedyReport;
       // Each request tries again what has failed, so the last one has all failures.
       const done = new Set(applied.map(({ id }) => id));
       if (report.remaining === 0) {

@@ -32,7 +32,10 @@ describe('the announcement of drift', () => {
     for (let syncs = 0; syncs < 2; syncs++) await site.see([]).then(site.settle);
     assert.deepEqual(await site.announced(), [...found, 'drift_resolved 10.0.1.0/24']);
     const { body } = await site.get<{ details: string }[]>('/audit?action=drift_found&limit=1');
-    assert.match(body[0]?.details ?? '', /^Found drift-\w+: The subnet a \(10.0.1.0\/24\) is not in the plan$/);
+    assert.match(
+      body[0]?.details ?? '',
+      /^Found drift: The subnet a \(10.0.1.0\/24\) is not in the plan \(drift-\w+\)$/,
+    );
   });
 
   it('is not made of what is ignored, nor by a node whose turn it is not, which only counts', async () => {
