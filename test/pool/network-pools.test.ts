@@ -93,6 +93,10 @@ const command = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ restart: true }) },
 );
 
+const VRFS = ['red', 'blue'] as const;
+type Vrf = (typeof VRFS)[number];
+const commands = fc.array(fc.tuple(fc.constantFrom(...VRFS), command), { maxLength: 100, size: 'max' });
+
 describe('pools in a network', () => {
   for (const cidrText of ['10.0.0.0/26', 'fd00::/122']) {
     const cidr = parseCidr(cidrText)!;
@@ -102,27 +106,30 @@ describe('pools in a network', () => {
       (_, i) => Number(firstHost(cidr) - cidr.base) + i,
     );
 
-    it(`gives the addresses of ${cidrText} that a naive model expects`, () => {
-      const property = fc.property(pools, fc.array(command, { maxLength: 60 }), (first, commands) => {
+    it(`gives the addresses of ${cidrText} that a naive model expects, in two VRFs that both have it`, () => {
+      const property = fc.property(fc.tuple(pools, pools), commands, (firsts, steps) => {
         let setting = new Setting();
-        let network = setting.add('n', cidrText, { gateway: ip(1) });
-        const model = new Model(hosts);
-        const change = (next: readonly ModelPool[]) => {
+        const models = { red: new Model(hosts), blue: new Model(hosts) };
+        const change = (vrf: Vrf, next: readonly ModelPool[]) => {
           const specs = next.map(({ name, strategy, first, last }) => ({
             name,
             strategy,
             range: parseRange(`${ip(first)}-${ip(last)}`)!,
           }));
-          setting.apply(decideUpdateNetwork(setting.pool, network, { pools: specs }, setting.origin));
-          model.change(next);
+          setting.apply(decideUpdateNetwork(setting.pool, setting.pool.network(vrf), { pools: specs }, setting.origin));
+          models[vrf].change(next);
         };
-        change(first);
-        let vm = 0;
-        for (const each of commands) {
+        for (const [index, vrf] of VRFS.entries()) {
+          setting.add(vrf, cidrText, { vrf, gateway: ip(1) });
+          change(vrf, firsts[index]!);
+        }
+        const vms = { red: 0, blue: 0 }; // the same VMs are in both
+        for (const [vrf, each] of steps) {
+          const [network, model] = [setting.pool.network(vrf), models[vrf]];
           setting.now++;
           if ('allocate' in each) {
             if (each.allocate !== undefined && !model.pools.some(({ name }) => name === each.allocate)) continue;
-            const owner = `vm-${vm++}`;
+            const owner = `vm-${vms[vrf]++}`;
             const expected = model.choose(each.allocate, each.count);
             assert.equal(
               allocate(setting, network, owner, each.allocate, each.count),
@@ -138,29 +145,29 @@ describe('pools in a network', () => {
             setting.release(network, owner);
             for (const [at, other] of model.owners) if (other === owner) model.owners.delete(at);
           } else if ('change' in each) {
-            change(each.change);
+            change(vrf, each.change);
           } else {
             const { now, pool } = setting;
             setting = new Setting();
             setting.now = now;
             setting.apply([...snapshotOf(pool)]);
-            network = setting.pool.network('n');
           }
-          for (const {
-            settings: { name },
-            amount,
-          } of network.pools?.all ?? []) {
-            // A range counts where it begins, also after its pool has shrunk.
-            const begins = new Map([...model.owners].reverse().map(([at, owner]) => [owner, at]));
-            const counted = [...model.owners].filter(([, owner]) => model.poolAt(begins.get(owner)!) === name);
-            assert.equal(amount.addresses, BigInt(counted.length), name);
-          }
+          for (const id of VRFS) assertAmounts(setting.pool.network(id), models[id]);
         }
       });
       fc.assert(property, { numRuns: 150 });
     });
   }
 });
+
+function assertAmounts(network: Network, model: Model): void {
+  // A range counts where it begins, also after its pool has shrunk.
+  const begins = new Map([...model.owners].reverse().map(([at, owner]) => [owner, at]));
+  for (const { settings, amount } of network.pools?.all ?? []) {
+    const counted = [...model.owners].filter(([, owner]) => model.poolAt(begins.get(owner)!) === settings.name);
+    assert.equal(amount.addresses, BigInt(counted.length), `${settings.name} in ${network.vrf}`);
+  }
+}
 
 function allocate(setting: Setting, network: Network, owner: string, pool: string | undefined, count: number) {
   const strategy = strategyNamed(strategyIn(network, pool), () => 0);
