@@ -35,6 +35,11 @@ export class Output {
     if (!this.stdout.write(text)) await once(this.stdout, 'drain');
   }
 
+  /** Writes data as it is, so that it can be imported. Only a terminal, which would obey them, gets no control characters. */
+  data(text: string): Promise<void> {
+    return this.write(this.stdout.isTTY ? text.replaceAll(/[^\n]+/g, printable) : text);
+  }
+
   line(text: string): Promise<void> {
     return this.write(`${text}\n`);
   }
@@ -100,7 +105,7 @@ export class Output {
     const names = columns.map(({ name }) => name);
     const row = await csvWriter(names);
     await this.write(row(names));
-    for await (const item of items) await this.write(row(columns.map(({ cell, exact = cell }) => exact(item))));
+    for await (const item of items) await this.data(row(columns.map(({ cell, exact = cell }) => exact(item))));
   }
 }
 

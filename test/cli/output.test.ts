@@ -48,6 +48,12 @@ const listed = (view?: Parameters<typeof written>[1], things: readonly Thing[] =
   written((out) => out.list(things, LISTED), view);
 
 describe('output.list', () => {
+  it('writes CSV without control characters to a terminal, and exactly to anything else', async () => {
+    const things = [{ name: 'a\u001b[2J\rb', size: 1 }];
+    assert.equal(await listed({ format: 'csv', columns: 80 }, things), 'name,size\n"a?[2J?b",1.0\n');
+    assert.equal(await listed({ format: 'csv' }, things), 'name,size\n"a\u001b[2J\rb",1.0\n');
+  });
+
   it('aligns columns for a pipe, with - for an empty cell', async () => {
     assert.equal(await listed(), 'Name   Size\na         5\n-     12345\n');
   });

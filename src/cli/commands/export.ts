@@ -34,7 +34,7 @@ export const exporting: Command = {
     const rows = () => (isOfNetworks ? exportNetworks(service) : exportCsv(service, network));
     const text = format === 'csv' ? rows() : service.export({ network });
     if (file === undefined) {
-      for await (const part of text) await out.write(part);
+      for await (const part of text) await (format === 'csv' ? out.data(part) : out.write(part));
     } else await writeFile(file, text);
     if (format === 'csv' && !isOfNetworks)
       process.stderr.write(`CSV leaves out ${CSV_LEAVES_OUT}: back up with --format json\n`);
