@@ -34,9 +34,15 @@ export async function createLog(level: LevelWithSilent, format?: 'json' | 'text'
     ignore: FACTS,
     singleLine: true,
     // Messages quote what clients have sent. JSON escapes a line break; as text, it would begin a forged line.
-    messageFormat: ({ msg }) => String(msg).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
+    messageFormat: (line) => messageOf(line).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   });
   return pino(options, { write: (line: string) => stdout.write(pretty(line)) });
+}
+
+/** The sentence of a change does not say in which network it was made, or how long it took. */
+function messageOf({ msg, change, network, ms }: Readonly<Record<string, unknown>>): string {
+  if (change === undefined) return String(msg);
+  return `${String(msg)} (${typeof network === 'string' ? `network ${network}, ` : ''}${String(ms)} ms)`;
 }
 
 /** Fields that the message repeats, or that only machines need. */

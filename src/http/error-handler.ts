@@ -4,7 +4,7 @@ import type { Context, Middleware } from 'koa';
 import type { PoolError } from '../errors.ts';
 import { browserHeaders } from './browser.ts';
 import { respondError, STATUS, toPoolError } from './errors.ts';
-import { REQUEST_ID_HEADER, RequestIds } from './request-id.ts';
+import { factsOf, REQUEST_ID_HEADER, type RequestFacts, RequestIds } from './request-id.ts';
 
 /** How long a refused client may continue to send its body before it gets the response anyway. */
 const DISCARD_MS = 1_000;
@@ -27,20 +27,21 @@ export function errorHandler(log: Log, logRequests: boolean): Middleware {
   return async (ctx, next) => {
     const started = logRequests ? performance.now() : 0;
     const id = ids.of(ctx.req);
+    const facts = traced(log, ctx.req, id);
     ctx.state.requestId = id;
     ctx.set(REQUEST_ID_HEADER, id);
     ctx.set(always);
     try {
       await next();
-      for (const error of (ctx.state.refusals ?? []) as readonly PoolError[]) logFailure(log, error, id);
+      for (const error of (ctx.state.refusals ?? []) as readonly PoolError[]) logFailure(log, error, facts);
     } catch (thrown) {
       if (!isRead(ctx.req)) await discard(ctx.req);
       if (!isRead(ctx.req)) ctx.set('Connection', 'close');
       const error = toPoolError(thrown);
       respondError(ctx, error, thrown);
-      logFailure(log, error, id);
+      logFailure(log, error, facts);
     }
-    if (logRequests) logRequest(log, ctx, started);
+    if (logRequests) logRequest(log, ctx, facts, started);
   };
 }
 
@@ -53,8 +54,16 @@ export function logLateErrors(app: Koa, log: Log): void {
   app.on('error', (error: Error & { code?: string }, ctx?: Context) => {
     if (CLIENT_ERROR.test(error.code ?? '') || logged.has(error)) return;
     logged.add(error);
-    logFailure(log, toPoolError(error), String(ctx?.state.requestId));
+    const id = String(ctx?.state.requestId);
+    logFailure(log, toPoolError(error), ctx ? factsOf(ctx.req, id) : { request_id: id });
   });
+}
+
+/** What names a request in the log. The line of a change has only its id, so another one leads there from its trace. */
+export function traced(log: Log, request: IncomingMessage, id: string): RequestFacts {
+  const facts = factsOf(request, id);
+  if (facts.trace_id !== undefined) log.debug(facts, 'a request belongs to a trace');
+  return facts;
 }
 
 /** Codes with which Node reports that the client disconnected or sent invalid HTTP. */
@@ -64,27 +73,27 @@ const CLIENT_ERROR = /^(?:ECONNRESET|EPIPE|ETIMEDOUT|ERR_STREAM_PREMATURE_CLOSE|
  * Logs an internal error, and a request for which a network has no address. Koa emits `error` only for errors that no middleware
  * catches.
  */
-export function logFailure(log: Log, error: PoolError, request_id: string): void {
+export function logFailure(log: Log, error: PoolError, request: RequestFacts): void {
   if (error.code === 'pool_exhausted') {
-    logExhausted(log, error, request_id);
+    logExhausted(log, error, request);
     return;
   }
   const status = STATUS[error.code];
   if (status < 500 || status === 503 || status === 507) return; // expected; the store logs a full disk once
-  log.error({ err: error.cause ?? error, code: error.code, request_id }, error.message);
+  log.error({ err: error.cause ?? error, code: error.code, ...request }, error.message);
 }
 
-function logExhausted(log: Log, { message, details }: PoolError, request_id: string): void {
+function logExhausted(log: Log, { message, details }: PoolError, request: RequestFacts): void {
   const { network, vrf, cidr, vm_id, nic } = details as Readonly<Record<string, string | undefined>>;
   const owner = vm_id === undefined ? 'an owner without vm_id' : `${vm_id}${nic ? `/${nic}` : ''}`;
   const text = `${message}: network ${network ?? ''} (${cidr ?? ''}, VRF ${vrf ?? ''}), for ${owner}`;
-  log.warn({ network, vrf, cidr, vm_id, nic, request_id }, text);
+  log.warn({ network, vrf, cidr, vm_id, nic, ...request }, text);
 }
 
-function logRequest(log: Log, ctx: Context, started: number): void {
+function logRequest(log: Log, ctx: Context, request: RequestFacts, started: number): void {
   const path = ctx.req.url?.split('?', 1)[0];
   const ms = Math.round((performance.now() - started) * 1000) / 1000;
-  const facts = { method: ctx.method, path, status: ctx.status, ms, request_id: ctx.state.requestId as string };
+  const facts = { method: ctx.method, path, status: ctx.status, ms, ...request };
   log.debug(facts, 'request');
 }
 

@@ -5,6 +5,19 @@ import { parseTraceparent } from './trace-context.ts';
 /** The header with the id of the request, which is also in the log. */
 export const REQUEST_ID_HEADER = 'X-Request-Id';
 
+/** What names a request in the log. */
+export interface RequestFacts {
+  readonly request_id: string;
+  /** Absent if it has no trace, or if that is its id. */
+  readonly trace_id?: string;
+}
+
+/** @param request_id as {@link RequestIds.of} has returned it */
+export function factsOf({ headers }: IncomingMessage, request_id: string): RequestFacts {
+  const trace_id = headers.traceparent === undefined ? undefined : parseTraceparent(headers.traceparent)?.trace;
+  return trace_id === undefined || trace_id === request_id ? { request_id } : { request_id, trace_id };
+}
+
 const VALID = /^[\w.:-]{1,128}$/;
 
 const BYTES = 8;

@@ -8,6 +8,7 @@ import { spawnCli } from '../support/spawn-cli.ts';
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const TRACEPARENT = `00-${TRACE}-00f067aa0ba902b7-01`;
 const JSON_TYPE = { 'Content-Type': 'application/json' };
+const READY = /ready on (http:\S+):/;
 
 type Line = Readonly<Record<string, unknown>>;
 
@@ -45,6 +46,34 @@ describe('the log', () => {
     }
   });
 
+  it('has the trace of a request that brings an id of its own, on both paths', async () => {
+    const server = await startServer({ args: ['--memory', '--log-level', 'debug', '--network', '10.0.0.0/30'] });
+    for (const [index, path] of ['ip/allocate', 'ip/allocate', 'allocations'].entries()) {
+      const headers = { ...JSON_TYPE, 'X-Request-Id': `own-${index}`, traceparent: TRACEPARENT };
+      const body = JSON.stringify({ vm_id: `vm-${index}`, ...(path === 'allocations' && { network: 'default' }) });
+      await fetch(`${server.url}/api/v1/${path}`, { method: 'POST', headers, body });
+    }
+    await server.stop();
+    const lines = server
+      .stdout()
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Line);
+    assert.deepEqual(
+      lines.filter(({ trace_id }) => trace_id === TRACE).map(({ level, request_id }) => [level, request_id].join()),
+      ['20,own-0', '20,own-1', '40,own-1', '20,own-2', '40,own-2'], // the network has one address
+    );
+  });
+
+  it('has the network and the duration of a change, also as text', async (t) => {
+    const server = spawnCli(['serve', '--memory', '--port', '0', '--log-level', 'debug', '--log-format', 'text'], {});
+    t.after(() => server.kill());
+    await server.printed(READY);
+    await new Client({ server: READY.exec(server.stdout())?.[1] ?? '' }).ip.allocate({ vm_id: 'vm-1' });
+    await server.printed(/Allocated 172.*\n/);
+    assert.match(server.stdout(), /Allocated 172\S+ to vm-1 \(network default, \d+ ms\)/);
+  });
+
   it('is text for people on demand', async () => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-format', 'text'], {});
     await server.printed(/^\[\d\d:\d\d:\d\d\] INFO: ready on http/m).finally(() => server.kill());
@@ -53,9 +82,8 @@ describe('the log', () => {
   it('has no line or escape sequence that a client has written, also as text', async (t) => {
     const server = spawnCli(['serve', '--memory', '--port', '0', '--log-level', 'debug', '--log-format', 'text'], {});
     t.after(() => server.kill());
-    const ready = /ready on (http:\S+):/;
-    await server.printed(ready);
-    const [, url = ''] = ready.exec(server.stdout()) ?? [];
+    await server.printed(READY);
+    const [, url = ''] = READY.exec(server.stdout()) ?? [];
     await new Client({ server: url }).ip.allocate({ vm_id: 'vm-1', hostname: 'HOSTILE' });
     // An export may hold texts that the API refuses.
     const hostile = JSON.stringify('web\n[10:00:00] INFO: forged \u001b[2J\u009b2J\u2028\u202e');

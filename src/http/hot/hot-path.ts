@@ -11,7 +11,7 @@ import type { Scope } from '../../service/scope.ts';
 import { anonymous, type Identify } from '../access.ts';
 import type { AppOptions } from '../app-options.ts';
 import { browserHeaders } from '../browser.ts';
-import { logFailure } from '../error-handler.ts';
+import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
 import { HookCalls, type Reply } from '../hook-calls.ts';
 import { checkedBody } from '../json.ts';
@@ -132,6 +132,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   ): Promise<void> => {
     const began = requests?.begin() ?? 0;
     const id = ids.of(request);
+    const facts = traced(log, request, id);
     // The order of the headers is that of the regular path.
     const headers: OutgoingHttpHeaders = { [REQUEST_ID_HEADER]: id, ...always };
     let caller: Scope | undefined;
@@ -157,7 +158,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       Object.assign(headers, head.headers);
       headers['Content-Type'] = JSON_TYPE;
       sendJson(response, head.status, headers, errorBody(error, head.status, id));
-      logFailure(log, error, id);
+      logFailure(log, error, facts);
     }
     requests?.end(request, id, operation, response.statusCode, began);
   };
