@@ -40,8 +40,8 @@ describe('the list of drift', () => {
   it('continues behind a page, also when that drift has ended', async () => {
     const site = await start();
     const first = await site.get<Drift[]>('/drift?limit=2');
-    await site.remedy({ remedy: 'import', ids: first.body.map(({ id }) => id), dry_run: false });
-    assert.deepEqual(await site.lines(), ALL.slice(2));
+    await site.remedy({ remedy: 'import', ids: [first.body[1]?.id], dry_run: false });
+    assert.deepEqual(await site.lines(), ALL.toSpliced(1, 1));
     const next = /<\/api\/v1\/drift(.*)>/.exec(first.get('Link') ?? '')?.[1];
     assert.deepEqual(await site.lines(next), ALL.slice(2, 4));
   });
