@@ -12,6 +12,7 @@ const DAY_MS = 86_400_000;
 
 /** An address that is in use where the plan has no network. */
 export interface Unplanned {
+  readonly observation: Observation;
   readonly vrf: string;
   readonly address: Address;
 }
@@ -60,7 +61,8 @@ export class AddressDiff {
       if (isContested && !link) continue;
       const isReserved = reserved.has(observation.resource.ip);
       if (block) this.#note(observation, address, block, link, isReserved);
-      else if (!isReserved && observation.stale_since === undefined) this.unplanned.push({ vrf: domain.vrf, address });
+      else if (!isReserved && observation.stale_since === undefined)
+        this.unplanned.push({ observation, vrf: domain.vrf, address });
     }
   }
 
@@ -73,7 +75,9 @@ export class AddressDiff {
       if (!block || !address || !desired.isExcluded(block, address)) continue;
       const use = this.#uses.get(block.id)?.get(declined.address);
       const allocation = desired.findAllocation(block, address);
-      const { observation, link } = use?.difference ?? {};
+      const observation = use?.difference?.observation;
+      const isOfProvider = ({ provider }: Link) => provider === declined.provider;
+      const link = observation ? use.difference?.link : records.links.get(block.id)?.find(isOfProvider);
       const remedies = observation ? [] : (['release'] as const); // while it is in use, it stays held back
       shown.add(use);
       yield {

@@ -31,6 +31,7 @@ const BUDGET_MS = 10_000;
 const BATCH = 50;
 /** They are not about one drift, and end the request. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
+const PLACE = ['provider', 'account', 'region'] as const;
 const NOTHING: Affected = { networks: [], owners: [] };
 
 /** Changes the plan so that drift ends. Each drift is one commit, or a part of one; so a run may end anywhere, and be repeated. */
@@ -53,7 +54,7 @@ export class Remedies {
       if (index % BATCH === BATCH - 1) await new Promise(setImmediate);
     }
     if (request.remedy === 'import' && !request.ids && (request.filter.kind?.includes('in_use_but_free') ?? true))
-      report.further_addresses = await countFree(added, this.#options.reports.last?.unplanned ?? []);
+      report.further_addresses = await countFree(added, this.#options.reports.last?.unplanned ?? [], request.filter);
     return report;
   }
 
@@ -172,12 +173,13 @@ function addNetworks(pool: Pool, events: readonly PoolEvent[]): void {
     if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
 }
 
-/** How many different addresses are free in the networks of a pool. */
-async function countFree(pool: Pool, addresses: readonly Unplanned[]): Promise<number> {
+/** How many different addresses are free in the networks of a pool, of those that a filter selects. */
+async function countFree(pool: Pool, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
   const desired = new DesiredPool(pool);
   const free = new Set<string>();
   for await (const slice of slicesOf(addresses)) {
-    for (const { vrf, address } of slice) {
+    for (const { observation, vrf, address } of slice) {
+      if (PLACE.some((name) => (filter[name] ?? observation[name]) !== observation[name])) continue;
       const network = desired.findNetworkAt(address, vrf);
       if (network && desired.isFree(network, address))
         free.add(`${vrf} ${formatAddress(address.family, address.value)}`);

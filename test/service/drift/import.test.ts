@@ -29,6 +29,8 @@ describe('the remedy import', () => {
     assert.deepEqual([dry_run, applied, further_addresses], [true, 3, 4]);
     assert.equal(results[0]?.description, 'Add container 10.0.0.0/16 as Shop-prod to the VRF default');
     assert.equal(site.feed.position, position);
+    await site.see([address('10.0.1.99')], { ...NORTH, provider: 'other' });
+    assert.equal((await site.remedy({ remedy: 'import' }, '?provider=aws')).further_addresses, 4);
   });
 
   it('adds containers, networks, and then addresses, and nothing the second time', async () => {

@@ -45,3 +45,15 @@ it('shows a limited scope only the drift between its networks and what is linked
   assertError(await site.post('/drift/links', { observation: keyOf(foreign), network: 'own' }), 403, 'forbidden');
   for (const path of ['/drift/vrfs', '/drift/rules']) assertError(await site.get(path), 403, 'forbidden');
 });
+
+it('lets a limited scope release an address that it has declined', async () => {
+  let limit: Partial<Scope> = {};
+  const site = await startDriftSite({ identify: () => ({ actor: 'anna', requestId: 'r', ...limit }) });
+  await site.see([subnet('own', '10.0.1.0/24')]);
+  await site.apply('import');
+  await site.see([address('10.0.1.9')]);
+  limit = { networks: new Set([site.networkAt('10.0.1.1').id]) };
+  assert.equal((await site.apply('decline')).applied, 1);
+  await site.miss(address('10.0.1.9'));
+  assert.equal((await site.apply('release')).applied, 1);
+});
