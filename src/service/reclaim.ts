@@ -24,6 +24,8 @@ export interface ReclaimRequest {
   readonly live: ReadonlySet<string>;
   /** Seconds that an allocation must have been missing, and that it must have existed. */
   readonly graceSeconds: number;
+  /** When the list was made, at the earliest; the grace period must have ended by then. Milliseconds since 1970; undefined: now. */
+  readonly listedAt?: number | undefined;
   readonly dryRun: boolean;
   readonly force: boolean;
 }
@@ -179,10 +181,10 @@ function whyUnsafe(live: number, missing: number, checked: number): string | und
 }
 
 /** Since when an allocation is missing, and whether it may be released. @param now milliseconds since 1970 */
-function judge({ network, allocation }: LocatedAllocation, { graceSeconds }: ReclaimRequest, now: number) {
+function judge({ network, allocation }: LocatedAllocation, { graceSeconds, listedAt }: ReclaimRequest, now: number) {
   const { attributes, allocated_at } = allocation;
   const before = attributes.missing_since;
-  const latest = now - graceSeconds * 1000;
+  const latest = (listedAt ?? now) - graceSeconds * 1000;
   const due = before !== undefined && before <= latest && allocated_at <= latest;
   return { network, allocation, missing_since: before ?? now, due };
 }

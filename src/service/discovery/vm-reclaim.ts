@@ -47,6 +47,7 @@ export class VmReclaim {
           hosts: new Set(rule.hosts),
           live: new Set(sources.flatMap(vmsOf)),
           graceSeconds: rule.grace_seconds,
+          listedAt: sync.began_at,
         },
       );
       return { reclaimed: missing.filter(({ released }) => released).length };

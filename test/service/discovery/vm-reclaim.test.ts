@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Sync } from '../../../src/api/providers.ts';
 import type { Resource } from '../../../src/drift/resource.ts';
-import { AMS, FRA, startLab } from './lab.ts';
+import { AMS, FRA, RecordingStore, startLab } from './lab.ts';
 
 const GRACE_MS = 600_000;
 const vm = (id: string): Resource => ({ kind: 'vm', id });
 
 /** hv-1 runs a, b, and c, and has lost `gone`. `other` runs on hv-2, and `unknown` has no host. */
-async function start(request: object = { reclaim: { hosts: ['hv-1'] } }) {
-  const lab = await startLab({ request });
+async function start(request: object = { reclaim: { hosts: ['hv-1'] } }, store = new RecordingStore()) {
+  const lab = await startLab({ request, store });
   lab.fake.put(AMS, vm('a'), vm('b'), { kind: 'vm', id: 'uuid-of-c', name: 'c' });
   for (const vm_id of ['a', 'b', 'c', 'gone']) await lab.give({ network: 'default', vm_id, host: 'hv-1' });
   await lab.give({ network: 'default', vm_id: 'other', host: 'hv-2' });
@@ -41,6 +41,37 @@ describe('reclaim by the VMs of a provider', () => {
     assert.equal(owners(), ALL);
     pass(1);
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
+  });
+
+  it('counts the grace period up to the beginning of the sync, whose list may be that old', async () => {
+    const { sync, pass, owners, fake } = await start();
+    pass(GRACE_MS);
+    await sync();
+    fake.faults.intercept = () => {
+      pass(GRACE_MS);
+      return undefined;
+    };
+    await sync();
+    assert.equal(owners(), ALL);
+    await sync();
+    assert.equal(owners(), 'a b c other unknown');
+  });
+
+  it('releases nothing by one list that is applied again after a crash', async () => {
+    const store = new RecordingStore();
+    const { sync, pass, owners, settled, last } = await start(undefined, store);
+    pass(GRACE_MS);
+    const commit = store.commit.bind(store);
+    store.commit = (events) => {
+      const committed = commit(events);
+      if (events.some(({ type }) => type === 'ip_updated')) store.capacity = 0;
+      return committed;
+    };
+    assert.equal((await sync()).status, 'running');
+    store.capacity = Infinity;
+    pass(GRACE_MS);
+    await settled();
+    assert.deepEqual([last().sync, last().status, owners()], [1, 'succeeded', ALL]);
   });
 
   it('is off by default', async () => {
