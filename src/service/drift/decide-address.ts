@@ -69,7 +69,9 @@ export class AddressRemedy {
     const [network, allocation, use] = [this.#network, this.#allocation, this.#use];
     const { kind, subject: ip } = this.#drift;
     if (kind === 'declined') return this.#lift(origin);
-    if (allocation?.allocated_at !== this.#drift.allocation?.allocated_at) return undefined;
+    const seen = this.#drift.allocation;
+    // An adoption changes the owner, and keeps the time.
+    if (allocation?.allocated_at !== seen?.allocated_at || allocation?.vm_id !== seen?.vm_id) return undefined;
     if (allocation && remedy === 'release') {
       const events = decideRelease(network, allocation, 'reconciled', origin);
       return { events, result: `Release ${ip}${allocation.vm_id === '' ? '' : ` of ${allocation.vm_id}`}` };

@@ -156,6 +156,21 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([(await take('10.0.1.9')).ok, (await take('10.0.1.10')).ok], [false, true]);
   });
 
+  it('release spares an address that a VM has adopted since the diff', async () => {
+    const site = await imported();
+    const { id } = await site.give({ network: 'web', ip: '10.0.1.9' });
+    site.pass(8 * DAY);
+    await site.see([]);
+    const list = site.drifts.list.bind(site.drifts);
+    site.drifts.list = async function* (...args) {
+      yield* list(...args);
+      const { ok, text } = await site.patch(`/allocations/${id}`, { vm_id: 'new' });
+      assert.ok(ok, text);
+    };
+    const { applied, unchanged } = await site.apply('release');
+    assert.deepEqual([applied, unchanged], [0, 1]);
+  });
+
   it('release spares an address that another VM has got since the diff', async () => {
     const site = await imported();
     await site.give({ network: 'web', vm_id: 'old', ip: '10.0.1.9' });
