@@ -64,10 +64,12 @@ function compareRouted(a: Routed, b: Routed): number {
 
 /**
  * CIDRs nest or are disjoint, so those around a prefix are a stack. As long as one on it has no rival, all of them are of one
- * domain: neither loop goes deep, even if thousands of networks have the same CIDR.
+ * domain: no loop goes deep, even if thousands of networks or subnets have the same CIDR.
  */
 function* markRivals(sorted: readonly Routed[]): Steps {
   const around: Routed[] = [];
+  /** For each of those, the nearest one around it that is of another network. */
+  const foreign: (Routed | undefined)[] = [];
   let onPremises: Routed | undefined;
   for (const prefix of sorted) {
     yield;
@@ -77,7 +79,9 @@ function* markRivals(sorted: readonly Routed[]): Steps {
       onPremises = prefix;
     }
     for (let top = around.at(-1); top && !contains(top.cidr, prefix.cidr); top = around.at(-1)) around.pop();
-    prefix.rival = around.findLast(({ domain }) => !isSameNetwork(domain, prefix.domain));
+    const nearest = around.at(-1);
+    prefix.rival = nearest && isSameNetwork(nearest.domain, prefix.domain) ? foreign[around.length - 1] : nearest;
+    foreign[around.length] = prefix.rival;
     for (let index = around.length - 1, outer = around[index]; prefix.rival && outer && !outer.rival;) {
       outer.rival = prefix;
       outer = around[--index];
