@@ -33,6 +33,10 @@ export class AddressDiff {
   readonly #input: DiffInput;
   /** By the id of the network, and by address. */
   readonly #uses = new Map<string, Map<string, Use>>();
+  /** As {@link Use.unseenSince}, by address, of reports that name no network, and so may be about any VRF. */
+  readonly #loose = new Map<string, number>();
+  /** By the id of a linked network: the oldest of the last complete listings that have addresses in it. Milliseconds since 1970. */
+  readonly #listedAt = new Map<string, number>();
 
   constructor(input: DiffInput) {
     this.#input = input;
@@ -55,10 +59,12 @@ export class AddressDiff {
       yield;
       const address = parseAddress(observation.resource.ip);
       if (!address) continue;
+      if (domain.id === '') this.#noteLoose(observation);
       const moved = vrfs.map((vrf) => desired.findNetworkAt(address, vrf)).find((each) => each && links.has(each.id));
       const block = moved ?? (isUntouched(domain) ? undefined : desired.findNetworkAt(address, domain.vrf));
       const link = block && links.get(block.id);
       if (isContested && !link) continue;
+      if (link && observation.account !== link.account) this.#noteListing(link, observation);
       const isReserved = reserved.has(observation.resource.ip);
       if (block) this.#note(observation, address, block, link, isReserved);
       else if (!isReserved && observation.stale_since === undefined)
@@ -96,6 +102,17 @@ export class AddressDiff {
       for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use);
     }
     yield* this.#findUnseen();
+  }
+
+  #noteLoose({ resource: { ip }, stale_since = Infinity }: Observation<ObservedAddress>): void {
+    this.#loose.set(ip, Math.max(stale_since, this.#loose.get(ip) ?? 0));
+  }
+
+  /** Other accounts have addresses in a shared network, and their listings may fail while that of its own account does not. */
+  #noteListing({ block }: Link, observation: Observation): void {
+    if (observation.stale_since !== undefined) return;
+    const at = this.#input.observed.listedAt(observation.provider, observation, 'address') ?? Infinity;
+    this.#listedAt.set(block, Math.min(at, this.#listedAt.get(block) ?? at));
   }
 
   #note(
@@ -144,8 +161,15 @@ export class AddressDiff {
       const uses = this.#uses.get(block.id);
       for (const allocation of desired.allocations(block)) {
         const { ip: subject, allocated_at } = allocation;
-        const since = Math.max(link.at, allocated_at, uses?.get(subject)?.unseenSince ?? 0);
-        const isUnseen = since <= latest && !hasVm((vms ??= yield* this.#findVms()), allocation);
+        const since = Math.max(
+          link.at,
+          allocated_at,
+          uses?.get(subject)?.unseenSince ?? 0,
+          this.#loose.get(subject) ?? 0,
+        );
+        // Providers report no ranges or prefixes, and seldom an address that moves between VMs.
+        const isUnseen =
+          since <= latest && !allocation.isShared && !hasVm((vms ??= yield* this.#findVms()), allocation);
         yield isUnseen
           ? { kind: 'unseen', vrf: block.vrf, subject, remedies: ['release'], block, allocation, link, since }
           : undefined;
@@ -160,7 +184,8 @@ export class AddressDiff {
       const listedAt = observed.listedAt(link.provider, link, 'address');
       if (listedAt === undefined) continue;
       const days = findEffect(records.rules, 'unseen_days', observed.find(link.observation) ?? link, 'unseen');
-      return { link, latest: listedAt - (days ?? UNSEEN_DAYS) * DAY_MS };
+      const oldest = Math.min(listedAt, this.#listedAt.get(id) ?? listedAt);
+      return { link, latest: oldest - (days ?? UNSEEN_DAYS) * DAY_MS };
     }
     return undefined;
   }

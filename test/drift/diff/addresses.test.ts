@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { rangesField } from '../../../src/api/fields.ts';
-import type { ObservedAddress } from '../../../src/drift/resource.ts';
+import type { Location, ObservedAddress } from '../../../src/drift/resource.ts';
 import { DAY, World } from './world.ts';
 
 const [OWN, OTHER] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
@@ -68,6 +68,38 @@ describe('the diff of addresses', () => {
     assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
     world.record({ type: 'drift_rule_set', name: 'slow', account: 'aws:1', unseen_days: 30 });
     assert.deepEqual(world.lines(), []);
+  });
+
+  it('calls no range and no floating address unseen, which providers do not report', () => {
+    const world = linkedWorld();
+    world.allocate('lan', '10.0.0.16', { end_ip: '10.0.0.31' });
+    world.allocate('lan', '10.0.0.9', { floating: true });
+    world.listed = 30 * DAY;
+    assert.deepEqual(world.lines(), []);
+  });
+
+  it('calls no address unseen, in any VRF, that is in use in an unknown network', () => {
+    const world = new World();
+    world.plan('network', 'lan', '10.0.0.0/24', { vrf: 'red' });
+    world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', cidrs: ['10.0.0.0/24'] }));
+    for (const ip of ['10.0.0.9', '10.0.0.10', '10.0.0.11']) world.allocate('lan', ip);
+    const lease = (ip: string) => ({ kind: 'address', id: ip, ip, source: 'lease' }) as const;
+    world.see(lease('10.0.0.9'));
+    world.see(lease('10.0.0.10'), { stale_since: 29 * DAY });
+    world.see(lease('10.0.0.11'), { stale_since: 2 * DAY });
+    world.listed = 30 * DAY;
+    assert.deepEqual(world.lines(), ['unseen 10.0.0.11']);
+  });
+
+  it('calls nothing unseen while an account that shares the network cannot be read', () => {
+    const world = linkedWorld();
+    world.see(address('10.0.0.8', { network_account: 'aws:1' }), { account: 'aws:2' });
+    for (const ip of ['10.0.0.8', '10.0.0.9']) world.allocate('lan', ip, { at: 3 * DAY });
+    let shared = 2 * DAY;
+    world.listedAt = (_?: string, place?: Location) => (place?.account === 'aws:2' ? shared : 30 * DAY);
+    assert.deepEqual(world.lines(), []);
+    shared = 30 * DAY;
+    assert.deepEqual(world.lines(), ['unseen 10.0.0.9']);
   });
 
   it('shows a declined address, which can be released once nothing uses it', () => {
