@@ -23,8 +23,10 @@ export const Resource = Type.Object({
   tags: Optional(
     Type.Record(Type.String(), Text(1024, 'a text'), {
       maxProperties: 100,
-      propertyNames: { maxLength: 255 },
-      description: 'an object with at most 100 names of up to 255 characters, each with a text of up to 1024',
+      // The value of a name with a line break would not be checked: a record's pattern for names is `^.*$`.
+      propertyNames: { maxLength: 255, pattern: '^[^\\u0000-\\u001f\\u007f\\u2028\\u2029]*$' },
+      description:
+        'an object with at most 100 names of up to 255 characters, each with a text of up to 1024, all without control characters',
     }),
   ),
   cidrs: Optional(Type.Array(CidrText, { maxItems: 256, description: 'a list of at most 256 CIDRs' })),

@@ -42,6 +42,8 @@ const PLACE = ['account', 'region', 'kind'] as const;
 const SLICE = 500;
 /** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
 const MOST_PUSHED = 250_000;
+/** The same for its listings, which stay even if they are empty, and each of which may add an account. */
+const MOST_LISTINGS = 5000;
 
 /** The use cases of what providers report. Each throws PoolError `forbidden` for a limited scope. */
 export class Discovery {
@@ -111,8 +113,10 @@ export class Discovery {
         const known = source.listings.get(listingKey(listing))?.sightings;
         count += listing.resources.filter(({ id }) => !known?.has(id)).length;
       }
-      if (count <= MOST_PUSHED) return decideBeginSync(source, origin);
-      const text = `${provider} would have more than ${MOST_PUSHED} resources: push them under several names, or remove it first`;
+      const added = listings.filter((listing) => !source.listings.has(listingKey(listing))).length;
+      if (count <= MOST_PUSHED && source.listings.size + added <= MOST_LISTINGS) return decideBeginSync(source, origin);
+      const most = count > MOST_PUSHED ? `${MOST_PUSHED} resources` : `${MOST_LISTINGS} listings`;
+      const text = `${provider} would have more than ${most}: push them under several names, or remove it first`;
       throw new PoolError('provider_conflict', text, { provider });
     });
     return new Recorder(this.#options, resolveSource(observed, provider), events.at(-1) as SyncEvent);
