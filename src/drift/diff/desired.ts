@@ -8,6 +8,7 @@ export interface DesiredBlock {
   readonly vrf: string;
   readonly cidr: Cidr;
   readonly cidrText: string;
+  readonly gatewayText?: string | undefined;
   /** Milliseconds since 1970. */
   readonly created_at: number;
   readonly settings: {

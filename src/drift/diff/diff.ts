@@ -68,6 +68,6 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
 function identityOf({ kind, subject, observation, block, link }: Difference): string {
   if (kind === 'default_network') return observation?.key ?? '';
   if (kind === 'missing') return block?.id ?? '';
-  if (!subject.includes('/')) return `${block?.id ?? ''} ${subject}`;
+  if (!subject.includes('/') && observation?.resource.kind !== 'subnet') return `${block?.id ?? ''} ${subject}`;
   return `${observation?.key ?? ''} ${link?.block ?? subject}`;
 }

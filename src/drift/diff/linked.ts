@@ -1,3 +1,4 @@
+import { parseAddress } from '../../net/address.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import type { Link } from '../records/events.ts';
 import type { Observation } from '../resource.ts';
@@ -12,6 +13,7 @@ export interface Linked {
 }
 
 const CORRECT = ['correct'] as const;
+const LINK = ['link'] as const;
 
 /** How well a CIDR fits a block, the best first. */
 const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
@@ -62,10 +64,30 @@ export function compareLinked(
   if (hasOtherName(block, observation, subject)) details.push('name_mismatch');
   if (hasOtherLabels(linked, observation)) details.push('tag_mismatch');
   if (details.length > 0 && isDescribedBy(input, link)) kinds.push(...details);
-  return kinds.map((kind) => {
+  const differences = kinds.map((kind): Difference => {
     const remedies = kind === 'cidr_mismatch' ? (['correct', 'unlink'] as const) : CORRECT;
     return { kind, vrf: block.vrf, subject, remedies, observation, block, link };
   });
+  const gateway = subject === block.cidrText ? findFreeGateway(input, observation, block) : undefined;
+  if (gateway !== undefined)
+    differences.push({
+      kind: 'in_use_but_free',
+      vrf: block.vrf,
+      subject: gateway,
+      remedies: LINK,
+      observation,
+      block,
+      link,
+    });
+  return differences;
+}
+
+/** A link excludes the gateway, but that may move afterwards, and the diff of addresses passes over it. */
+function findFreeGateway({ desired }: DiffInput, { resource }: Observation, block: DesiredBlock): string | undefined {
+  const text = resource.kind === 'subnet' && resource.gateway !== block.gatewayText ? resource.gateway : undefined;
+  const address = text === undefined ? undefined : parseAddress(text);
+  const isOwn = address !== undefined && desired.findNetworkAt(address, block.vrf)?.id === block.id;
+  return isOwn && desired.isFree(block, address) ? text : undefined;
 }
 
 /** Of several providers that see one block, the one that was linked first describes it. They would never agree on a name. */

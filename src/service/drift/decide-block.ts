@@ -68,7 +68,8 @@ export class BlockRemedies {
         : { events: this.#remove(block), also: unlink(links, this.#origin), result: `Delete ${nameOf(block)}` };
     }
     const observation = findLinkable(this.#options, seen?.key);
-    if (!observation?.resource.cidrs.includes(subject)) return undefined;
+    const cidr = drift.kind === 'in_use_but_free' ? block.cidrText : subject; // that subject is a gateway
+    if (!observation?.resource.cidrs.includes(cidr)) return undefined;
     return remedy === 'link'
       ? decideLink(this.#options, observation, block, this.#origin)
       : this.#correct(drift, observation, block);

@@ -148,7 +148,9 @@ export class Remedies {
   }
 }
 
-function isOfAddress({ kind }: Drift): boolean {
+/** A gateway that is free belongs to its subnet. */
+function isOfAddress({ kind, observation }: Drift): boolean {
+  if (observation?.resource.kind === 'subnet') return false;
   return kind === 'in_use_but_free' || kind === 'mac_mismatch' || kind === 'unseen' || kind === 'declined';
 }
 

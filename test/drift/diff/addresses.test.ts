@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { rangesField } from '../../../src/api/fields.ts';
 import type { Location, ObservedAddress } from '../../../src/drift/resource.ts';
+import { parseAddress } from '../../../src/net/address.ts';
 import { DAY, World } from './world.ts';
 
 const [OWN, OTHER] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
@@ -12,7 +13,10 @@ function address(ip: string, more: Partial<ObservedAddress> = {}): ObservedAddre
 
 function linkedWorld(...excluded: string[]): World {
   const world = new World();
-  world.plan('network', 'lan', '10.0.0.0/24', { excluded: rangesField('excluded', excluded) });
+  world.plan('network', 'lan', '10.0.0.0/24', {
+    excluded: rangesField('excluded', excluded),
+    gateway: parseAddress('10.0.0.1'),
+  });
   const facts = { cidrs: ['10.0.0.0/24'], gateway: '10.0.0.1', reserved: ['10.0.0.2'] };
   world.link('lan', world.see({ kind: 'subnet', id: 's', network: 'vpc', ...facts }));
   return world;

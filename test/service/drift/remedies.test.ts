@@ -25,6 +25,15 @@ describe('the remedies of networks', () => {
     assert.deepEqual(site.pool.network(id).settings.excluded, ['10.0.1.1-10.0.1.2', '10.0.1.100']);
   });
 
+  it('link excludes a gateway that has moved to a free address', async () => {
+    const site = await imported();
+    await site.see([{ ...WEB, gateway: '10.0.1.2' }, address('10.0.1.2')]);
+    assert.deepEqual(await site.lines(), ['in_use_but_free 10.0.1.2']);
+    assert.match((await site.list())[0]?.problem ?? '', /the gateway of the subnet web/);
+    assert.equal((await site.apply('link')).applied, 1);
+    assert.deepEqual([await site.lines(), (await site.give({ network: 'web', vm_id: 'a' })).ip], [[], '10.0.1.3']);
+  });
+
   it('correct takes over CIDR, name, and tags, and keeps labels that only the plan has', async () => {
     const site = await imported();
     await site.patch('/networks/web', { labels: { env: 'prod', old: '1', own: 'x' } });
