@@ -104,7 +104,7 @@ export interface ResourcesObserved extends OfListing {
   readonly stale_since?: number;
 }
 
-/** `seen`: unchanged in a partial listing. `missed`: absent from a complete one, and so stale. `forgotten`: stale for long. */
+/** `seen`: unchanged in a partial listing. `missed`: absent from a complete one, and so stale. `forgotten`: stale, or silent, for long. */
 export interface ResourcesMarked extends OfListing {
   readonly type: 'resources_seen' | 'resources_missed' | 'resources_forgotten';
   readonly ids: readonly string[];

@@ -89,6 +89,22 @@ export class Reading {
     for (const ids of partsOf(seen)) yield { event: this.#marked('resources_seen', ids, at) };
   }
 
+  /**
+   * Ends a listing that never has everything. No listing of neighbors is ever complete, so one that has long been silent is
+   * forgotten here: it would otherwise count as in use, and take RAM, for ever.
+   */
+  *endSample(at: number): Generator<Finding> {
+    yield* this.abandon(at);
+    const listing = this.#known;
+    if (listing?.kind !== 'address') return;
+    const silent: string[] = [];
+    for (const [id, sighting] of listing.sightings) {
+      const isNeighbor = 'source' in sighting.resource && sighting.resource.source === 'neighbor';
+      if (isNeighbor && !this.#ids.has(id) && at - lastSeenIn(listing, sighting) >= FORGET_MS) silent.push(id);
+    }
+    for (const ids of partsOf(silent)) yield { event: this.#marked('resources_forgotten', ids, at) };
+  }
+
   /** Ends the listing of an account or a region that the provider no longer has. It is forgotten with its last resource. */
   *vanish(at: number): Generator<Finding> {
     if (this.#known?.sightings.size === 0) yield { event: this.#marked('resources_forgotten', [], at) };

@@ -138,7 +138,7 @@ export class SyncRun {
       return this.#read(provider, reading, outages);
     }
     if (isSample) {
-      this.#recorder.add(reading.abandon(this.#options.now()));
+      this.#recorder.add(reading.endSample(this.#options.now()));
     } else if (reading.isPartial) {
       this.#abandon(reading, { failure: 'partial', message: 'A part could not be read, so nothing has become stale' });
     } else {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { FORGET_MS } from '../../../src/drift/observed/reading.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startLab } from './lab.ts';
 
@@ -10,6 +11,21 @@ async function start() {
     push([{ kind: 'vm', complete: true, resources: [{ kind: 'vm', id: 'a', tags }] }]);
   return { ...lab, push, pushTags };
 }
+
+it('forgets a neighbor that no sample has had for 30 days, and nothing else of a partial listing', async () => {
+  const { push, pass, ids } = await start();
+  const sample = (...found: readonly (readonly [id: string, source: string])[]) => {
+    const resources = found.map(([id, source]) => ({ kind: 'address', id, ip: '10.0.0.1', source }));
+    return push([{ kind: 'address', complete: false, resources }]);
+  };
+  await sample(['away', 'neighbor'], ['here', 'neighbor'], ['leased', 'lease']);
+  pass(FORGET_MS - 1);
+  await sample();
+  assert.equal(ids(), 'away here leased');
+  pass(1);
+  await sample(['here', 'neighbor']);
+  assert.equal(ids(), 'here leased');
+});
 
 describe('a hostile push', () => {
   it('hides nothing from validation behind the name of a tag', async () => {
