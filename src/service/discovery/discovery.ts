@@ -1,4 +1,5 @@
 import { Mutex } from 'async-mutex';
+import { sortStepwise } from '../../collections/stepwise-sort.ts';
 import { decideBeginSync, decideSetProvider, requireType, resolveSource } from '../../drift/observed/decide.ts';
 import { type ListingId, PUSH, type SyncEvent } from '../../drift/observed/events.ts';
 import { groupsOf, inOrder } from '../../drift/observed/parts.ts';
@@ -40,6 +41,8 @@ export interface Discovered extends Observation {
 const PLACE = ['account', 'region', 'kind'] as const;
 /** Resources that are looked at, or compared, in one turn of the event loop. */
 const SLICE = 500;
+/** The same for sorting, which takes less for each. */
+const SORT_SLICE = 4000;
 /** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
 const MOST_PUSHED = 250_000;
 /** The same for its listings, which stay even if they are empty, and each of which may add an account. */
@@ -131,7 +134,7 @@ export class Discovery {
         if (PLACE.some((name) => filter[name] !== undefined && filter[name] !== listing[name])) continue;
         const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
         if (prefix < after && !after.startsWith(prefix)) continue;
-        const all = inOrder(listing.sightings);
+        const all = await sortById([...listing.sightings.values()]);
         for (let at = 0; at < all.length; at += SLICE) {
           const slice = all.slice(at, at + SLICE);
           const found = slice.filter((each) => prefix + each.resource.id > after && matches(each));
@@ -152,6 +155,18 @@ export class Discovery {
 /** Where a resource is in a list, also when it is gone. */
 export function positionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
   return `${provider}\0${listingKey({ account, region, kind })}\0${id}`;
+}
+
+/** In steps: at once, a listing of 250,000 would stop all allocations for a quarter of a second, for each page. */
+async function sortById(observations: readonly Observation[]): Promise<Observation[]> {
+  const steps = sortStepwise(observations, (a, b) => (a.resource.id < b.resource.id ? -1 : 1));
+  for (let entries = 0; ;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+    if ((entries += value) < SORT_SLICE) continue;
+    entries = 0;
+    await new Promise(setImmediate);
+  }
 }
 
 function matcherOf({ status, network, text }: ResourceFilter): (observation: Observation) => boolean {

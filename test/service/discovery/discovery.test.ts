@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FORGET_MS } from '../../../src/drift/observed/reading.ts';
 import { assertError } from '../../support/error-response.ts';
+import { SCOPE } from '../../support/service.ts';
 import { startLab } from './lab.ts';
 
 async function start() {
@@ -25,6 +26,21 @@ it('forgets a neighbor that no sample has had for 30 days, and nothing else of a
   pass(1);
   await sample(['here', 'neighbor']);
   assert.equal(ids(), 'here leased');
+});
+
+it('serves others while it sorts a long listing for a page', async () => {
+  const { push, discovery } = await start();
+  const ids = Array.from({ length: 5000 }, (_, at) => `vm-${(at * 7919) % 5000}`);
+  await push([{ kind: 'vm', complete: true, resources: ids.map((id) => ({ kind: 'vm', id })) }]);
+  let turns = 0;
+  let turn = setImmediate(function count() {
+    turns++;
+    turn = setImmediate(count);
+  });
+  const first = await discovery.list(SCOPE, {}).next();
+  clearImmediate(turn);
+  assert.deepEqual(first.done ? [] : first.value.map(({ resource }) => resource.id), ids.sort().slice(0, 500));
+  assert.ok(turns >= 5, `${turns} turns`);
 });
 
 describe('a hostile push', () => {
