@@ -75,4 +75,13 @@ describe('the page for access', () => {
     assert.equal(await page.locator('img').count(), 0);
     assert.deepEqual(problems, []);
   });
+
+  it('says what each role may do', async () => {
+    const { page, problems } = await (await consoleSite()).open('#/access/roles');
+    const cellsOf = (name: string) => page.getByRole('row', { name }).getByRole('cell').allTextContents();
+    await page.getByRole('heading', { name: 'Roles' }).waitFor();
+    assert.deepEqual(await cellsOf('Read the audit log'), ['no', 'yes', 'no', 'yes', 'yes']);
+    assert.deepEqual(await cellsOf('Allocate'), ['no', 'no', 'yes', 'yes', 'yes']);
+    assert.deepEqual(problems, []);
+  });
 });

@@ -33,6 +33,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     jobs: ['#/reports/jobs', 'tbody'],
     audit: ['#/audit?resource=net_loadbalancers', 'tbody'],
     access: ['#/access', '.list .empty'],
+    roles: ['#/access/roles', '.roles'],
     api: ['#/api', 'main details'],
   };
 }

@@ -14,7 +14,7 @@ import { newSecret, Secret } from './secret.tsx';
 
 const MAY: Readonly<Record<(typeof ROLES)[number], string>> = {
   viewer: 'reads networks and allocations',
-  auditor: 'also reads who did what',
+  auditor: 'reads who did what, and nothing else',
   allocator: 'allocates and releases addresses: for hooks',
   operator: 'also changes networks',
   admin: 'also gives access',
