@@ -17,6 +17,45 @@ describe('the forms for networks', () => {
     assert.deepEqual({ description, tags }, { description: 'mine', tags: ['theirs'] });
   });
 
+  it('set and clear the VLAN, labels, and DNS servers', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.141.0.0/24', labels: { note: 'a, b', old: '1' } });
+    const { page } = await open(`#/networks/${id}`);
+    const edit = async (fields: Readonly<Record<string, string>>) => {
+      await page.getByRole('button', { name: 'Edit' }).click();
+      await submit(page, 'Save', fields);
+      const { vlan, labels, dns_servers } = await client.networks.get(id);
+      return [vlan, labels, dns_servers];
+    };
+    assert.deepEqual(
+      await edit({ VLAN: '100', Labels: 'note=a, b\nquery = x=1', 'DNS servers': '10.0.0.53, 10.0.1.53' }),
+      [100, { note: 'a, b', query: 'x=1' }, ['10.0.0.53', '10.0.1.53']],
+    );
+    await page.getByText('query=x=1').waitFor();
+    await page.getByRole('button', { name: 'Edit' }).click();
+    await page.getByLabel('VLAN').fill('ten');
+    await page.getByRole('button', { name: 'Save' }).click();
+    assert.match(await page.getByRole('alert').innerText(), /vlan .*1 to 4094/);
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    assert.deepEqual(await edit({ VLAN: '', Labels: '', 'DNS servers': '' }), [undefined, undefined, undefined]);
+  });
+
+  it('change, add, and remove pools, and keep their other settings', async () => {
+    const { client, open } = await consoleSite();
+    const pools = [
+      { name: 'dhcp', range: '10.141.1.10-10.141.1.19', ttl: 600 },
+      { name: 'old', range: '10.141.1.50-10.141.1.59' },
+    ];
+    const { id } = await client.networks.add({ cidr: '10.141.1.0/24', pools });
+    const { page } = await open(`#/networks/${id}`);
+    await page.getByRole('button', { name: 'Edit' }).click();
+    await submit(page, 'Save', { Pools: 'dhcp=10.141.1.10-10.141.1.29\nvip=10.141.1.200-10.141.1.209' });
+    assert.deepEqual((await client.networks.get(id)).pools, [
+      { name: 'dhcp', range: '10.141.1.10-10.141.1.29', ttl: 600 },
+      { name: 'vip', range: '10.141.1.200-10.141.1.209' },
+    ]);
+  });
+
   it('do not take a blocked network for one that drains', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });

@@ -10,7 +10,8 @@ import { SelectionBar } from '../networks/selection-bar.tsx';
 import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
 import { amount, percent, Problem, UseBar } from '../parts.tsx';
-import { DeleteNetwork, EditNetwork } from '../networks/forms.tsx';
+import { EditNetwork } from '../networks/edit.tsx';
+import { DeleteNetwork } from '../networks/forms.tsx';
 
 /** One network or container: the map of its addresses, how full it is, its settings, and what one can do with it. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {

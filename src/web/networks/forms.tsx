@@ -32,36 +32,10 @@ export function AddNetwork({ client, onClose }: { readonly client: Client; reado
   );
 }
 
-interface FormProps {
+export interface FormProps {
   readonly client: Client;
   readonly network: Network;
   readonly onClose: () => void;
-}
-
-export function EditNetwork({ client, network, onClose }: FormProps) {
-  // Only what is typed is sent, so that what others change meanwhile stays.
-  const [name, setName] = useState<string>();
-  const [description, setDescription] = useState<string>();
-  const [tags, setTags] = useState<string>();
-  const body = {
-    ...(name !== undefined && { name }),
-    ...(description !== undefined && { description }),
-    ...(tags !== undefined && {
-      tags: tags
-        .split(',')
-        .map((tag) => tag.trim())
-        .filter((tag) => tag !== ''),
-    }),
-  };
-  const save = async () => Object.keys(body).length > 0 && client.networks.update(network.id, body);
-  return (
-    <Dialog title={`Edit ${network.cidr}`} action="Save" onClose={onClose} onSubmit={save}>
-      <Field label="Name" value={name ?? network.name} onInput={setName} />
-      <Field label="Description" value={description ?? network.description} onInput={setDescription} />
-      <Field label="Tags" value={tags ?? network.tags.join(', ')} onInput={setTags} placeholder="web, rack-7" />
-      <Command method="PATCH" path={`/api/v1/networks/${network.id}`} body={body} />
-    </Dialog>
-  );
 }
 
 export function DeleteNetwork({ client, network, onClose }: FormProps) {
