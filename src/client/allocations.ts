@@ -37,6 +37,12 @@ export interface AllocationFilter {
   readonly platform?: string | undefined;
   readonly tier?: string | undefined;
   readonly region?: string | undefined;
+  /** A part of any of its texts. */
+  readonly q?: string | undefined;
+  /** Only leases that end within so many seconds. */
+  readonly expires_within?: number | undefined;
+  /** Only those of VMs that the last list of live VMs did not have. */
+  readonly missing?: boolean | undefined;
   readonly status?: 'allocated' | 'released' | 'expired' | 'all' | undefined;
   /** Also released and expired allocations. */
   readonly all?: boolean | undefined;

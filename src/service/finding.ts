@@ -125,7 +125,7 @@ export class Finding {
     }
     const pattern = new BytePattern(text);
     const folded = text.toLowerCase();
-    const isFound = (allocation: Allocation) => this.#isLive(allocation) && hasText(textsOf(allocation), folded);
+    const isFound = (allocation: Allocation) => this.#isLive(allocation) && mentions(allocation, folded);
     yield* isLimited(scope) ? oneByOne(networks, pattern, isFound, pace) : this.#all(networks, pattern, isFound, pace);
   }
 
@@ -204,6 +204,11 @@ function blockTest(text: string): (block: Block) => boolean {
 function hasText(texts: Iterable<string | undefined>, folded: string): boolean {
   for (const text of texts) if (text?.toLowerCase().includes(folded)) return true;
   return false;
+}
+
+/** Whether a search for a text finds an allocation. @param folded in lower case */
+export function mentions(allocation: Allocation, folded: string): boolean {
+  return hasText(textsOf(allocation), folded);
 }
 
 function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {

@@ -11,6 +11,7 @@ import { byPosition } from '../pool/network-order.ts';
 import { PoolError } from '../errors.ts';
 import type { NetworkReference } from './allocation-request.ts';
 import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
+import { mentions } from './finding.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
@@ -35,6 +36,12 @@ export interface ListFilter extends Placement, MetadataQuery {
   readonly hostname?: string | undefined;
   readonly mac?: string | undefined;
   readonly tag?: string | undefined;
+  /** A part of any of its texts, in lower case. */
+  readonly text?: string | undefined;
+  /** Only leases that end within so many seconds. */
+  readonly expiresWithin?: number | undefined;
+  /** True: only those of VMs that the last list of live VMs did not have. */
+  readonly isMissing?: boolean | undefined;
   /** Only allocations in such networks. */
   readonly networks?: NetworkFilter | undefined;
 }
@@ -121,7 +128,7 @@ export class Listing {
     let visited = 0;
     for (const network of networks) {
       const span = spanOf(network, after, only, filter);
-      if (!span) continue;
+      if (!span || !this.#mayMatch(network, filter)) continue;
       const candidates = filter.mac === undefined ? network.allocations(span.first) : sorted(network.byMac(filter.mac));
       for (const allocation of candidates) {
         if (allocation.offset > span.last) break;
@@ -143,14 +150,24 @@ export class Listing {
     yield slice;
   }
 
+  /** Spares a list the networks whose counts say that they have no match. */
+  #mayMatch({ amount, leases }: Network, { expiresWithin, isMissing }: ListFilter): boolean {
+    if (isMissing === true && amount.missing === 0n) return false;
+    return expiresWithin === undefined || leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
+  }
+
   #matches(allocation: Allocation, filter: ListFilter): boolean {
-    const { vmId, vmIdPrefix = '', hostname, tag } = filter;
+    const { vmId, vmIdPrefix = '', hostname, tag, text, expiresWithin, isMissing } = filter;
     const { vm_id, attributes } = allocation;
+    const { expires_at = Infinity, missing_since } = attributes;
     if (vmId !== undefined && !isSameVm(vm_id, vmId)) return false;
     if (!vm_id.startsWith(vmIdPrefix)) return false;
     if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
     if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
     if (!hasMetadata(attributes.meta, filter)) return false;
+    if (isMissing === true && missing_since === undefined) return false;
+    if (expiresWithin !== undefined && expires_at > this.now() + expiresWithin * 1000) return false;
+    if (text !== undefined && !mentions(allocation, text)) return false;
     return !this.#isOver(allocation);
   }
 

@@ -19,7 +19,21 @@ import {
   PAGE,
   PLACEMENT,
 } from './operation.ts';
-import { CIDR, FLAG, header, ID_TEXT, MAC, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
+import {
+  CIDR,
+  FLAG,
+  header,
+  ID_TEXT,
+  integer,
+  MAC,
+  NAME,
+  oneOf,
+  path,
+  query,
+  SEARCH_TEXT,
+  TEXT,
+  VRF,
+} from './parameter.ts';
 
 const id = path('id', 'the id of the allocation', TEXT);
 const key = header(
@@ -47,6 +61,9 @@ export const ALLOCATION_OPERATIONS = {
         query('hostname', 'only with this host name', NAME),
         query('mac', 'only with this MAC address', MAC),
         query('tag', 'only with this tag', NAME),
+        query('q', 'only with this text in the VM, NIC, MAC, host name, description, a tag, or a label', SEARCH_TEXT),
+        query('expires_within', 'only leases that end within so many seconds', integer(1, 315_360_000)),
+        query('missing', 'true: only those of VMs that the last list of live VMs did not have', FLAG),
         ...METADATA_QUERY,
         ...NETWORK_METADATA_QUERY,
         query(

@@ -154,15 +154,19 @@ function filterOf(query: ListQuery): ListFilter {
   const { within, containing, label, role, purpose, environment } = query;
   const metadata = { label, role, purpose, environment };
   const place = { network: network_id ?? network, vrf, ip, cidr, within, containing };
-  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, ...metadata, networks: networksOf(query) };
+  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, ...metadata, ...currentFilterOf(query) };
 }
 
-/** The history does not record what metadata a network had, so these filters are for current allocations. */
-function networksOf(query: ListQuery): ListFilter['networks'] {
-  const { account, platform, tier, region } = query;
-  if ((account ?? platform ?? tier ?? region) === undefined) return undefined;
-  if ([...statusesOf(query)].every((status) => status === 'allocated')) return { account, platform, tier, region };
-  const text = 'status is invalid: it must be allocated to filter by account, platform, tier, or region';
+/** The filters that are for current allocations only: the history does not record, for one, what metadata a network had. */
+function currentFilterOf(query: ListQuery): ListFilter {
+  const { account, platform, tier, region, q, expires_within: expiresWithin, missing: isMissing } = query;
+  const networks =
+    (account ?? platform ?? tier ?? region) === undefined ? undefined : { account, platform, tier, region };
+  if ((networks ?? q ?? expiresWithin) === undefined && isMissing !== true) return {};
+  if ([...statusesOf(query)].every((status) => status === 'allocated'))
+    return { networks, text: q?.toLowerCase(), expiresWithin, isMissing };
+  const text =
+    'status is invalid: it must be allocated to filter by account, platform, tier, region, q, expires_within, or missing';
   throw new PoolError('invalid_request', text, { field: 'status' });
 }
 
