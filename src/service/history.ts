@@ -2,13 +2,13 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import type { IpAllocated, IpReleased } from '../pool/events.ts';
 import type { History, HistoryQuery, Recorded } from '../store/history.ts';
 import { isPoolEvent } from '../pool/family.ts';
-import type { Placement } from '../net/placement.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { isSameVm } from '../pool/spelling.ts';
 import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
 import { AllocationIds, isAllocationId, parseAllocationId } from '../pool/allocation-id.ts';
 import { invalidAddress, notFound } from './allocations.ts';
+import { type AuditQuery, auditTest } from './audit-filter.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { isSyncDetail } from '../drift/observed/family.ts';
 import { isUpkeep } from '../site/family.ts';
@@ -38,22 +38,6 @@ export interface PastAllocation {
   readonly event: IpReleased;
   /** Undefined when it is removed. */
   readonly network: Network | undefined;
-}
-
-/** The filter of the audit log. */
-export interface AuditQuery extends Placement {
-  readonly since?: number | undefined;
-  readonly until?: number | undefined;
-  /** An event type, or `network_created` or `network_deleted`. */
-  readonly action?: string | undefined;
-  /** An address; a network by its id, or its name or CIDR while it exists; or what {@link resourceOf} returns. */
-  readonly resource?: string | undefined;
-  readonly vrf?: string | undefined;
-  /** Who made the change. */
-  readonly user?: string | undefined;
-  readonly request_id?: string | undefined;
-  /** Only entries older than the entry with this id. */
-  readonly after?: string | undefined;
 }
 
 const ALIASES: ReadonlyMap<string, string> = new Map([
@@ -88,18 +72,14 @@ export class HistoryService {
 
   /** The audit log: who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
   async *audit(scope: Scope, filter: AuditQuery): AsyncGenerator<Recorded> {
-    const { action, resource, vrf, user, request_id, within, containing, ...rest } = filter;
+    const { action, resource, vrf, since, until, after } = filter;
     const query: HistoryQuery = {
-      ...defined(rest),
+      ...defined({ since, until, after }),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
     };
-    for await (const recorded of this.#search(scope, query)) {
-      const origin = recorded.event as Partial<Readonly<Record<'actor' | 'request_id', string>>>;
-      if (!isPlacedRecord(recorded.event, { within, containing })) continue;
-      if (user !== undefined && user !== (origin.actor ?? '')) continue;
-      if (request_id === undefined || request_id === origin.request_id) yield recorded;
-    }
+    const isWanted = auditTest(filter, () => this.#visibility.blocks(scope));
+    for await (const recorded of this.#search(scope, query)) if (isWanted(recorded)) yield recorded;
   }
 
   /**

@@ -27,6 +27,13 @@ async function start() {
 }
 
 describe('GET /api/v1/audit', () => {
+  it('filters by the metadata that networks have now', async () => {
+    const { api, actions } = await start();
+    await api.patch('/api/v1/networks/vms').send({ tier: 'prd' }).expect(200);
+    assert.deepEqual(await actions('?tier=dev'), []);
+    assert.deepEqual(await actions('?tier=prd'), await actions('?resource=vms'));
+  });
+
   it('lists every change, newest first, with its action, resource, actor, and request', async () => {
     const { audit, actions, net } = await start();
     const [vm1] = (await audit('?action=ip_allocated')).slice(-1);

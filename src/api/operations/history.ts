@@ -1,6 +1,16 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../history.ts';
-import { ACTOR, CHANGE, LIMIT_QUERY, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
+import {
+  ACTOR,
+  CHANGE,
+  LIMIT_QUERY,
+  METADATA_QUERY,
+  NETWORK_METADATA_QUERY,
+  type Operations,
+  PAGE,
+  PLACEMENT,
+  VRF_QUERY,
+} from './operation.ts';
 import { ID_TEXT, NAME, oneOf, query, TEXT, TIME } from './parameter.ts';
 
 /** The audit log, the history of addresses, and the reclaiming of addresses of deleted VMs. */
@@ -23,6 +33,8 @@ export const HISTORY_OPERATIONS = {
         query('request_id', 'only changes of the request with this id', NAME),
         VRF_QUERY,
         ...PLACEMENT,
+        ...METADATA_QUERY,
+        ...NETWORK_METADATA_QUERY,
         query('details', 'text, the default of an array, or object, the default of lines', oneOf('text', 'object')),
       ],
       responses: { 200: AuditList },

@@ -29,9 +29,11 @@ export function historyHandlers(
 
   return {
     'GET /api/v1/audit': async (ctx, { query: { limit, cursor, details, ...filter } }) => {
+      const { account, platform, tier, region, label, role, purpose, environment, ...rest } = filter;
+      const networks = { account, platform, tier, region, label, role, purpose, environment };
       const scope = scopeOf(ctx);
       const after = parseCursor(cursor, (text) => callerIds.read(scope, text));
-      const entries = history.audit(scope, { ...filter, after });
+      const entries = history.audit(scope, { ...rest, networks, after });
       const selection = selectionOf(ctx, limit, DEFAULT_LIMIT);
       // Text is the default only of an array: go-ipam's clients expect it, and do not read lines.
       const isText = (details ?? (selection.lines ? 'object' : 'text')) === 'text';
