@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible } from '../support/chromium.ts';
+import { tablePage } from './pages.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 const VMS = 320;
@@ -17,22 +18,48 @@ describe('the tables of the console', () => {
     await client.allocations.bulk({ requests });
   });
 
-  it('show 200 rows at most, and the others behind them', async () => {
+  it('go on when the audit log is scrolled, with 200 rows at most, and keep the row and the focus in view', async () => {
     const { page, problems } = await site.open(`#/audit?resource=${network}`);
-    await page
-      .getByText(`to vm-${VMS - 1}`, { exact: false })
-      .first()
-      .waitFor();
+    const row = (vm: number) => page.locator('tbody tr', { hasText: new RegExp(`to vm-${vm}(?!\\d)`) });
+    await row(VMS - 1).waitFor();
     assert.equal(await page.locator('tbody tr').count(), 200);
-    await page.getByRole('button', { name: 'More' }).click();
-    await page.getByText('to vm-100', { exact: false }).first().waitFor();
-    assert.ok((await page.locator('tbody tr').count()) <= 200);
-    await page.getByRole('button', { name: 'Back' }).click();
-    await page
-      .getByText(`to vm-${VMS - 1}`, { exact: false })
-      .first()
-      .waitFor();
     await assertAccessible(page);
+    for (const [focused, loaded] of [
+      [VMS - 200, VMS - 300],
+      [VMS - 101, VMS - 1],
+    ] as const) {
+      await row(focused).getByRole('link').first().focus(); // scrolls, as the Tab key does
+      await row(loaded).waitFor();
+      assert.equal(await page.locator('tbody tr').count(), 200);
+      const { y = -1 } = (await row(focused).locator(':focus').boundingBox()) ?? {};
+      assert.ok(y >= 0 && y < 768, `the focus is at ${y}`);
+    }
+    for (const vm of [VMS - 200, VMS - 300]) await row(vm).getByRole('link').first().focus();
+    await page.getByRole('button', { name: 'To the top' }).click();
+    await row(VMS - 1).waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('filter the audit log by what networks have', async () => {
+    await site.client.networks.add({ cidr: '10.142.0.0/24', platform: 'audited' });
+    await site.client.allocations.create({ network: '10.142.0.0/24', vm_id: 'audited' });
+    for (const [query, rows] of [
+      ['platform=audited', 2],
+      ['platform=audited&within=10.142.0.0/28', 1],
+    ] as const) {
+      const { page } = await site.open(`#/audit?${query}`);
+      await page.getByText('to audited').waitFor();
+      assert.equal(await page.locator('tbody tr').count(), rows);
+    }
+  });
+
+  it('export all matches of a search, and list them on request', async () => {
+    const { page, problems } = await site.open('#/allocations?text=vm-&within=10.96.0.0/22');
+    const lines = (await tablePage(page).csv()).trim().split('\r\n');
+    assert.equal(lines.length, 1 + VMS);
+    await page.getByRole('button', { name: 'Show all matches' }).click();
+    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByRole('cell', { name: 'vm-299' }).waitFor();
     assert.deepEqual(problems, []);
   });
 

@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
-import type { Client, NetworkAllocation } from '../../client/client.ts';
+import type { NetworkAllocation } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
-import { parseRange } from '../../net/range.ts';
-import { idsMatching } from '../networks/matching.ts';
 import type { PageProps } from '../page.ts';
 import { Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
-import { pageOf, type RowsRequest } from '../table/rows.ts';
+import { changeQuery } from '../table/filter-bar.tsx';
+import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { Allocate } from './allocate.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
 import { addressesOf } from './addresses.ts';
+import { findAllocations, MATCHES } from './search.ts';
 import { Timeline } from './timeline.tsx';
-
-/** Most matches of a search. */
-const MATCHES = 100;
 
 const FILTERS: readonly Filter[] = [
   { name: 'text', title: 'Search', example: 'Address, VM, MAC, name, or tag' },
   ...NETWORK_FILTERS,
   { name: 'tag', title: 'Tag', example: 'rack-7' },
   { name: 'vrf', title: 'VRF', example: 'default' },
+  { name: 'expires_within', title: 'Expires within 24 hours', on: '86400' },
+  { name: 'missing', title: 'Leak suspects', on: 'true' },
+  { name: 'every', title: 'All matches', on: 'true' },
 ];
 
 const COLUMNS: readonly Column<NetworkAllocation>[] = [
@@ -79,6 +79,14 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
   const canAllocate = can('POST /api/v1/allocations');
+  const [cutQuery, setCutQuery] = useState<string>();
+  const query = route.query.toString();
+  const isCut = cutQuery === query;
+  const load = async (request: RowsRequest) => {
+    const page = await findAllocations(client, request);
+    if (page.isCut !== undefined) setCutQuery(page.isCut ? query : undefined);
+    return page;
+  };
   const close = () => setForm(undefined);
   const props = { client, allocations: form?.of ?? [], onClose: close };
   return (
@@ -89,13 +97,17 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
         live={live}
         columns={COLUMNS}
         filters={FILTERS}
-        load={(request) => {
-          const { text: _, ...filters } = request.filters;
-          const { cursor, limit } = request;
-          return text.length < 2
-            ? client.allocations.page(filters, { cursor, limit })
-            : search(client, text, { ...request, filters });
-        }}
+        load={load}
+        note={
+          isCut && (
+            <p class="hint">
+              The search has stopped at {MATCHES} matches.{' '}
+              <button type="button" onClick={() => changeQuery(route.query, { every: 'true' })}>
+                Show all matches
+              </button>
+            </p>
+          )
+        }
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('ip_')}
         path={text.length < 2 ? '/api/v1/allocations' : `/api/v1/search?${new URLSearchParams({ q: text }).toString()}`}
@@ -149,21 +161,4 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
       {form?.name === 'tag' && <AddTag {...props} />}
     </>
   );
-}
-
-/** The matches of a search that pass the filters. An address finds itself only, so that its timeline stays in view. */
-async function search(client: Client, text: string, request: RowsRequest) {
-  const { account, platform, tier, region, ...filters } = request.filters;
-  let { allocations } = await client.search(text, { limit: MATCHES });
-  const address = parseAddress(text);
-  if (address)
-    allocations = allocations.filter((allocation) => {
-      const range = parseRange(addressesOf(allocation));
-      return range !== undefined && range.first <= address.value && address.value <= range.last;
-    });
-  if ((account ?? platform ?? tier ?? region) !== undefined) {
-    const ids = await idsMatching(client, { account, platform, tier, region });
-    allocations = allocations.filter(({ network_id }) => ids.has(network_id));
-  }
-  return pageOf(allocations, COLUMNS, { ...request, filters, sort: 'ip' });
 }

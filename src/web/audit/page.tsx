@@ -4,7 +4,7 @@ import type { PageProps } from '../page.ts';
 import { Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
-import type { Filter } from '../table/filter.ts';
+import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { Change } from './change.tsx';
 
@@ -16,6 +16,7 @@ const FILTERS: readonly Filter[] = [
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'since', title: 'From', example: '2026-01-31' },
   { name: 'until', title: 'Until', example: '2026-01-31T12:00:00Z' },
+  ...NETWORK_FILTERS,
 ];
 
 const columnsOf = (client: Client): readonly Column<AuditEntry>[] => [
@@ -69,6 +70,7 @@ export function AuditPage({ client, live, route }: PageProps) {
       filters={FILTERS}
       load={({ filters, cursor, limit }) => client.auditPage({ ...filters, cursor, limit })}
       keyOf={({ id }) => id}
+      isEndless
       path="/api/v1/audit"
       empty="Nothing has changed yet."
     />

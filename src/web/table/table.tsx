@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { Event, Page } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
 import { Command, Problem } from '../parts.tsx';
@@ -10,6 +10,7 @@ import { type Filter, filtersIn } from './filter.ts';
 import { ActiveFilters, FilterBar } from './filter-bar.tsx';
 import { Grid } from './grid.tsx';
 import { pageOf, type RowsRequest } from './rows.ts';
+import { useScrolling } from './scrolling.ts';
 
 /** Two pages are shown at a time, so that the list goes on without a jump, and the page never has more than 200 rows. */
 const PAGE = 100;
@@ -38,6 +39,8 @@ interface TableProps<Row> {
   readonly noMatch?: string;
   /** What one can do with the selected rows. Absent: rows are not selected. */
   readonly actions?: ((selected: readonly Row[]) => ComponentChildren) | undefined;
+  /** Whether scrolling loads more. Not for rows that are selected, or that have something below them. */
+  readonly isEndless?: boolean;
   /** Buttons beside the heading. */
   readonly children?: ComponentChildren;
 }
@@ -55,7 +58,7 @@ interface TableProps<Row> {
  */
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
-  const { noMatch = 'Nothing matches these filters.' } = props;
+  const { noMatch = 'Nothing matches these filters.', isEndless = false } = props;
   const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? undefined };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
@@ -70,8 +73,24 @@ export function Table<Row>(props: TableProps<Row>) {
   const rows = value?.rows ?? [];
   const selected = rows.filter((row) => marked.has(keyOf(row)));
   const search = new URLSearchParams(request.filters).toString();
+  const isShown = value !== undefined && value.start === starts.at(-1);
+  const back =
+    (isShown || error !== undefined) && starts.length > 0
+      ? () => setPlace({ key, starts: starts.slice(0, -1) })
+      : undefined;
+  const more =
+    isShown && value.next !== undefined ? () => setPlace({ key, starts: [...starts, value.middle] }) : undefined;
+  const list = useRef<HTMLElement>(null);
+  useScrolling(isEndless ? list : undefined, value?.start, { back, more });
+  const toTop = () => {
+    setPlace({ key, starts: [] });
+    scrollTo(0, 0);
+  };
+  const command = (
+    <Command path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`} />
+  );
   return (
-    <section class="list">
+    <section class="list" ref={list}>
       <div class="tools">
         <h1>{title}</h1>
         <FilterBar filters={filters} query={route.query} />
@@ -85,8 +104,9 @@ export function Table<Row>(props: TableProps<Row>) {
       {props.note}
       <ActiveFilters filters={filters} query={route.query} />
       <Problem error={error} />
-      {starts.length > 0 && (
-        <button type="button" class="more" onClick={() => setPlace({ key, starts: starts.slice(0, -1) })}>
+      {isEndless && command}
+      {(back ?? value?.start) !== undefined && (
+        <button type="button" class="more" onClick={back}>
           Back
         </button>
       )}
@@ -95,7 +115,7 @@ export function Table<Row>(props: TableProps<Row>) {
       )}
       {value?.rows.length === 0 && <div class="empty">{search === '' ? empty : noMatch}</div>}
       {value?.next !== undefined && (
-        <button type="button" class="more" onClick={() => setPlace({ key, starts: [...starts, value.middle] })}>
+        <button type="button" class="more" onClick={more}>
           More
         </button>
       )}
@@ -108,7 +128,14 @@ export function Table<Row>(props: TableProps<Row>) {
           </button>
         </div>
       )}
-      <Command path={search === '' || path.includes('?') || props.version !== undefined ? path : `${path}?${search}`} />
+      {isEndless && starts.length > 1 && (
+        <div class="selection">
+          <button type="button" onClick={toTop}>
+            To the top
+          </button>
+        </div>
+      )}
+      {!isEndless && command}
     </section>
   );
 }
@@ -130,10 +157,10 @@ export function LocalTable<Row extends object>({
 
 type Load<Row> = (request: RowsRequest) => Promise<Page<Row>>;
 
-/** @returns the rows, where the second page begins, and where the list goes on */
+/** @returns the rows, where they and the second page begin, and where the list goes on */
 async function twoPages<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor' | 'limit'>, cursor?: string) {
   const { rows, next: middle } = await load({ ...request, cursor, limit: PAGE });
-  if (middle === undefined) return { rows, next: undefined };
+  if (middle === undefined) return { rows, start: cursor, next: undefined };
   const second = await load({ ...request, cursor: middle, limit: PAGE });
-  return { rows: [...rows, ...second.rows], middle, next: second.next };
+  return { rows: [...rows, ...second.rows], start: cursor, middle, next: second.next };
 }

@@ -1,0 +1,54 @@
+import type { Client, NetworkAllocation, Page } from '../../client/client.ts';
+import { parseAddress } from '../../net/address.ts';
+import { parseMac } from '../../net/mac.ts';
+import { parseRange } from '../../net/range.ts';
+import { idsMatching } from '../networks/matching.ts';
+import { pageOf, type RowsRequest } from '../table/rows.ts';
+import { addressesOf } from './addresses.ts';
+
+/** Most matches that the index of the service returns. */
+export const MATCHES = 100;
+
+interface Found extends Page<NetworkAllocation> {
+  /** Whether the search has stopped before its last match. */
+  readonly isCut?: boolean;
+}
+
+/**
+ * A page of the allocations that pass the filters. A search asks the index, which keeps up with typing but has no pages. The list
+ * has pages but reads every allocation, so it searches only for what the index cannot give, such as an export of many matches.
+ */
+export async function findAllocations(client: Client, request: RowsRequest): Promise<Found> {
+  const { text: typed = '', every, ...filters } = request.filters;
+  const { cursor, limit } = request;
+  const text = typed.trim();
+  if (text.length < 2) return client.allocations.page(filters, { cursor, limit });
+  const list = () => client.allocations.page({ ...filters, ...filterFor(text) }, { cursor, limit });
+  if ((every ?? cursor ?? filters.expires_within ?? filters.missing) !== undefined) return list();
+  const { allocations, has_more } = await client.search(text, { limit: MATCHES });
+  const isCut = has_more && allocations.length === MATCHES;
+  if (isCut && limit > MATCHES) return list();
+  return { ...(await narrow(client, allocations, text, { ...request, filters })), isCut };
+}
+
+function filterFor(text: string): Readonly<Record<string, string>> {
+  if (parseAddress(text)) return { containing: text };
+  return parseMac(text) === undefined ? { q: text } : { mac: text };
+}
+
+/** The matches that pass the filters. An address finds itself only, so that its timeline stays in view. */
+async function narrow(client: Client, matches: readonly NetworkAllocation[], text: string, request: RowsRequest) {
+  const { account, platform, tier, region, ...filters } = request.filters;
+  let allocations = matches;
+  const address = parseAddress(text);
+  if (address)
+    allocations = allocations.filter((allocation) => {
+      const range = parseRange(addressesOf(allocation));
+      return range !== undefined && range.first <= address.value && address.value <= range.last;
+    });
+  if ((account ?? platform ?? tier ?? region) !== undefined) {
+    const ids = await idsMatching(client, { account, platform, tier, region });
+    allocations = allocations.filter(({ network_id }) => ids.has(network_id));
+  }
+  return pageOf(allocations, [{ name: 'ip', value: addressesOf }], { ...request, filters, sort: 'ip' });
+}
