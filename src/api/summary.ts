@@ -70,5 +70,9 @@ const FillingNetwork = Type.Object({
 });
 export const SummaryForecast = Type.Object({
   networks: Type.Array(FillingNetwork, { description: 'the ten that fill up first, if that is within two years' }),
+  days: Type.Array(
+    Type.Object({ day: Type.String({ format: 'date' }), added: Addresses('addresses allocated on it') }),
+    { description: 'the last 30 days in UTC, today last' },
+  ),
 });
 export type SummaryForecast = Static<typeof SummaryForecast>;

@@ -47,6 +47,8 @@ export interface NetworkForecast {
   readonly capacity: number;
   /** Allocated addresses at the end of each day, and now. */
   readonly levels: readonly number[];
+  /** The same days, with what happened on each. */
+  readonly steps: readonly UseOfStep[];
   /** Milliseconds since 1970. */
   readonly now: number;
   readonly forecast: Forecast | undefined;
@@ -121,7 +123,7 @@ export class Usage {
 
   #forecastOf(network: Network, { capacity, steps }: Pick<Use, 'capacity' | 'steps'>): NetworkForecast {
     const levels = steps.map(({ allocated }) => allocated);
-    return { network, capacity, levels, now: this.#options.transactions.now(), forecast: forecast(levels) };
+    return { network, capacity, levels, steps, now: this.#options.transactions.now(), forecast: forecast(levels) };
   }
 
   /**

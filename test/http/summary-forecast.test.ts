@@ -21,9 +21,15 @@ describe('GET /api/v1/summary/forecast', () => {
     assert.deepEqual(await ranking('?account=aws:1'), ['10.1.0.0/26']);
     const scope = { actor: 'test', requestId: 'r' };
     const [all, own] = await Promise.all([
-      filling.first(scope, {}),
-      filling.first({ ...scope, networks: new Set(['default']) }, {}),
+      filling.growth(scope, {}),
+      filling.growth({ ...scope, networks: new Set(['default']) }, {}),
     ]);
-    assert.deepEqual([all.length, own.length], [2, 1]);
+    assert.deepEqual([all.networks.length, own.networks.length], [2, 1]);
+    const { days } = (await get<SummaryForecast>('/summary/forecast?account=aws:1')).body;
+    assert.deepEqual(
+      days.map(({ added }) => added),
+      Array.from({ length: 30 }, (_, day) => (day < 14 ? 0 : 1)),
+    );
+    assert.deepEqual([all.days.at(-1)?.added, own.days.at(-1)?.added], [2, 1]);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
-import { consoleSite } from './site.ts';
+import { consoleSite, sampleSite } from './site.ts';
 
 describe('the overview', () => {
   it('says what needs attention, and is about what one click selects', async () => {
@@ -21,6 +21,64 @@ describe('the overview', () => {
     assert.match(page.url(), /#\/\?account=onprem%3Asecond$/);
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
     await page.getByRole('row', { name: '10.60.1.0/24 roomy' }).getByText('0.4 %').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('gets its data with three calls', async () => {
+    const { page } = await (await sampleSite()).open('#/access/roles'); // it makes no call
+    await page.locator('.roles').waitFor();
+    const paths = new Set<string>();
+    page.on('request', (request) => request.resourceType() === 'fetch' && paths.add(new URL(request.url()).pathname));
+    await page.getByRole('link', { name: 'Overview' }).click();
+    for (const part of ['.filling li', '.latest li', '.created i:not(.none)'])
+      await page.locator(part).first().waitFor();
+    assert.deepEqual([...paths].sort(), ['/api/v1/audit', '/api/v1/summary', '/api/v1/summary/forecast']);
+  });
+
+  it('leads to the leases that expire today, and to the leak suspects', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.140.0.0/24', account: 'onprem:leaky' });
+    for (const [vm_id, ttl] of [
+      ['soon', 7200],
+      ['later', 900_000],
+      ['stays', null],
+      ['gone', null],
+    ] as const)
+      await client.allocations.create({ network, vm_id, ttl });
+    await client.reconcile({ network, live: ['soon', 'later', 'stays'], force: true });
+    for (const [link, vm] of [
+      ['Expire today', 'soon'],
+      ['Leak suspects', 'gone'],
+    ] as const) {
+      const { page } = await open('#/?account=onprem:leaky');
+      await page.getByRole('link', { name: link }).click();
+      await page.getByRole('cell', { name: vm, exact: true }).waitFor();
+      await page.getByRole('button', { name: 'Account: onprem:leaky' }).waitFor();
+      assert.equal(await page.locator('tbody tr').count(), 1);
+    }
+  });
+
+  it('shows the members of a fake cluster, their lag, and the one that is down', async () => {
+    const { client, open } = await sampleSite();
+    const summary = { ...(await client.summary()), cluster_mode: true };
+    const { page, problems } = await open('#/access/roles');
+    const members = [
+      { node_id: 1, role: 'leader', responds: true, healthy: true, lag: 0 },
+      { node_id: 2, role: 'follower', responds: true, healthy: true, lag: 1200 },
+      { node_id: 3, role: 'follower', responds: false, healthy: false, lag: null },
+    ];
+    await page.route('**/cluster/status', (route) =>
+      route.fulfill({ json: { has_leader: true, members, clients: [{}, {}] } }),
+    );
+    await page.route('**/summary', (route) => route.fulfill({ json: summary }));
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByText('2 serve the API').waitFor();
+    assert.deepEqual(await page.locator('.nodes li').allTextContents(), [
+      '1 leaderup to date',
+      '2 follower1,200 behind',
+      '3 does not respond',
+    ]);
+    await page.getByText('Member 3 is not healthy').waitFor();
     assert.deepEqual(problems, []);
   });
 });

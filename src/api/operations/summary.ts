@@ -21,7 +21,7 @@ export const SUMMARY_OPERATIONS = {
   },
   '/api/v1/summary/forecast': {
     get: {
-      summary: 'List the networks that are expected to fill up first',
+      summary: 'List the networks that are expected to fill up first, and the allocations of the last 30 days',
       parameters: SELECTION,
       responses: { 200: SummaryForecast },
       errors: [400, 503],

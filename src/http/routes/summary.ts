@@ -34,16 +34,20 @@ export function summaryHandlers({ summaries, filling }: UseCases, health: Health
     },
 
     'GET /api/v1/summary/forecast': async (ctx, { query }) => {
-      const networks = (await filling.first(scopeOf(ctx), query)).map(({ network, fullAt, growth }) => ({
+      const { networks: first, days } = await filling.growth(scopeOf(ctx), query);
+      const networks = first.map(({ network, fullAt, growth }) => ({
         ...nameOf(network),
         cidr: network.cidrText,
-        full_on: new Date(fullAt).toISOString().slice(0, 10),
+        full_on: formatDay(fullAt),
         growth_per_day: Math.round(growth * 100) / 100,
       }));
-      respondJson(ctx, 200, { networks } satisfies SummaryForecast);
+      const past = days.map(({ at, added }) => ({ day: formatDay(at), added }));
+      respondJson(ctx, 200, { networks, days: past } satisfies SummaryForecast);
     },
   };
 }
+
+const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
 
 function nameOf({ id, vrf, settings }: { id: string; vrf: string; settings: { readonly name?: string } }) {
   return { id, name: settings.name ?? '', vrf };

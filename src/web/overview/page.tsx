@@ -4,7 +4,7 @@ import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
 import { Columns } from './charts.tsx';
-import { Facets, selectionIn } from './facets.tsx';
+import { Facets, type Selection, selectionIn } from './facets.tsx';
 import { Accounts, Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
 import { amount, Command, counted, percent, Problem } from '../parts.tsx';
@@ -13,25 +13,18 @@ import { linkTo, setQuery } from '../route.ts';
 /** Whether all is well, at a glance. It waits for the summary only; the panels about past and future follow. */
 export function OverviewPage({ client, live, route, can }: PageProps) {
   const selection = selectionIn(route.query);
-  const [[by, name] = ['vrf']] = Object.entries(selection);
   const key = JSON.stringify(selection);
   const { value: summary, error } = useLoaded(live, () => client.summary(selection), [client, key]);
-  const grouping = by === 'label' ? `label:${name?.split('=', 1)[0] ?? ''}` : by;
-  // The past does not change, so no event concerns it.
-  const { value: groups = [] } = useLoaded(undefined, () => client.usage({ by: grouping, step: 'day' }), [
-    client,
-    grouping,
-  ]);
   const { value: cluster } = useLoaded(
     live,
     async () => (summary?.cluster_mode === true ? client.cluster.status() : undefined),
     [client, summary?.cluster_mode],
   );
+  // It is about days, so no event concerns it.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const { changes, perMinute } = useRecent(client, live);
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
-  const group = by === 'label' ? name?.split(/=(.*)/s)[1] : name;
   return (
     <div class="overview">
       <h1 class="hidden">Overview</h1>
@@ -48,14 +41,14 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
         )}
         <Facets groups={summary.groups} selection={selection} />
       </div>
-      <Tiles summary={summary} perMinute={live && perMinute} />
+      <Tiles summary={summary} selection={selection} perMinute={live && perMinute} />
       <div class="panels">
         <div>
           <FillingFirst {...forecast} />
           <Fullest fullest={summary.fullest} />
         </div>
         <div>
-          <Created groups={group === undefined ? groups : groups.filter((each) => each.name === group)} />
+          <Created days={forecast.value?.days ?? []} />
           <Containers containers={summary.containers} />
         </div>
         <div>
@@ -87,20 +80,34 @@ function FirstSteps() {
 
 interface TilesProps {
   readonly summary: Summary;
+  readonly selection: Selection;
   /** Undefined: the role of the caller does not permit it. */
   readonly perMinute: readonly number[] | undefined;
 }
 
-function Tiles({ summary: { addresses, networks, levels, expiring, missing }, perMinute }: TilesProps) {
+function Tiles({ summary: { addresses, networks, levels, expiring, missing }, selection, perMinute }: TilesProps) {
   const nearly = levels.find((level) => level.percent === 90)?.networks ?? 0;
+  const { vrf = '', account = '' } = selection;
+  const listOf = (filter: Selection) => linkTo('allocations', undefined, { ...filter, vrf, account });
   return (
     <dl class="tiles">
       {addresses.map((family) => (
         <Space key={family.family} {...family} />
       ))}
       <Tile name="Nearly full" value={amount(nearly)} note={`of ${counted(networks, 'network')}`} isBad={nearly > 0} />
-      <Tile name="Expire today" value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`} note="leases" />
-      <Tile name="Leak suspects" value={amount(missing)} note="VMs that are gone" isBad={missing > 0} />
+      <Tile
+        name="Expire today"
+        value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`}
+        note="leases"
+        href={listOf({ expires_within: '86400' })}
+      />
+      <Tile
+        name="Leak suspects"
+        value={amount(missing)}
+        note="VMs that are gone"
+        isBad={missing > 0}
+        href={listOf({ missing: 'true' })}
+      />
       {perMinute && (
         <Tile name="Changes" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
           <Columns
@@ -150,14 +157,16 @@ interface TileProps {
   readonly name: string;
   readonly value: string;
   readonly note: string;
+  /** The list of what it counts. */
+  readonly href?: string;
   readonly isBad?: boolean;
   readonly children?: ComponentChildren;
 }
 
-function Tile({ name, value, note, isBad = false, children }: TileProps) {
+function Tile({ name, value, note, href, isBad = false, children }: TileProps) {
   return (
     <div class={isBad ? 'bad' : ''}>
-      <dt>{name}</dt>
+      <dt>{href === undefined ? name : <a href={href}>{name}</a>}</dt>
       <dd>
         {value} <small>{note}</small>
         {children}

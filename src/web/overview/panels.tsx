@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { ClusterStatus, Summary, SummaryForecast, UseOfGroup } from '../../client/client.ts';
+import type { ClusterStatus, Summary, SummaryForecast } from '../../client/client.ts';
 import type { Loaded } from '../live.ts';
 import { amount, counted, formatDay, percent, Problem, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -91,16 +91,16 @@ export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
 }
 
 /** How many addresses were allocated on each day. */
-export function Created({ groups }: { readonly groups: readonly UseOfGroup[] }) {
-  const days = lastDays();
-  for (const { steps } of groups) {
-    for (const { time, added } of steps) days.set(Date.parse(time), (days.get(Date.parse(time)) ?? 0) + added);
-  }
-  const points = [...days].sort(([a], [b]) => a - b).map(([at, value]) => ({ title: dayOf(at), value }));
+export function Created({ days }: Pick<SummaryForecast, 'days'>) {
+  const points = days.map(({ day, added }) => ({ title: dayOf(day), value: added }));
   const total = points.reduce((sum, { value }) => sum + value, 0);
   const [first, last] = [points[0]?.title ?? '', points.at(-1)?.title ?? ''];
   return (
-    <Panel title="Allocations per day" note={`${amount(total)} in ${points.length} days`} look="created">
+    <Panel
+      title="Allocations per day"
+      note={points.length > 0 ? `${amount(total)} in ${points.length} days` : undefined}
+      look="created"
+    >
       <Columns points={points} label={`${amount(total)} allocations from ${first} to ${last}`} />
       <p class="axis">
         <span>{first}</span>
@@ -112,15 +112,8 @@ export function Created({ groups }: { readonly groups: readonly UseOfGroup[] }) 
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** Days on which nothing is known are empty. */
-function lastDays(): Map<number, number> {
-  const today = Math.floor(new Date().getTime() / DAY_MS);
-  return new Map(Array.from({ length: 30 }, (_, index) => [(today - 29 + index) * DAY_MS, 0]));
-}
-
-/** @param at 00:00 UTC */
-function dayOf(at: number): string {
-  return new Date(at).toLocaleDateString([], { day: 'numeric', month: 'short', timeZone: 'UTC' });
+function dayOf(day: string): string {
+  return new Date(day).toLocaleDateString([], { day: 'numeric', month: 'short', timeZone: 'UTC' });
 }
 
 /** Who has the allocated addresses. */
