@@ -20,6 +20,23 @@ describe('the page of health', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('filters findings by what their networks have, and by address', async () => {
+    const { client, open } = await consoleSite();
+    for (const [cidr, platform] of [
+      ['10.143.0.0/24', 'checked'],
+      ['10.143.1.0/24', 'other'],
+    ] as const) {
+      const { id: network } = await client.networks.add({ cidr, platform });
+      for (const vm_id of ['a', 'b']) await client.allocations.create({ network, vm_id, hostname: `on-${platform}` });
+    }
+    for (const query of ['platform=checked', 'within=10.143.0.0/28', 'containing=10.143.0.2']) {
+      const { page } = await open(`#/health?${query}`);
+      const { row } = tablePage(page);
+      await row('on-checked').waitFor();
+      assert.equal(await row('on-other').count(), 0, query);
+    }
+  });
+
   it('dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');

@@ -4,8 +4,10 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { LocalTable } from '../table/table.tsx';
-import { TEXT_FILTER } from '../table/filter.ts';
+import { pageOf, type RowsRequest } from '../table/rows.ts';
+import { Table } from '../table/table.tsx';
+import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
+import { findingsMatching } from './matching.ts';
 import { Subjects } from './subjects.tsx';
 
 const COLUMNS: readonly Column<Finding>[] = [
@@ -39,6 +41,7 @@ const FILTERS = [
   TEXT_FILTER,
   { name: 'severity', title: 'Severity', options: ['error', 'warning', 'info'] },
   { name: 'rule', title: 'Rule', example: 'duplicate_mac' },
+  ...NETWORK_FILTERS,
 ] as const;
 
 /** What the health rules find, the most severe first. */
@@ -58,11 +61,17 @@ export function Findings({ client, route }: PageProps) {
       </p>
     </>
   );
+  const load = async ({ filters: { text, severity, rule, ...ofNetworks }, ...request }: RowsRequest) => {
+    const filters = { ...(text && { text }), ...(severity && { severity }), ...(rule && { rule }) };
+    return pageOf(await findingsMatching(client, findings, ofNetworks), COLUMNS, { ...request, filters });
+  };
   return (
-    <LocalTable
+    <Table
       title="Findings"
       route={route}
-      rows={findings}
+      live={undefined}
+      version={findings}
+      load={load}
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ id }) => id}
@@ -73,6 +82,6 @@ export function Findings({ client, route }: PageProps) {
       <button type="button" onClick={() => setRun(run + 1)}>
         Check again
       </button>
-    </LocalTable>
+    </Table>
   );
 }

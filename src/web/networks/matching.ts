@@ -1,19 +1,23 @@
-import type { Client } from '../../client/client.ts';
+import type { Client, ListedNetwork } from '../../client/client.ts';
 
 /** The largest page of the API. */
 const PAGE = 10_000;
 
-/** The ids of all networks that pass some filters, for lists whose rows do not have the metadata of their network. */
-export async function idsMatching(
-  client: Client,
-  filters: Readonly<Record<string, string | undefined>>,
-): Promise<ReadonlySet<string>> {
-  const ids = new Set<string>();
+type Filters = Readonly<Record<string, string | undefined>>;
+
+/** All networks that pass some filters, for lists whose rows do not have the metadata of their network. */
+export async function* networksMatching(client: Client, filters: Filters): AsyncGenerator<ListedNetwork> {
   let cursor: string | undefined;
   do {
     const { rows, next } = await client.networks.page({ ...filters, cursor, limit: PAGE });
-    for (const { id } of rows) ids.add(id);
+    yield* rows;
     cursor = next;
   } while (cursor !== undefined);
+}
+
+/** The ids of {@link networksMatching}. */
+export async function idsMatching(client: Client, filters: Filters): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  for await (const { id } of networksMatching(client, filters)) ids.add(id);
   return ids;
 }

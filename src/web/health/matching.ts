@@ -1,0 +1,47 @@
+import type { Client, Finding } from '../../client/client.ts';
+import { isPlaced } from '../../net/placement.ts';
+import { parseRange, type Range } from '../../net/range.ts';
+import { networksMatching } from '../networks/matching.ts';
+
+type Filters = Readonly<Record<string, string>>;
+type Subject = Finding['objects'][number];
+
+/** The findings with an object that passes the filters of networks: by its own addresses, and by the metadata of its network. */
+export async function findingsMatching(
+  client: Client,
+  findings: readonly Finding[],
+  filters: Filters,
+): Promise<readonly Finding[]> {
+  if (Object.keys(filters).length === 0) return findings;
+  const { within, containing, ...metadata } = filters;
+  const place = { within: placeOf('within', within), containing: placeOf('containing', containing) };
+  const isInNetwork = Object.keys(metadata).length === 0 ? () => true : await networkTest(client, metadata);
+  return findings.filter(({ objects }) =>
+    objects.some((object) => {
+      const range = parseRange(object.at);
+      return range !== undefined && isPlaced(range, place) && isInNetwork(object, range);
+    }),
+  );
+}
+
+function placeOf(name: string, text: string | undefined): Range | undefined {
+  if (text === undefined) return undefined;
+  const range = parseRange(text);
+  if (!range) throw new Error(`${name} is invalid: it must be an address, a range a-b, or a CIDR`);
+  return range;
+}
+
+/** A finding does not name the network of an address. A network is aligned to its size, so one lookup for each size finds it. */
+async function networkTest(client: Client, metadata: Filters): Promise<(object: Subject, range: Range) => boolean> {
+  const [ids, keys, sizes] = [new Set<string>(), new Set<string>(), new Set<bigint>()];
+  const keyOf = (vrf: string, { family, first }: Range, size: bigint) => `${vrf} ${family} ${size} ${first / size}`;
+  for await (const { id, kind, vrf, cidr } of networksMatching(client, { ...metadata, tree: 'true' })) {
+    ids.add(id);
+    const range = parseRange(cidr);
+    if (kind !== 'network' || !range) continue;
+    const size = range.last - range.first + 1n;
+    sizes.add(size);
+    keys.add(keyOf(vrf, range, size));
+  }
+  return ({ id, vrf }, range) => ids.has(id) || [...sizes].some((size) => keys.has(keyOf(vrf, range, size)));
+}
