@@ -1,8 +1,7 @@
 import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../site/decide-account.ts';
-import { PoolError } from '../errors.ts';
 import type { AccountSet, Origin } from '../site/events.ts';
 import type { Site } from '../site/site.ts';
-import { isLimited, type Scope } from './scope.ts';
+import { isLimited, requireWholeSite, type Scope } from './scope.ts';
 import type { SerialChanges } from './serial-changes.ts';
 import type { Visibility } from './visibility.ts';
 
@@ -40,7 +39,7 @@ export class Accounts {
 
   /** Adds an account, or replaces what is known about it. */
   async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
-    requireAll(scope);
+    requireWholeSite(scope, 'accounts');
     const { site, changes } = this.#options;
     const [event] = await changes.run(scope, (origin) => decideSetAccount(site, spec, origin));
     return event ?? (site.accounts.get(spec.key) as AccountSet);
@@ -49,7 +48,7 @@ export class Accounts {
   /** Sets the accounts of an export together. @returns how many are new or changed */
   async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
     if (specs.length === 0) return 0;
-    requireAll(scope);
+    requireWholeSite(scope, 'accounts');
     const { site, changes } = this.#options;
     const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(site, spec, origin));
     if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
@@ -58,13 +57,7 @@ export class Accounts {
 
   /** Networks keep its key. @throws PoolError `account_not_found` */
   async remove(scope: Scope, key: string): Promise<void> {
-    requireAll(scope);
+    requireWholeSite(scope, 'accounts');
     await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.site, key, origin));
   }
-}
-
-/** Accounts belong to everybody. */
-function requireAll(scope: Scope): void {
-  if (!isLimited(scope)) return;
-  throw new PoolError('forbidden', 'This token sees certain networks only, and accounts are shared: use another', {});
 }

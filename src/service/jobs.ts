@@ -4,7 +4,7 @@ import type { JobFinished } from '../site/events.ts';
 import type { Job, Site } from '../site/site.ts';
 import type { Networks } from './networks.ts';
 import type { Reports } from './reports.ts';
-import { isLimited, type Scope } from './scope.ts';
+import { requireWholeSite, type Scope } from './scope.ts';
 import type { SerialChanges } from './serial-changes.ts';
 import type { Transactions } from './transactions.ts';
 import type { Verification } from './verification.ts';
@@ -62,7 +62,7 @@ export class Jobs {
 
   /** @throws PoolError `forbidden` for a scope that does not see everything: the counts are those of all */
   list(scope: Scope): JobStatus[] {
-    requireAll(scope);
+    requireWholeSite(scope, 'jobs');
     const { schedules, site, transactions } = this.#options;
     return JOB_NAMES.map((name) => {
       const schedule = schedules?.get(name);
@@ -73,7 +73,7 @@ export class Jobs {
 
   /** Runs a job now. @throws PoolError `forbidden` as {@link list} */
   async run(scope: Scope, job: JobName, isDryRun: boolean): Promise<JobFinished> {
-    requireAll(scope);
+    requireWholeSite(scope, 'jobs');
     const finish = async (outcome: Pick<JobFinished, 'counts' | 'reason'>) => {
       const [finished] = await this.#options.changes.run(scope, (origin): JobFinished[] => [
         { type: 'job_finished', job, ...(isDryRun && { dry_run: true }), ...outcome, ...origin },
@@ -144,9 +144,4 @@ export class Jobs {
     }
     return { expired_allocations, expired_reservations };
   }
-}
-
-function requireAll(scope: Scope): void {
-  if (!isLimited(scope)) return;
-  throw new PoolError('forbidden', 'This token sees certain networks only, and jobs work on all: use another', {});
 }

@@ -1,4 +1,5 @@
 import type { Role } from '../access/roles.ts';
+import { PoolError } from '../errors.ts';
 
 /** Who sends a request, its id, and what it may see; an argument of every use case. */
 export interface Scope {
@@ -20,4 +21,16 @@ export interface Scope {
 /** Whether a scope sees less than everything. */
 export function isLimited({ networks, tenant, host }: Pick<Scope, 'networks' | 'tenant' | 'host'>): boolean {
   return (networks ?? tenant ?? host) !== undefined;
+}
+
+/**
+ * For what belongs to the whole site, and so to no tenant, network, or host.
+ *
+ * @param subject in the plural, for the message: `accounts`
+ * @throws PoolError `forbidden` for a scope that sees less than everything
+ */
+export function requireWholeSite(scope: Scope, subject: string): void {
+  if (!isLimited(scope)) return;
+  const text = `This token sees certain networks only, and ${subject} concern the whole site: use another`;
+  throw new PoolError('forbidden', text);
 }

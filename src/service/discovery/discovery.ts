@@ -7,8 +7,7 @@ import { listingKey } from '../../drift/observed/key.ts';
 import { Reading } from '../../drift/observed/reading.ts';
 import type { Observation, Resource, ResourceKind } from '../../drift/resource.ts';
 import { PoolError } from '../../errors.ts';
-import type { Scope } from '../scope.ts';
-import { requireEverything } from './providers.ts';
+import { requireWholeSite, type Scope } from '../scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
 export type { Observation, Resource, ResourceKind };
@@ -59,7 +58,7 @@ export class Discovery {
 
   /** @throws PoolError `resource_not_found` */
   get(scope: Scope, key: string): Discovered {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     const observation = this.#options.observed.find(key);
     if (observation) return this.#discovered(observation);
     const text = `There is no resource ${key.slice(0, 64)}: see ippool resource list`;
@@ -68,7 +67,7 @@ export class Discovery {
 
   /** By provider, account, region, kind, and id. @param after only those behind this {@link positionOf} */
   list(scope: Scope, filter: ResourceFilter, after = ''): AsyncGenerator<Discovered[]> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     return this.#slices(filter, after);
   }
 
@@ -80,7 +79,7 @@ export class Discovery {
    *   node has taken a push of it meanwhile
    */
   async push(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<SyncEvent> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     return this.#pushes.runExclusive(async () => {
       const recorder = await this.#begin(scope, provider, listings);
       const accounts = groupsOf(listings, ({ account }) => account).map((group) => {

@@ -3,10 +3,9 @@ import type { ProviderSpec, SyncEvent, SyncProblem } from '../../drift/observed/
 import type { Observed } from '../../drift/observed/observed.ts';
 import { inOrder } from '../../drift/observed/parts.ts';
 import { runningSync, type Source } from '../../drift/observed/source.ts';
-import { PoolError } from '../../errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Capability } from '../../provider/provider.ts';
-import { isLimited, type Scope } from '../scope.ts';
+import { requireWholeSite, type Scope } from '../scope.ts';
 import type { SerialChanges } from '../serial-changes.ts';
 import type { Transactions } from '../transactions.ts';
 import { type Connections, requirePolled, type TypeFacts } from './connections.ts';
@@ -44,25 +43,25 @@ export class Providers {
   }
 
   async types(scope: Scope): Promise<TypeFacts[]> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     return this.#options.connections.types();
   }
 
   /** By name. */
   list(scope: Scope): Source[] {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     return inOrder(this.#options.observed.sources);
   }
 
   async get(scope: Scope, name: string): Promise<Source> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     await this.#options.transactions.latest();
     return resolveSource(this.#options.observed, name);
   }
 
   /** Adds a provider, or replaces its spec, and calls nobody. @throws PoolError `invalid_request`, `provider_conflict` */
   async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     const { observed, changes, connections, syncs } = this.#options;
     await connections.check(spec);
     let isNew = false;
@@ -76,7 +75,7 @@ export class Providers {
 
   /** With all that it has reported. Its accounts stay. */
   async remove(scope: Scope, name: string): Promise<void> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     const { observed, changes, syncs } = this.#options;
     await changes.run(scope, (origin) => [
       { type: 'provider_removed', provider: resolveSource(observed, name).spec.provider, ...origin },
@@ -101,7 +100,7 @@ export class Providers {
 
   /** Begins a sync of all accounts, unless one is running, and does not wait for it. @throws PoolError `provider_conflict` if it is pushed */
   async sync(scope: Scope, name: string): Promise<SyncEvent> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     const { observed, changes, syncs } = this.#options;
     let running: SyncEvent | undefined;
     const events = await changes.run(scope, (origin) => {
@@ -116,16 +115,10 @@ export class Providers {
 
   /** Ends the sync that is running, if there is one. */
   async cancel(scope: Scope, name: string): Promise<Source> {
-    requireEverything(scope);
+    requireWholeSite(scope, 'providers');
     const { observed, changes, syncs } = this.#options;
     await changes.run(scope, ({ at }) => decideCancelSync(resolveSource(observed, name), at));
     syncs.follow();
     return resolveSource(observed, name);
   }
-}
-
-/** What a provider reports belongs to no tenant. @throws PoolError `forbidden` */
-export function requireEverything(scope: Scope): void {
-  if (!isLimited(scope)) return;
-  throw new PoolError('forbidden', 'This token sees certain networks only, and providers report all: use another', {});
 }

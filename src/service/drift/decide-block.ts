@@ -13,7 +13,7 @@ import type { MetadataChange } from '../../pool/metadata.ts';
 import { Pool } from '../../pool/pool.ts';
 import type { Block } from '../../pool/tree.ts';
 import { newId } from '../id.ts';
-import type { Scope } from '../scope.ts';
+import { requireWholeSite, type Scope } from '../scope.ts';
 import {
   type Change,
   decideLink,
@@ -24,7 +24,7 @@ import {
   reservedIn,
   unlink,
 } from './decide-link.ts';
-import { type DriftOptions, requireAll } from './options.ts';
+import type { DriftOptions } from './options.ts';
 
 /** Of a text of the metadata. */
 const META_LENGTH = 64;
@@ -45,7 +45,7 @@ export class BlockRemedies {
   decide(remedy: Remedy, drift: Drift): Change | undefined {
     const { desired, records } = this.#options;
     const { observation: seen, subject, link } = drift;
-    if (remedy === 'unlink') requireAll(this.#scope);
+    if (remedy === 'unlink') requireWholeSite(this.#scope, 'links');
     if (remedy === 'import')
       return this.#import(drift.prefixes ?? (seen ? [{ observation: seen, text: subject }] : []), drift.vrf);
     const block = drift.block && desired.find(drift.block.id);

@@ -4,10 +4,10 @@ import type { Link } from '../../drift/records/events.ts';
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { Block } from '../../pool/tree.ts';
-import type { Scope } from '../scope.ts';
+import { requireWholeSite, type Scope } from '../scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
 import { slicesOf } from './drifts.ts';
-import { type DriftOptions, requireAll } from './options.ts';
+import type { DriftOptions } from './options.ts';
 
 export interface LocatedLink {
   readonly block: Block;
@@ -40,7 +40,7 @@ export class Links {
    * @throws PoolError `forbidden`, `network_not_found`, `ambiguous_vrf`; `invalid_request` for a resource that does not fit
    */
   async link(scope: Scope, key: string, text: string, vrf?: string): Promise<LocatedLink> {
-    requireAll(scope);
+    requireWholeSite(scope, 'links and mappings');
     const { transactions, visibility, records, desired } = this.#options;
     await transactions.latest();
     const find = () =>
@@ -71,7 +71,7 @@ export class Links {
 
   /** Exclusions stay. A repeated call changes nothing. @param key undefined: all links of the block @throws PoolError as {@link link} */
   async unlink(scope: Scope, text: string, vrf?: string, key?: string): Promise<void> {
-    requireAll(scope);
+    requireWholeSite(scope, 'links and mappings');
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
     const idOf = () => visibility.resolveBlock(scope, text, vrf).id;
@@ -83,7 +83,7 @@ export class Links {
 
   /** The observed networks with their VRFs, in slices. @throws PoolError `forbidden` */
   async *mappings(scope: Scope): AsyncGenerator<Mapping[]> {
-    requireAll(scope);
+    requireWholeSite(scope, 'links and mappings');
     for await (const domains of slicesOf((await this.#options.reports.latest()).domains))
       yield domains.filter(
         (domain): domain is Mapping => domain.network !== undefined && domain.network.stale_since === undefined,

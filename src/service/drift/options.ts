@@ -1,9 +1,7 @@
 import type { DriftRecords } from '../../drift/records/records.ts';
 import type { ObservedState } from '../../drift/resource.ts';
-import { PoolError } from '../../errors.ts';
 import type { Pool } from '../../pool/pool.ts';
 import type { Quotas } from '../quotas.ts';
-import { isLimited, type Scope } from '../scope.ts';
 import type { SerialChanges } from '../serial-changes.ts';
 import type { Transactions } from '../transactions.ts';
 import type { Visibility } from '../visibility.ts';
@@ -25,10 +23,4 @@ export interface DriftOptions {
   readonly random: () => number;
   /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
   readonly keepDeletedMs?: number | undefined;
-}
-
-/** What providers report belongs to no tenant until it is linked. @throws PoolError `forbidden` for a limited scope */
-export function requireAll(scope: Scope): void {
-  if (!isLimited(scope)) return;
-  throw new PoolError('forbidden', 'This token sees certain networks only, and providers report on all: use another');
 }

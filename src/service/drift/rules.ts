@@ -1,7 +1,7 @@
 import type { DriftRule, Effects, Match } from '../../drift/records/events.ts';
 import { PoolError } from '../../errors.ts';
-import type { Scope } from '../scope.ts';
-import { type DriftOptions, requireAll } from './options.ts';
+import { requireWholeSite, type Scope } from '../scope.ts';
+import type { DriftOptions } from './options.ts';
 
 export interface RuleSpec extends Match, Effects {
   readonly name: string;
@@ -20,14 +20,14 @@ export class DriftRules {
 
   /** In the order in which they apply. @throws PoolError `forbidden` */
   async list(scope: Scope): Promise<RuleSpec[]> {
-    requireAll(scope);
+    requireWholeSite(scope, 'rules');
     await this.#options.transactions.latest();
     return this.#options.records.rules.map(toSpec);
   }
 
   /** Adds a rule, or replaces the one with its name. @throws PoolError `forbidden`, `invalid_request`, `quota_exceeded` */
   async set(scope: Scope, spec: RuleSpec): Promise<void> {
-    requireAll(scope);
+    requireWholeSite(scope, 'rules');
     refuseIdle(spec);
     const { changes, records } = this.#options;
     await changes.run(scope, (origin): DriftRule[] => {
@@ -40,7 +40,7 @@ export class DriftRules {
 
   /** @throws PoolError `forbidden`, `rule_not_found` */
   async remove(scope: Scope, text: string): Promise<void> {
-    requireAll(scope);
+    requireWholeSite(scope, 'rules');
     const { changes, records } = this.#options;
     await changes.run(scope, (origin) => {
       if (records.rules.some(({ name }) => name === text))
