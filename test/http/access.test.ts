@@ -39,6 +39,23 @@ async function start() {
 
 const pathOf = (id: string) => id.replace(/^\w+ /, '').replaceAll(/\{\w+\}/g, 'nothing');
 
+/** What belongs to no tenant, and is refused to one. Those with a body are not here: the test sends none, which is 400. */
+const OF_THE_WHOLE_SITE: readonly OperationId[] = [
+  'DELETE /api/v1/drift/links/{network}',
+  'GET /api/v1/drift/vrfs',
+  'GET /api/v1/drift/rules',
+  'GET /api/v1/provider-types',
+  'GET /api/v1/providers',
+  'GET /api/v1/providers/{provider}',
+  'POST /api/v1/providers/{provider}/test',
+  'POST /api/v1/providers/{provider}/sync',
+  'POST /api/v1/providers/{provider}/cancel',
+  'GET /api/v1/providers/{provider}/syncs',
+  'GET /api/v1/providers/{provider}/listings',
+  'GET /api/v1/discovery/resources',
+  'GET /api/v1/discovery/resources/{resource}',
+];
+
 describe('the role of a token', () => {
   it('has a rule for every operation of the OpenAPI document', async () => {
     const { handler } = await startSite();
@@ -65,7 +82,12 @@ describe('the role of a token', () => {
       assert.equal(nobody.status === 401, !isOpen, `${id} without a token: ${nobody.status}`);
       for (const { name, role, secret } of callers) {
         const { status, text } = await send(method, pathOf(id), secret);
-        assert.equal(status === 403, !isOpen && !rule.includes(role), `${id} as ${name}: ${status} ${text}`);
+        const isForeign = name !== role && OF_THE_WHOLE_SITE.includes(id);
+        assert.equal(
+          status === 403,
+          !isOpen && (!rule.includes(role) || isForeign),
+          `${id} as ${name}: ${status} ${text}`,
+        );
         assert.notEqual(status, 401);
       }
     }
