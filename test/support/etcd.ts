@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -52,16 +53,26 @@ export async function startEtcd({ members: count = 1, flags = [], places = [] }:
 }
 
 /**
- * Free ports of 127.0.0.1, below the range that the kernel uses for outgoing connections: a member that is restarted
- * must find its own port free.
+ * Free ports of 127.0.0.1, below the range that the kernel uses for outgoing connections (from 32,768): a member that is restarted
+ * must find its own port free. No other test gets one of them while this process runs, nor the port 1,000 above it, which an etcd
+ * member of ippool takes for its clients.
  */
 export async function freePorts(count: number): Promise<number[]> {
-  const ports = new Set<number>();
-  while (ports.size < count) {
-    const port = 20_000 + Math.floor(Math.random() * 12_000);
-    if (await isFree(port)) ports.add(port);
+  const ports: number[] = [];
+  while (ports.length < count) {
+    const port = 20_000 + 2000 * randomInt(6) + randomInt(1000);
+    if ((await reserve(port)) && (await isFree(port)) && (await isFree(port + 1000))) ports.push(port);
   }
-  return [...ports];
+  return ports;
+}
+
+/** Binds an abstract socket (unix(7)), whose name is free again when this process ends. */
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().unref();
+    server.on('error', () => resolve(false));
+    server.listen(`\0ippool-test-port-${port}`, () => resolve(true));
+  });
 }
 
 function isFree(port: number): Promise<boolean> {
