@@ -24,6 +24,8 @@ export class Pool {
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
   readonly #records: AllocationRecords;
+  /** The networks in which time may end something: {@link advance} runs for every exact read, so it must not visit all. */
+  readonly #cooling = new Set<Network>();
   readonly #seed: number;
   #time = 0;
 
@@ -119,7 +121,10 @@ export class Pool {
   /** Ends what ends by time: cool-downs, and what can be restored. @param now milliseconds since 1970 */
   advance(now: number): void {
     this.deleted.advance(now);
-    for (const network of this.#networks.all) network.advance(now);
+    for (const network of this.#cooling) {
+      network.advance(now);
+      if (network.released?.isEmpty ?? true) this.#cooling.delete(network);
+    }
   }
 
   /**
@@ -152,15 +157,11 @@ export class Pool {
         return;
       }
       case 'network_removed':
-        this.#networks.remove(network);
-        this.tree.removed(network);
+        this.#remove(network);
         return;
       case 'networks_reshaped': {
         const before = [network, ...(event.merged ?? []).flatMap((id) => this.#networks.get(id) ?? [])];
-        for (const each of before) {
-          this.#networks.remove(each);
-          this.tree.removed(each);
-        }
+        for (const each of before) this.#remove(each);
         const parts = event.parts.flatMap((part) => {
           const isNew = part.network !== network.id;
           const created_by = isNew ? creatorOf(event) : network.created_by;
@@ -168,6 +169,7 @@ export class Pool {
           return this.#add(part, event.to_vrf ?? event.vrf, created_at, event.at, created_by) ?? [];
         });
         for (const each of before) moveContents(each, parts);
+        for (const each of parts) this.#cooling.add(each);
         return;
       }
       case 'reservation_added':
@@ -197,11 +199,13 @@ export class Pool {
       case 'ip_released': {
         const allocation = allocationAt(network, event);
         if (allocation) network.remove(allocation, coolingSpanOf(network, event));
+        this.#cooling.add(network);
         return;
       }
       case 'ip_remembered': {
         const cooling = coolingSpanOf(network, event);
         if (cooling) network.cool(cooling, event.superseded ?? false);
+        this.#cooling.add(network);
         return;
       }
       case 'cursor_moved': {
@@ -210,6 +214,13 @@ export class Pool {
       }
     }
   }
+
+  #remove(network: Network): void {
+    this.#networks.remove(network);
+    this.tree.removed(network);
+    this.#cooling.delete(network);
+  }
+
   #add(
     part: NetworkPart,
     vrf: string | undefined,

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Network } from '../../src/pool/network.ts';
+import { Pool } from '../../src/pool/pool.ts';
+
+const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };
+
+describe('pool.advance', () => {
+  it('visits a network only while something in it is cooling', (t) => {
+    const pool = new Pool();
+    for (let n = 0; n < 100; n++) {
+      const shape = { cidr: `10.0.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;
+      pool.apply({ type: 'network_added', network: `net-${n}`, ...shape, ...ORIGIN });
+    }
+    const address = { network: 'net-7', ip: '10.0.7.5', vm_id: 'vm', nic: '', ...ORIGIN };
+    pool.apply({ type: 'ip_allocated', ...address });
+    pool.apply({ type: 'ip_released', ...address, allocated_at: 0, reason: 'released', cooling_until: 20 });
+    const { mock } = t.mock.method(Network.prototype, 'advance');
+    const after = (now: number) => {
+      pool.advance(now);
+      return { visits: mock.callCount(), cooling: pool.network('net-7').cooldown.cooling };
+    };
+    assert.deepEqual([10, 20, 30].map(after), [
+      { visits: 1, cooling: 1n },
+      { visits: 2, cooling: 0n },
+      { visits: 2, cooling: 0n },
+    ]);
+  });
+});
