@@ -188,9 +188,10 @@ export class Networks {
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       conflicts.push(error);
     };
+    const now = this.#transactions.now();
     for (const network of this.#visibility.networks(scope)) {
-      const now = this.#transactions.now();
-      await this.#transactions.sweep(network).catch(goOn);
+      // This runs every second: a promise for each of 100,000 networks would hold up all requests.
+      if ((network.leases.next ?? Infinity) <= now) await this.#transactions.sweep(network).catch(goOn);
       for (const { id, expires_at } of network.reservations.values()) {
         if (expires_at === undefined || expires_at > now) continue;
         const ended = this.#transactions.commitAlone(
