@@ -23,7 +23,8 @@ export async function measureDiff(accounts: number, rounds: number): Promise<Dif
   for (const { resource } of observed.all()) {
     if (resource.kind !== 'network' && resource.kind !== 'subnet') continue;
     const kind = resource.kind === 'network' ? 'container' : 'network';
-    world.plan(kind, resource.id, resource.cidrs[0] ?? '', { name: resource.id });
+    const gateway = kind === 'network' ? 'first' : undefined; // as observed: otherwise, each linked subnet is a drift
+    world.plan(kind, resource.id, resource.cidrs[0] ?? '', { name: resource.id, gateway });
   }
   const measure = (name: string): Diffed => {
     let drifts = 0;
