@@ -98,7 +98,7 @@ describe('the palette', () => {
     };
     await page.getByText('Fullest networks').waitFor(); // until then, nobody listens to keys
     await go('by-keyb', 'by-keyboard');
-    await page.getByRole('heading', { name: '10.61.0.0/24' }).waitFor();
+    await page.getByRole('heading', { level: 1, name: '10.61.0.0/24' }).waitFor();
     await go('overv', 'Overview');
     await page.getByText('Fullest networks').waitFor();
     await go('add a net', 'Add a network');
