@@ -42,3 +42,6 @@ export interface ClaimedState {
   /** What is left of a counter's limit; undefined: there is no limit. */
   leftOf(counter: string): number | undefined;
 }
+
+/** That of a family without networks, spaces, and counters, whose claims are about aspects only. */
+export const NOTHING_CLAIMED: ClaimedState = { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };

@@ -1,4 +1,4 @@
-import type { ClaimedState, Requirements } from '../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { AccessEvent, Since } from './events.ts';
 import type { InNetwork } from './tenant-table.ts';
 import { TokenTable } from './token-table.ts';
@@ -38,6 +38,7 @@ export function isAccessEvent(event: { readonly type: string }): event is Access
 export class AccessFamily {
   readonly name = 'access';
   readonly types = Object.keys(TYPES) as AccessEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
   readonly tokens: TokenTable;
 
   constructor(tokens = new TokenTable()) {
@@ -49,11 +50,6 @@ export class AccessFamily {
     if (events.length === 0) return { claims: [], changes: [] };
     const quotas = events.flatMap((event) => (event.type === 'tenant_set' ? [aspectOf(event.name)] : []));
     return { claims: [['same', TOKENS]], changes: [TOKENS, ...quotas] };
-  }
-
-  /** It has no networks, no spaces, and no counters. */
-  get claimed(): ClaimedState {
-    return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
   violation(event: AccessEvent): string | undefined {

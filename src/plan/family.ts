@@ -1,4 +1,4 @@
-import type { ClaimedState, Requirements } from '../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { PlanEvent } from './events.ts';
 import { PlanTable } from './plan-table.ts';
 
@@ -24,6 +24,7 @@ export function isPlanEvent(event: { readonly type: string }): event is PlanEven
 export class PlanFamily {
   readonly name = 'plan';
   readonly types = Object.keys(KINDS) as PlanEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
   readonly plans: PlanTable;
 
   constructor(plans = new PlanTable()) {
@@ -34,11 +35,6 @@ export class PlanFamily {
   requirementsOf(events: readonly PlanEvent[]): Requirements {
     const changes = [...new Set(events.map((event) => ('source' in event ? RENUMBERINGS : PLANS)))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
-  }
-
-  /** It has no networks, no spaces, and no counters. */
-  get claimed(): ClaimedState {
-    return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */

@@ -1,4 +1,4 @@
-import type { ClaimedState, Requirements } from '../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { AccountSet, SiteEvent } from './events.ts';
 import { Site } from './site.ts';
 
@@ -65,6 +65,7 @@ function accountRecord({
 export class SiteFamily {
   readonly name = 'site';
   readonly types = Object.keys(KINDS) as SiteEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
   readonly site: Site;
 
   constructor(site = new Site()) {
@@ -79,11 +80,6 @@ export class SiteFamily {
     const decided = events.filter((event) => event.type === 'job_begun' || !isUpkeep(event));
     const aspects = [...new Set(decided.map(aspectOf))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
-  }
-
-  /** It has no networks, no spaces, and no counters. */
-  get claimed(): ClaimedState {
-    return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */

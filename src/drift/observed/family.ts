@@ -1,4 +1,4 @@
-import type { ClaimedState, Requirements } from '../../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { ProviderEvent } from './events.ts';
 import { Observed } from './observed.ts';
 import { snapshotOf } from './snapshot.ts';
@@ -32,6 +32,7 @@ export function isSyncDetail(event: { readonly type: string }): boolean {
 export class ProviderFamily {
   readonly name = 'provider';
   readonly types = Object.keys(IS_AUDITED) as ProviderEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
   readonly observed: Observed;
 
   constructor(observed = new Observed()) {
@@ -42,11 +43,6 @@ export class ProviderFamily {
   requirementsOf(events: readonly ProviderEvent[]): Requirements {
     const changes = [...new Set(events.map(({ provider }) => `provider/${provider}`))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
-  }
-
-  /** It has no networks, no spaces, and no counters. */
-  get claimed(): ClaimedState {
-    return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */

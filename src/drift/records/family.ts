@@ -1,4 +1,4 @@
-import type { ClaimedState, Requirements } from '../../claim.ts';
+import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { DriftEvent } from './events.ts';
 import { DriftRecords } from './records.ts';
 
@@ -29,6 +29,7 @@ export function isDriftEvent(event: { readonly type: string }): event is DriftEv
 export class DriftFamily {
   readonly name = 'drift';
   readonly types = Object.keys(KINDS) as DriftEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
   readonly records: DriftRecords;
 
   constructor(records = new DriftRecords()) {
@@ -39,11 +40,6 @@ export class DriftFamily {
   requirementsOf(events: readonly DriftEvent[]): Requirements {
     const changes = [...new Set(events.map((event) => ('subject' in event ? ANNOUNCEMENTS : DECISIONS)))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
-  }
-
-  /** It has no networks, no spaces, and no counters. */
-  get claimed(): ClaimedState {
-    return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
   /** Nothing contradicts the state: a record of what no longer exists has no effect. */
