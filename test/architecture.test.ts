@@ -40,7 +40,7 @@ const TABLE: ImportTable = {
   },
   plan: { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   provider: {
-    imports: ['net/', 'errors.ts', 'drift/resource.ts'],
+    imports: ['net/', 'errors.ts', 'drift/resource.ts', 'drift/action.ts'],
     packages: ['@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
     node: 'provider/',
   },

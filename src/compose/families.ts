@@ -2,6 +2,8 @@ import { AccessFamily, limitsOf } from '../access/family.ts';
 import { TokenTable } from '../access/token-table.ts';
 import { ProviderFamily } from '../drift/observed/family.ts';
 import { Observed } from '../drift/observed/observed.ts';
+import { ProposalFamily } from '../drift/proposals/family.ts';
+import { ProposalTable } from '../drift/proposals/table.ts';
 import { DriftFamily } from '../drift/records/family.ts';
 import { DriftRecords } from '../drift/records/records.ts';
 import { PlanFamily } from '../plan/family.ts';
@@ -20,6 +22,7 @@ export function allFamilies(
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
+  proposalTable = new ProposalTable(),
 ): Families {
   return new Families([
     new PoolFamily(pool, limitsOf(tokens)),
@@ -28,13 +31,14 @@ export function allFamilies(
     new PlanFamily(plans),
     new ProviderFamily(observed),
     new DriftFamily(records),
+    new ProposalFamily(proposalTable),
   ]);
 }
 
 /** All event families of a service, with new states next to that of its pool. */
 export function familiesWithStates(pool: Pool) {
   const [tokens, site, plans] = [new TokenTable(), new Site(), new PlanTable()];
-  const [observed, records] = [new Observed(), new DriftRecords()];
-  const families = allFamilies(pool, tokens, site, plans, observed, records);
-  return { families, tokens, site, plans, observed, records };
+  const [observed, records, proposalTable] = [new Observed(), new DriftRecords(), new ProposalTable()];
+  const families = allFamilies(pool, tokens, site, plans, observed, records, proposalTable);
+  return { families, tokens, site, plans, observed, records, proposalTable };
 }

@@ -2,6 +2,7 @@ import { isAccessEvent } from '../access/family.ts';
 import { isSiteEvent } from '../site/family.ts';
 import type { Config } from '../config/config.ts';
 import { isProviderEvent } from '../drift/observed/family.ts';
+import { isProposalEvent } from '../drift/proposals/family.ts';
 import { isDriftEvent } from '../drift/records/family.ts';
 import type { PoolError } from '../errors.ts';
 import { thisProcess } from '../host/process-identity.ts';
@@ -55,6 +56,7 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
 
 /** The first format of the log that has a type of events; undefined: all have it. See {@link ../store/replicated/format.ts}. */
 function formatOfType(type: string): number | undefined {
+  if (isProposalEvent({ type })) return 5;
   if (isProviderEvent({ type }) || isDriftEvent({ type })) return 4;
   if (isSiteEvent({ type }) || isPlanEvent({ type }) || type === 'networks_reshaped') return 3;
   return isAccessEvent({ type }) || type.startsWith('container_') ? 2 : undefined;

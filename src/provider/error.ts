@@ -10,11 +10,14 @@ export class ProviderError extends Error {
   readonly failure: Failure;
   /** How long the provider asks to wait; milliseconds. */
   readonly retryAfterMs: number | undefined;
+  /** The provider's own id of the request, if it has responded with one. */
+  readonly requestId: string | undefined;
 
-  constructor(failure: Failure, message: string, retryAfterMs?: number) {
+  constructor(failure: Failure, message: string, retryAfterMs?: number, requestId?: string) {
     super(message);
     this.failure = failure;
     this.retryAfterMs = retryAfterMs;
+    this.requestId = requestId;
   }
 }
 

@@ -6,9 +6,10 @@ import type {
   ObservedVm,
   Resource,
 } from '../drift/resource.ts';
+import type { Writer } from './writer.ts';
 
 /**
- * A cloud or a hypervisor, as far as ippool reads it. One conformance suite runs against every implementation.
+ * A cloud or a hypervisor. One conformance suite runs against every implementation.
  *
  * A provider only translates. It sends each request through {@link ProviderContext.call}, repeats none by itself, and throws
  * nothing but a `ProviderError`, or the reason of an aborted signal.
@@ -30,6 +31,8 @@ export interface Provider {
    * about. They are hints that shorten the wait for the next sync; one may be lost or come twice.
    */
   waitForChanges?(signal: AbortSignal): Promise<readonly string[]>;
+  /** Absent: ippool can only read it. */
+  readonly writer?: Writer;
 }
 
 /** What a provider can tell. The list of a kind that it does not declare is empty, and says nothing. */

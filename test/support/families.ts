@@ -4,6 +4,8 @@ import { AccessFamily } from '../../src/access/family.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
 import { ProviderFamily } from '../../src/drift/observed/family.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
+import { ProposalFamily } from '../../src/drift/proposals/family.ts';
+import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { DriftFamily } from '../../src/drift/records/family.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanFamily } from '../../src/plan/family.ts';
@@ -21,6 +23,7 @@ export function familiesOf(
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
+  proposalTable = new ProposalTable(),
 ): Families {
   return new Families([
     new PoolFamily(pool),
@@ -29,6 +32,7 @@ export function familiesOf(
     new PlanFamily(plans),
     new ProviderFamily(observed),
     new DriftFamily(records),
+    new ProposalFamily(proposalTable),
   ]);
 }
 

@@ -1,0 +1,38 @@
+import type { CallBegun, Ending, ProposalApproved, ProposalEnded, ProposalEvent, ProposalMade } from './events.ts';
+
+/** What happens to a proposal after it is made. */
+export type LaterEvent = Exclude<Extract<ProposalEvent, { readonly proposal: string }>, ProposalMade>;
+
+/** A change that waits for approval, is being carried out, or has ended. A later event replaces the object. */
+export interface Proposal {
+  readonly made: ProposalMade;
+  /** In their order. */
+  readonly events: readonly LaterEvent[];
+}
+
+export type ProposalStatus = 'pending' | 'approved' | 'running' | Ending;
+
+/** Its events of one type, in their order. */
+export function eventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {
+  return events.filter((event): event is Extract<LaterEvent, { readonly type: T }> => event.type === type);
+}
+
+export function approvalsOf(proposal: Proposal): ProposalApproved[] {
+  return eventsOf(proposal, 'proposal_approved');
+}
+
+export function callsOf(proposal: Proposal): CallBegun[] {
+  return eventsOf(proposal, 'call_begun');
+}
+
+/** Undefined: it is open. */
+export function endOf(proposal: Proposal): ProposalEnded | undefined {
+  return eventsOf(proposal, 'proposal_ended').at(-1);
+}
+
+export function statusOf(proposal: Proposal): ProposalStatus {
+  const ended = endOf(proposal);
+  if (ended) return ended.status;
+  if (callsOf(proposal).length > 0) return 'running';
+  return approvalsOf(proposal).length >= proposal.made.required ? 'approved' : 'pending';
+}
