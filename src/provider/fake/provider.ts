@@ -2,11 +2,12 @@ import type { Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Capability, Listing, Provider, ProviderContext } from '../provider.ts';
 import type { FakeRequest, FakeSite } from './site.ts';
+import { fakeWriter } from './writer.ts';
 
 /** How long a checkpoint is valid, by the site's clock; milliseconds. */
 const CHECKPOINT_MS = 3_600_000;
 
-/** Reads a fake site as the other providers read real ones. */
+/** Reads and changes a fake site as the other providers do real ones. */
 export function fakeProvider(
   site: FakeSite,
   context: ProviderContext,
@@ -49,6 +50,9 @@ export function fakeProvider(
     listAddresses: (listing) => list('ListAddresses', 'address', listing),
     ...(capabilities.includes('vms') && { listVms: (listing) => list('ListVms', 'vm', listing) }),
     ...(capabilities.includes('events') && { waitForChanges: (signal) => site.changes(signal) }),
+    writer: fakeWriter(site, ({ account, region }, signal) =>
+      send({ operation: 'GetSubnet', account, region }, signal, () => site.control.read({ account, region })),
+    ),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { Location, Resource, ResourceKind } from '../../drift/resource.ts';
 import { type Failure, ProviderError } from '../error.ts';
 import type { Page, ProviderAccount } from '../provider.ts';
+import { ControlPlane } from './control-plane.ts';
 
 /** What is wrong with a fake site. Each may be changed at any time. */
 export interface Faults {
@@ -45,6 +46,7 @@ export class FakeSite {
   accounts: ProviderAccount[] = [];
   /** How many it has received. */
   requests = 0;
+  readonly control: ControlPlane = new ControlPlane(this);
   readonly #now: () => number;
   readonly #initial: (location: Location) => readonly Resource[];
   readonly #shelves = new Map<string, Shelf>();
@@ -72,6 +74,14 @@ export class FakeSite {
     this.#change(location, kind, id, undefined);
   }
 
+  /** What really exists, whatever listings show. */
+  current<K extends ResourceKind>(location: Location, kind: K): Extract<Resource, { kind: K }>[] {
+    const { resources, changes } = this.#shelfOf(location, kind);
+    const shelf = { resources: new Map(resources), changes: changes.map((change) => ({ ...change, lag: 0 })) };
+    settle(shelf);
+    return [...shelf.resources.values()] as Extract<Resource, { kind: K }>[];
+  }
+
   /** The site's clock; milliseconds since 1970. */
   time(): number {
     return this.#now() + (this.faults.skewMs ?? 0);
@@ -80,6 +90,7 @@ export class FakeSite {
   /** Admits a request. @throws ProviderError as the faults say */
   async receive(request: FakeRequest): Promise<void> {
     const { throttleEvery, intercept } = this.faults;
+    this.control.deliver();
     if (++this.requests % (throttleEvery ?? Infinity) === 0) throw new ProviderError('throttled', 'Rate exceeded');
     if (Math.abs(request.time - this.time()) > MAX_SKEW_MS) throw new ProviderError('transient', 'Request has expired');
     const failure = await intercept?.(request);

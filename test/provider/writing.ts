@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CreateSubnet, ProviderAction } from '../../src/drift/action.ts';
+import type { ObservedSubnet } from '../../src/drift/resource.ts';
+import type { ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
+import type { Writer } from '../../src/provider/writer.ts';
+import type { TestContextOptions } from './context.ts';
+import { never } from './reading.ts';
+
+export type Undo = () => unknown;
+export type WriteFault = 'throttled' | 'transient' | 'denied';
+
+/** A site in which subnets can be created, and how a provider reaches it. Its reads show each change at once, or as pending. */
+export interface WritableSite extends TestContextOptions {
+  readonly type: ProviderType;
+  readonly settings: ProviderSettings;
+  /** What all of its creations have in common. */
+  readonly place: Pick<CreateSubnet, 'account' | 'region' | 'parent' | 'zone'>;
+  /** The n-th of at least 200 free prefixes, from 1; for subnets and for ranges. */
+  cidr(n: number): string;
+  /** Text that no error may contain, besides the contents of `secrets`. */
+  readonly credentials?: readonly string[];
+  /** Puts something into a subnet, such as an interface, until the function that it returns is called. Not called for a gap. */
+  readonly occupy?: (subnet: ObservedSubnet) => Undo | Promise<Undo>;
+  /** Makes every request that changes something fail, without effect, until the function that it returns is called. */
+  readonly fail?: (fault: WriteFault) => Undo | Promise<Undo>;
+  close?(): unknown;
+}
+
+/** The creation of the n-th prefix of a site, with a new mark. Its name is short enough for every provider. */
+export function creationIn(site: Pick<WritableSite, 'place' | 'cidr'>, n: number): CreateSubnet {
+  return {
+    kind: 'create_subnet',
+    provider: 'test',
+    ...site.place,
+    cidr: site.cidr(n),
+    name: `w${n}`,
+    mark: randomUUID(),
+  };
+}
+
+/** What every action on a created subnet has. */
+export function targetOf({ provider, account, region, cidr, mark }: CreateSubnet, { id }: Pick<ObservedSubnet, 'id'>) {
+  return { provider, account, region, cidr, mark, subnet: id };
+}
+
+/** Sends what a writer names until the goal is reached, without any check of safety. */
+export async function carryOut(writer: Writer, action: ProviderAction) {
+  const sent: { readonly operation: string; readonly requestId: string | undefined }[] = [];
+  for (;;) {
+    const { subnet, isPending, next } = await writer.inspect(action, never());
+    if (isPending) await sleep(10);
+    else if (!next) return { subnet, sent };
+    else {
+      const { operation } = next;
+      assert.ok(
+        !sent.some((each) => each.operation === operation),
+        `${operation} is named again after it has succeeded`,
+      );
+      sent.push({ operation, requestId: (await next.send(randomUUID(), never())).requestId });
+    }
+  }
+}
