@@ -4,6 +4,14 @@ export function newId(kind: string, random: () => number): string {
   return `${kind}-${digits.join('')}`;
 }
 
+/** Makes a UUID of version 4. Not for secrets. @param random uniform in [0, 1) */
+export function newUuid(random: () => number): string {
+  const digit = (first: number, count: number) => (first + Math.floor(random() * count)).toString(16);
+  return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (place) =>
+    place === 'x' ? digit(0, 16) : digit(8, 4),
+  );
+}
+
 /**
  * Numbers in [0, 1) that only depend on a text, as a source for {@link newId}. Two states of 32 bits (FNV-1a, mixed as in MurmurHash3)
  * are more than an id has. Not for secrets.

@@ -5,6 +5,10 @@ import { PoolError } from '../errors.ts';
 export interface Scope {
   readonly actor: string;
   readonly requestId: string;
+  /** Issuer and subject of the person who has signed in; undefined: the caller is no person, and approves nothing. */
+  readonly person?: string | undefined;
+  /** The people who have had the secret of the caller's token, because they created or rotated it. */
+  readonly behind?: readonly string[] | undefined;
   /** Undefined: nobody needs a token, or the caller is not a client of the service. */
   readonly role?: Role | undefined;
   /**

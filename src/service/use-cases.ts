@@ -1,5 +1,6 @@
 import type { TokenTable } from '../access/token-table.ts';
 import { Observed } from '../drift/observed/observed.ts';
+import { ProposalTable } from '../drift/proposals/table.ts';
 import { DriftRecords } from '../drift/records/records.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { Pool } from '../pool/pool.ts';
@@ -21,11 +22,10 @@ import { Selection } from './selection.ts';
 import { Containers } from './containers.ts';
 import { DeletedNetworks } from './deleted-networks.ts';
 import {
-  type Discovery,
   discoveryCases,
+  type DiscoveryUpkeep,
+  type DiscoveryUseCases,
   type ProviderAccess,
-  type Providers,
-  type Syncs,
 } from './discovery/use-cases.ts';
 import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
 import { Exports } from './exports.ts';
@@ -38,6 +38,7 @@ import { Listing } from './listing.ts';
 import { Networks } from './networks.ts';
 import { CountedAllocations, type Outcomes } from './outcomes.ts';
 import { Plans } from './plans.ts';
+import { type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
 import { Quotas } from './quotas.ts';
 import { Reclaim } from './reclaim.ts';
 import { Recommendations } from './recommendations.ts';
@@ -61,7 +62,7 @@ import { Waiting } from './waiting.ts';
 export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
-export interface UseCases extends DriftUseCases {
+export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseCases {
   readonly allocations: Allocations;
   readonly bulk: Bulk;
   readonly vms: VmAddresses;
@@ -95,17 +96,14 @@ export interface UseCases extends DriftUseCases {
   readonly events: Events;
   readonly webhooks: Webhooks;
   readonly accounts: Accounts;
-  readonly providers: Providers;
-  readonly discovery: Discovery;
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep extends DriftUpkeep {
+export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
   readonly renumberingJob: RenumberingJob;
-  readonly syncs: Syncs;
 }
 
 export interface UseCasesOptions {
@@ -116,6 +114,7 @@ export interface UseCasesOptions {
   readonly observed?: Observed;
   readonly providerAccess?: ProviderAccess | undefined;
   readonly records?: DriftRecords;
+  readonly proposalTable?: ProposalTable;
   /** Everything that exports and backups include; the state of `pool` is in it. */
   readonly families: Pick<Families, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */
@@ -143,28 +142,10 @@ export interface UseCasesOptions {
 
 /** Wires the use cases to a pool and the store that makes its events durable. */
 export function useCases(options: UseCasesOptions): UseCases & Upkeep {
-  const {
-    pool,
-    tokens,
-    site = new Site(),
-    plans = new PlanTable(),
-    observed = new Observed(),
-    providerAccess: access,
-    records = new DriftRecords(),
-    families,
-    position,
-    store,
-    feed,
-    clock,
-    random,
-    defaultGateway,
-    atOnce,
-    keepDeletedMs,
-    timeoutMs,
-    checks: settings,
-    replicas,
-    schedules,
-  } = options;
+  const { pool, tokens, families, position, store, feed, clock, random, providerAccess: access } = options;
+  const { site = new Site(), plans = new PlanTable(), observed = new Observed() } = options;
+  const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
+  const { defaultGateway, atOnce, keepDeletedMs, timeoutMs, checks: settings, replicas, schedules } = options;
   const visibility = new Visibility(pool, tokens.tenants);
   const quotas = new Quotas(pool, tokens);
   const { renumberings } = plans;
@@ -186,6 +167,9 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
   const reclaim = new Reclaim({ pool, transactions, visibility, atOnce });
   const { outcomes } = allocations;
+  const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
+  const { connections } = discovering;
+  const proposing = proposalUseCases({ table, observed, connections, changes, transactions, random });
   return {
     allocations,
     listing,
@@ -223,7 +207,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     reports,
     jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),
     reclaim,
-    ...discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access }),
+    ...discovering,
+    ...proposing,
     imports: new Imports({ pool, transactions, visibility, random, atOnce }),
     exports: new Exports({ families, transactions, visibility }),
     backups: new Backups({ families, history: store.history, position, transactions }),

@@ -72,8 +72,8 @@ function useCasesOf(cases: UseCases): UseCases {
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
   const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
-  const { drifts, remedies, links, driftRules } = cases;
-  const drift = { drifts, remedies, links, driftRules };
+  const { drifts, remedies, links, driftRules, proposals } = cases;
+  const drift = { drifts, remedies, links, driftRules, proposals };
   return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 
@@ -131,6 +131,7 @@ describe('a scope that is limited to one network', () => {
     assert.ok(site.events.newest());
     // Of the page that signs people out, which is no operation of the API.
     await site.tokens.signOut({ actor: 'oidc:reader', requestId: 'r-5' }, 'session', Number.MAX_SAFE_INTEGER);
+    for (const name of methodsOf(site.proposals)) called.add(`proposals.${name}`);
     // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
     for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
     called.add('jobs.runDue'); // by the service itself, which sees everything

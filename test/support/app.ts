@@ -13,6 +13,7 @@ import { Deliveries } from '../../src/http/webhooks/deliveries.ts';
 import { Sender } from '../../src/http/webhooks/sender.ts';
 import { Targets } from '../../src/http/webhooks/target.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
+import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import { Site } from '../../src/site/site.ts';
@@ -86,6 +87,7 @@ export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'sync
   readonly health: Health;
   readonly site: Site;
   readonly observed: Observed;
+  readonly proposalTable: ProposalTable;
   readonly feed: Feed;
   /** Call its `start` for webhooks. */
   readonly deliveries: Deliveries;
@@ -128,7 +130,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const now = () => clock.now;
   const observed = new Observed();
   const records = new DriftRecords();
-  const families = familiesOf(pool, tokens, site, plans, observed, records);
+  const proposalTable = new ProposalTable();
+  const families = familiesOf(pool, tokens, site, plans, observed, records, proposalTable);
   const feed = feedOf(store);
   await store.open((batch) => {
     for (const event of batch.events) families.apply(event);
@@ -148,6 +151,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     plans,
     observed,
     records,
+    proposalTable,
     families,
     position: () => feed.position,
     store,
@@ -212,7 +216,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.now += ms;
     clock.elapsed += ms;
   };
-  return { handler, app, pool, site, observed, families, health, feed, deliveries, ...cases, clock, pass, log };
+  const states = { pool, site, observed, proposalTable, families };
+  return { handler, app, ...states, health, feed, deliveries, ...cases, clock, pass, log };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */

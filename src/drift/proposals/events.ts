@@ -1,38 +1,39 @@
 import type { ProviderAction } from '../action.ts';
 import type { Severity } from '../kind.ts';
+import type { ProviderSpec } from '../observed/events.ts';
 import type { Origin } from '../records/events.ts';
+import type { PolicyEvent, Terms } from './policy-events.ts';
 
 /** What a proposal would do. */
 export type Action = ProviderAction;
+
+/** What decides which cloud a provider reaches. */
+export type Target = Pick<ProviderSpec, 'provider_type' | 'settings'>;
 
 interface OfProposal extends Origin {
   /** Its id. */
   readonly proposal: string;
 }
 
-/** It records what the policies required when it was made. */
-export interface ProposalMade extends OfProposal {
+/** Its terms are those of the time when it was made; in the state and in a snapshot, as they have been tightened since. */
+export interface ProposalMade extends OfProposal, Terms {
   readonly type: 'proposal_made';
   readonly action: Action;
+  /** The provider as it was then. The action is not carried out against another one with that name. */
+  readonly target?: Target;
   /** What it does, in words. */
   readonly description: string;
   /** The calls that it will send. */
   readonly calls: readonly { readonly operation: string; readonly detail: string }[];
   /** A UUID, from which the idempotency tokens of its calls follow. */
   readonly token: string;
-  /** How many different people must approve it. */
-  readonly required: 0 | 1 | 2;
-  /** The name of the policy that says so; absent: none matches. */
-  readonly policy?: string;
   /** Who is behind the actor, and so cannot approve it: issuer and subject. Absent: no person. */
-  readonly person?: string;
+  readonly people?: readonly string[];
   /** The id and the severity of the drift, or the name of the plan, that it comes from. */
   readonly drift?: string;
   readonly severity?: Severity;
   readonly plan?: string;
   readonly reason?: string;
-  /** Its execution does not begin after this; milliseconds since 1970. */
-  readonly expires_at: number;
 }
 
 export interface ProposalApproved extends OfProposal {
@@ -75,4 +76,5 @@ export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provide
 }
 
 /** Every type of this family that was ever written stays readable. */
-export type ProposalEvent = ProposalMade | ProposalApproved | ProposalCommented | ProposalEnded | CallBegun | CallEnded;
+export type ProposalEvent =
+  PolicyEvent | ProposalMade | ProposalApproved | ProposalCommented | ProposalEnded | CallBegun | CallEnded;

@@ -4,6 +4,9 @@ import { ProposalTable } from './table.ts';
 
 /** The kind under which a summary counts an event of a snapshot. */
 const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
+  policy_set: 'policies',
+  policy_removed: undefined,
+  proposals_tightened: undefined,
   proposal_made: 'proposals',
   proposal_approved: undefined,
   proposal_commented: undefined,

@@ -36,3 +36,8 @@ export function statusOf(proposal: Proposal): ProposalStatus {
   if (callsOf(proposal).length > 0) return 'running';
   return approvalsOf(proposal).length >= proposal.made.required ? 'approved' : 'pending';
 }
+
+/** Whether its time has passed before it began, although its end may not be recorded yet. @param now milliseconds since 1970 */
+export function isOverdue(proposal: Proposal, now: number): boolean {
+  return now >= proposal.made.expires_at && ['pending', 'approved'].includes(statusOf(proposal));
+}

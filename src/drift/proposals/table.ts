@@ -1,21 +1,51 @@
 import type { ProposalEvent } from './events.ts';
+import type { PolicySet, Terms } from './policy-events.ts';
 import { endOf, type Proposal } from './proposal.ts';
 
-/** The proposals of a site. */
+/** The proposals and the policies of a site. */
 export class ProposalTable {
   /** By id, the oldest first. */
   readonly all = new Map<string, Proposal>();
   /** Those of them that have not ended. */
   readonly open = new Map<string, Proposal>();
+  #policies: readonly PolicySet[] = [];
+
+  /** By name. */
+  get policies(): readonly PolicySet[] {
+    return this.#policies;
+  }
 
   apply(event: ProposalEvent): void {
-    if (event.type === 'proposal_made') return this.#set({ made: event, events: [] });
-    const before = this.all.get(event.proposal);
-    if (before) this.#set({ made: before.made, events: [...before.events, event] });
+    switch (event.type) {
+      case 'policy_set':
+      case 'policy_removed': {
+        const others = this.#policies.filter(({ name }) => name !== event.name);
+        this.#policies =
+          event.type === 'policy_set' ? [...others, event].sort((a, b) => (a.name < b.name ? -1 : 1)) : others;
+        return;
+      }
+      case 'proposals_tightened':
+        for (const [id, terms] of Object.entries(event.terms)) this.#tighten(id, terms);
+        return;
+      case 'proposal_made':
+        this.#set({ made: event, events: [] });
+        return;
+      default: {
+        const before = this.all.get(event.proposal);
+        if (before) this.#set({ made: before.made, events: [...before.events, event] });
+      }
+    }
   }
 
   snapshot(): ProposalEvent[] {
-    return [...this.all.values()].flatMap(({ made, events }) => [made, ...events]);
+    return [...this.#policies, ...[...this.all.values()].flatMap(({ made, events }) => [made, ...events])];
+  }
+
+  #tighten(id: string, terms: Terms): void {
+    const before = this.all.get(id);
+    if (!before) return;
+    const { policy: _, ...made } = before.made;
+    this.#set({ made: { ...made, ...terms }, events: before.events });
   }
 
   #set(proposal: Proposal): void {

@@ -9,7 +9,18 @@ import type { Outcomes } from '../outcomes.ts';
 import type { Reclaim } from '../reclaim.ts';
 import type { Transactions } from '../transactions.ts';
 
-export type { Discovery, ProviderAccess, Providers, Syncs };
+export type { ProviderAccess };
+
+/** The use cases of providers and discovery. */
+export interface DiscoveryUseCases {
+  readonly providers: Providers;
+  readonly discovery: Discovery;
+}
+
+export interface DiscoveryUpkeep {
+  readonly syncs: Syncs;
+  readonly connections: Connections;
+}
 
 interface DiscoveryOptions extends Pick<RecorderOptions, 'observed' | 'site' | 'changes'> {
   readonly transactions: Transactions;
@@ -26,5 +37,10 @@ export function discoveryCases({ reclaim, outcomes, random, access = {}, ...opti
   const recording = { ...options, now, vmReclaim: new VmReclaim(options.observed, reclaim) };
   const giveWay = new GiveWay(() => outcomes.created + outcomes.existing);
   const syncs = new Syncs({ ...recording, connections, giveWay });
-  return { providers: new Providers({ ...options, connections, syncs }), discovery: new Discovery(recording), syncs };
+  return {
+    providers: new Providers({ ...options, connections, syncs }),
+    discovery: new Discovery(recording),
+    syncs,
+    connections,
+  };
 }

@@ -1,0 +1,49 @@
+import { overlaps, parseCidr } from '../../net/cidr.ts';
+import type { TagSubnet } from '../action.ts';
+import type { Action, ProposalMade, Target } from './events.ts';
+
+/** Whether a provider is still the one that a proposal was made for. @param spec undefined: it has been removed */
+export function isSameTarget({ target }: Pick<ProposalMade, 'target'>, spec: Target | undefined): boolean {
+  if (!target || !spec) return target === spec;
+  return target.provider_type === spec.provider_type && textOf(target.settings) === textOf(spec.settings);
+}
+
+/** Whether two actions do the same. The marks of two creations do not count, because each draws a new one. */
+export function isSameAction(first: Action, second: Action): boolean {
+  const essence = (action: Action) => textOf(action.kind === 'create_subnet' ? { ...action, mark: undefined } : action);
+  return essence(first) === essence(second);
+}
+
+/** Whether the result of two different actions would depend on their order. Two providers may reach the same account. */
+export function isContradiction(first: Action, second: Action): boolean {
+  if (first.account !== second.account || first.region !== second.region) return false;
+  if (first.kind === 'create_subnet' || second.kind === 'create_subnet') {
+    if (first.kind !== 'create_subnet' || second.kind !== 'create_subnet') return false;
+    return first.parent === second.parent && isOverlap(first, second);
+  }
+  if (first.subnet !== second.subnet) return false;
+  if (first.kind === 'delete_subnet' || second.kind === 'delete_subnet') return true;
+  if (first.kind !== 'tag_subnet' && second.kind !== 'tag_subnet') return isOverlap(first, second);
+  if (first.kind !== 'tag_subnet' || second.kind !== 'tag_subnet') return false;
+  const others = valuesOf(second);
+  return [...valuesOf(first)].some(([name, value]) => others.has(name) && others.get(name) !== value);
+}
+
+/** JSON that does not depend on the order of members. */
+export function textOf(value: object): string {
+  return JSON.stringify(value, (_, each: unknown) =>
+    typeof each === 'object' && each !== null && !Array.isArray(each)
+      ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : each,
+  );
+}
+
+function isOverlap(first: Action, second: Action): boolean {
+  const [a, b] = [parseCidr(first.cidr), parseCidr(second.cidr)];
+  return a !== undefined && b !== undefined && overlaps(a, b);
+}
+
+/** Undefined: the tag is removed. */
+function valuesOf({ tags = {}, untags = [] }: TagSubnet): Map<string, string | undefined> {
+  return new Map([...Object.entries(tags), ...untags.map((name) => [name, undefined] as const)]);
+}

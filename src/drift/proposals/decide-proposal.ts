@@ -1,0 +1,60 @@
+import { PoolError } from '../../errors.ts';
+import type { Origin } from '../records/events.ts';
+import { isContradiction, isSameAction, isSameTarget } from './conflict.ts';
+import type { ProposalMade } from './events.ts';
+import type { Terms } from './policy-events.ts';
+import { termsOf } from './policy.ts';
+import { callsOf, isOverdue, type Proposal } from './proposal.ts';
+import type { ProposalTable } from './table.ts';
+
+/** A proposal before the policies have been applied to it. */
+export type Draft = Omit<ProposalMade, keyof Terms | keyof Origin | 'type'>;
+
+export interface Proposed {
+  /** One for each draft, in their order: a new one, or an equal one that is open. */
+  readonly proposals: readonly Proposal[];
+  /** Of the new ones. */
+  readonly events: ProposalMade[];
+}
+
+/** Each new proposal is compared with all of them, and one event may name them all. */
+export const MOST_OPEN = 1000;
+
+/**
+ * Makes proposals of drafts, all or none. Call it once for a commit, and on a state to which no other commit is on its way.
+ *
+ * @throws PoolError `proposal_conflict` if one contradicts an open proposal or another draft; `quota_exceeded`
+ */
+export function decidePropose(table: ProposalTable, drafts: readonly Draft[], origin: Origin): Proposed {
+  const open = [...table.open.values()].filter((proposal) => !isOverdue(proposal, origin.at));
+  const events: ProposalMade[] = [];
+  const proposals = drafts.map((draft) => {
+    const rivals = open.filter((proposal) => !isOutdated(proposal, draft));
+    const equal = rivals.find(({ made }) => isSameAction(made.action, draft.action));
+    if (equal) return equal;
+    const rival = rivals.find(({ made }) => isContradiction(made.action, draft.action));
+    if (rival) throw contradiction(rival.made);
+    if (open.length >= MOST_OPEN) {
+      const text = `There are ${MOST_OPEN} open proposals: approve, reject, or withdraw some first (ippool proposal list)`;
+      throw new PoolError('quota_exceeded', text);
+    }
+    const made = { type: 'proposal_made', ...draft, ...termsOf(table.policies, draft, origin.at), ...origin } as const;
+    const proposal = { made, events: [] };
+    events.push(made);
+    open.push(proposal);
+    return proposal;
+  });
+  return { proposals, events };
+}
+
+/** One that was made for earlier settings of the same provider will never begin, and so is in nobody's way. */
+function isOutdated(proposal: Proposal, draft: Draft): boolean {
+  const { made } = proposal;
+  if (made.action.provider !== draft.action.provider || callsOf(proposal).length > 0) return false;
+  return !isSameTarget(made, draft.target);
+}
+
+function contradiction({ proposal, description }: ProposalMade): PoolError {
+  const text = `This contradicts the open proposal ${proposal} (${description}): withdraw that one, or wait until it has ended`;
+  return new PoolError('proposal_conflict', text, { proposal });
+}

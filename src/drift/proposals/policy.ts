@@ -1,0 +1,62 @@
+import { parseCidr, sizeOf } from '../../net/cidr.ts';
+import type { DeleteSubnet } from '../action.ts';
+import { SEVERITIES, type Severity } from '../kind.ts';
+import type { Action } from './events.ts';
+import { APPROVALS, type Policy, type Terms } from './policy-events.ts';
+
+/** What policies are matched against. */
+export interface PolicySubject {
+  readonly action: Action;
+  /** Absent: it comes from no drift. */
+  readonly severity?: Severity | undefined;
+}
+
+/** Unless a policy sets another time: a week. */
+export const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
+
+/**
+ * What the policies require of a proposal. The strictest of those that match wins, so that a broad policy never defeats a narrow
+ * one; of equally strict ones, the first is named. Without a severity, it must meet the terms of every severity: otherwise,
+ * leaving out the drift would evade a policy.
+ *
+ * @param at when it was made; milliseconds since 1970
+ */
+export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
+  const bySeverity = (severity ? [severity] : SEVERITIES).map((each) =>
+    policies.filter((policy) => (policy.severity ?? each) === each && matches(policy, action)),
+  );
+  const seconds = Math.min(...bySeverity.map(lifetimeOf));
+  return { ...bySeverity.map(approvalsOf).reduce(stricter), expires_at: at + seconds * 1000 };
+}
+
+/** The first policy that lets a subnet be deleted although it lacks our mark or is not empty; undefined: there is none. */
+export function findPermit(policies: readonly Policy[], action: DeleteSubnet): Policy | undefined {
+  return policies.find((policy) => policy.may_delete?.includes(action.subnet) && matches(policy, action));
+}
+
+type Approvals = Omit<Terms, 'expires_at'>;
+
+function approvalsOf(policies: readonly Policy[]): Approvals {
+  const all = policies.flatMap(({ name, approvals }): Approvals[] =>
+    approvals ? [{ required: APPROVALS.indexOf(approvals) as Terms['required'], policy: name }] : [],
+  );
+  return all.length > 0 ? all.reduce(stricter) : { required: 1 };
+}
+
+function stricter(first: Approvals, second: Approvals): Approvals {
+  return second.required > first.required ? second : first;
+}
+
+function lifetimeOf(policies: readonly Policy[]): number {
+  const all = policies.flatMap(({ expires_seconds }) => expires_seconds ?? []);
+  return all.length > 0 ? Math.min(...all) : DEFAULT_EXPIRES_SECONDS;
+}
+
+function matches({ provider, account, kind, min_size = 0, max_size = Infinity }: Policy, action: Action): boolean {
+  if ((provider ?? action.provider) !== action.provider) return false;
+  if ((account ?? action.account) !== action.account) return false;
+  if ((kind ?? action.kind) !== action.kind) return false;
+  const cidr = parseCidr(action.cidr);
+  const size = cidr ? Number(sizeOf(cidr)) : 0;
+  return size >= min_size && size <= max_size;
+}

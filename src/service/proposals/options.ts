@@ -1,0 +1,16 @@
+import type { Observed } from '../../drift/observed/observed.ts';
+import type { ProposalTable } from '../../drift/proposals/table.ts';
+import type { Connections } from '../discovery/connections.ts';
+import type { SerialChanges } from '../serial-changes.ts';
+import type { Transactions } from '../transactions.ts';
+
+/** What the use cases of proposals share. */
+export interface ProposalOptions {
+  readonly table: ProposalTable;
+  readonly observed: Observed;
+  readonly connections: Connections;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
