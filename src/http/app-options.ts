@@ -1,3 +1,4 @@
+import type { Middleware } from 'koa';
 import type { Cluster } from '../service/cluster.ts';
 import type { ClusterLog } from '../service/cluster-log.ts';
 import type { Deliveries } from './webhooks/deliveries.ts';
@@ -12,9 +13,18 @@ import type { LoadBounds } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
-import type { MountedApi } from './mount.ts';
 import type { Revisions } from './revision.ts';
 import type { Templates } from './templates.ts';
+
+/** An API that shares our server but not our error format, such as one that imitates another product. */
+export interface MountedApi {
+  /** Such as `/NetworkDriver`. All paths below it belong to the API. */
+  readonly prefix: string;
+  /** Converts errors of the checks and of the routes to the API's format. */
+  readonly errorHandler: Middleware;
+  /** The routes, with complete paths. Requests that they pass on reach our own routes. */
+  readonly routes: Middleware;
+}
 
 /** The dependencies and settings of the application. */
 export interface AppOptions {

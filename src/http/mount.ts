@@ -1,14 +1,11 @@
-import type { Middleware } from 'koa';
-
-/** An API that shares our server but not our error format, such as one that imitates another product. */
-export interface MountedApi {
-  /** Such as `/NetworkDriver`. All paths below it belong to the API. */
-  readonly prefix: string;
-  /** Converts errors of the checks and of the routes to the API's format. */
-  readonly errorHandler: Middleware;
-  /** The routes, with complete paths. Requests that they pass on reach our own routes. */
-  readonly routes: Middleware;
-}
+import type { Context, Middleware } from 'koa';
+import type { OperationId } from '../access/rules.ts';
+import type { Checked } from '../api/validate.ts';
+import type { Scope } from '../service/scope.ts';
+import { anonymous } from './access.ts';
+import type { AppOptions, MountedApi } from './app-options.ts';
+import { bodyReader } from './body.ts';
+import { errorHead, toPoolError } from './errors.ts';
 
 /** @param admit the checks that apply to every API; the API's own error handler converts their errors */
 export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Middleware): Middleware {
@@ -22,5 +19,32 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
         await routes(ctx, next);
       });
     });
+  };
+}
+
+/** What a mounted API shares with ours: callers, limits, the reader of bodies, and the log of failures. */
+export function serverOf({ health, identify = anonymous, limits }: AppOptions) {
+  const read = bodyReader();
+  const scopeNow = ({ req, state }: Context) =>
+    identify(req, state.requestId as string, state.operation as OperationId);
+  return {
+    health,
+    admit: async (ctx: Context, operation: OperationId): Promise<Scope> => {
+      ctx.state.operation = operation;
+      const set = (headers: Record<string, string>) => ctx.set(headers);
+      return limits ? limits.admit(ctx.req, operation, () => scopeNow(ctx), set) : scopeNow(ctx);
+    },
+    readBody: async <T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T> => {
+      const body = await read(ctx, check);
+      await scopeNow(ctx); // the token may have been revoked while the body was on its way
+      return body;
+    },
+    fail: (ctx: Context, thrown: unknown) => {
+      const error = toPoolError(thrown);
+      const { status, headers } = errorHead(error, thrown);
+      ctx.set(headers);
+      ctx.state.refusals = [error];
+      return { error, status };
+    },
   };
 }

@@ -9,7 +9,7 @@ import type { Middleware } from 'koa';
 import serve from 'koa-static';
 import request, { type Response } from 'supertest';
 import { PoolError } from '../../src/errors.ts';
-import type { MountedApi } from '../../src/http/mount.ts';
+import type { MountedApi } from '../../src/http/app-options.ts';
 import { assertError } from '../support/error-response.ts';
 import { createTestApp } from '../support/app.ts';
 
