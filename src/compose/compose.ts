@@ -10,6 +10,7 @@ import { anonymous, byToken } from '../http/access.ts';
 import { type AppOptions, createHandler } from '../http/app.ts';
 import { LOAD_BOUNDS } from '../http/limits/load.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
+import { serverOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
 import { listen, listenOnSocket } from '../http/server.ts';
 import { Templates } from '../http/templates.ts';
@@ -202,7 +203,8 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     requests,
     metrics: metricsOf({ config, requests, pool, cases, changes, batches, store, cluster, node, searchOrigin, reach }),
   };
-  const handle = createHandler(http);
+  const apis = config.hasOvn ? [(await import('../integration/ovn/api.ts')).ovnApi(cases.ovn, serverOf(http))] : [];
+  const handle = createHandler({ ...http, apis });
   const open = async () => {
     await node?.open();
     await store.open((delivered) => {

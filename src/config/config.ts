@@ -43,6 +43,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly lockWaitMs: number;
   /** Whether browsers get a page at `/`. */
   readonly hasConsole: boolean;
+  /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */
+  readonly hasOvn: boolean;
   readonly allowedHosts: readonly string[];
   readonly allowedOrigins: readonly string[];
   /** Host names, addresses, and CIDRs outside the public internet that webhooks may reach. */
@@ -99,6 +101,7 @@ export const OFFLINE: Config = {
   requireExisting: false,
   lockWaitMs: 10_000,
   hasConsole: false,
+  hasOvn: false,
   allowedHosts: [],
   allowedOrigins: [],
   webhookAllow: [],

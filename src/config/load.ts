@@ -124,6 +124,7 @@ export function loadConfig(
     requireExisting: flag('require-existing'),
     lockWaitMs: 0,
     hasConsole: values.valueOf('console') === undefined || flag('console'),
+    hasOvn: flag('ovn'),
     allowedHosts: [
       hostname(),
       ...(oidc?.browser ? [new URL(oidc.browser.publicUrl).hostname] : []),

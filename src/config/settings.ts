@@ -96,6 +96,7 @@ export const SETTINGS: readonly Setting[] = [
     fallback: 'on',
     help: 'Serve the console, a page for browsers, at /; --no-console turns it off',
   },
+  { name: 'ovn', kind: 'switch', help: 'Serve the external IPAM API of OVN-Kubernetes at /ovn (experimental)' },
   { name: 'require-existing', kind: 'switch', help: 'Refuse to start with an empty data folder' },
   {
     name: 'allow-host',

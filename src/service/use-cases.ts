@@ -37,6 +37,7 @@ import { Jobs, type Schedule } from './jobs.ts';
 import { Listing } from './listing.ts';
 import { Networks } from './networks.ts';
 import { CountedAllocations, type Outcomes } from './outcomes.ts';
+import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './plans.ts';
 import { type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
 import { Quotas } from './quotas.ts';
@@ -141,7 +142,7 @@ export interface UseCasesOptions {
 }
 
 /** Wires the use cases to a pool and the store that makes its events durable. */
-export function useCases(options: UseCasesOptions): UseCases & Upkeep {
+export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readonly ovn: OvnUseCases } {
   const { pool, tokens, families, position, store, feed, clock, random, providerAccess: access } = options;
   const { site = new Site(), plans = new PlanTable(), observed = new Observed() } = options;
   const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
@@ -209,6 +210,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep {
     reclaim,
     ...discovering,
     ...proposing,
+    ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
     imports: new Imports({ pool, transactions, visibility, random, atOnce }),
     exports: new Exports({ families, transactions, visibility }),
     backups: new Backups({ families, history: store.history, position, transactions }),

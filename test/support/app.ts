@@ -7,6 +7,8 @@ import { Metrics } from '../../src/http/metrics/metrics.ts';
 import { Requests } from '../../src/http/metrics/requests.ts';
 import { IgnoredNames } from '../../src/http/ignored-names.ts';
 import { hotPath } from '../../src/http/hot/hot-path.ts';
+import { serverOf } from '../../src/http/mount.ts';
+import { ovnApi } from '../../src/integration/ovn/api.ts';
 import { firstHost, parseCidr } from '../../src/net/cidr.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
 import { Deliveries } from '../../src/http/webhooks/deliveries.ts';
@@ -196,7 +198,6 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     log: logger,
     ignoredNames: new IgnoredNames(logger),
     logRequests,
-    apis,
     revisions,
     identify: identify ?? byToken({ tokens, now }),
     limits,
@@ -210,7 +211,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       others: [],
     }),
   };
-  const app = createApp(http);
+  const app = createApp({ ...http, apis: [...apis, ovnApi(cases.ovn, serverOf(http))] });
   const handler = isHot ? hotPath(http, app.callback()) : app.callback();
   const pass = (ms: number) => {
     clock.now += ms;

@@ -1,0 +1,106 @@
+import { createHash } from 'node:crypto';
+import * as Type from 'typebox';
+import { addressField, cidrField, invalid } from '../../api/fields.ts';
+import { checker } from '../../api/validate.ts';
+import type { Address } from '../../net/address.ts';
+import { contains, lastAddress } from '../../net/cidr.ts';
+import type { Range } from '../../net/range.ts';
+import type { Membership, Subnet } from '../../service/ovn/registrations.ts';
+import type { WorkloadRequest } from '../../service/ovn/workloads.ts';
+
+// What OVN-Kubernetes sends. Unknown members are ignored, because its contract may add some within a version.
+
+/** RFC 1123, and short enough for the names of the VRF and the networks that follow from it. */
+const NETWORK = /^[a-z0-9](?:[-a-z0-9]{0,57}[a-z0-9])?$/;
+/** As the name of a token, and short enough for a tag. */
+const CLUSTER = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,58}[A-Za-z0-9])?$/;
+/** Of the value of a label, in which they are kept. */
+const LONGEST = 255;
+
+const texts = (what: string, maxItems: number) =>
+  Type.Union([Type.Array(Type.String({ maxLength: 64 }), { maxItems }), Type.Null()], {
+    description: `a list of at most ${maxItems} ${what}`,
+  });
+const word = (least: number) =>
+  Type.String({
+    pattern: `^[ -~]{${least},${LONGEST}}$`,
+    description: `${least} to ${LONGEST} printable ASCII characters`,
+  });
+
+const Registration = Type.Object(
+  {
+    subnets: Type.Array(Type.String({ maxLength: 64 }), {
+      minItems: 1,
+      maxItems: 2,
+      description: 'one CIDR, or one of each family',
+    }),
+    exclude_ips: Type.Optional(texts('addresses', 128)),
+    exclude_subnets: Type.Optional(texts('CIDRs', 128)),
+  },
+  { description: 'an object with subnets' },
+);
+const Allocation = Type.Object(
+  { workload_id: word(1), owner: Type.Optional(word(0)), requested_ips: Type.Optional(texts('addresses', 2)) },
+  { description: 'an object with workload_id' },
+);
+export const checkRegistration = checker(Registration);
+export const checkAllocation = checker(Allocation);
+
+/** @throws PoolError `invalid_request` */
+export function toMembership({ network = '', cluster = '' }: Readonly<Record<string, string>>): Membership {
+  if (!NETWORK.test(network)) throw invalid('network', 'it must be a DNS label of at most 59 characters');
+  if (!CLUSTER.test(cluster)) throw invalid('cluster', 'it must be 1 to 60 letters, digits, and . _ -');
+  return { name: network, cluster };
+}
+
+/** IPv4 first. @throws PoolError `invalid_request` */
+export function toSubnets(body: Type.Static<typeof Registration>): Subnet[] {
+  const cidrs = oneOfEach(
+    'subnets',
+    body.subnets.map((text) => cidrField('subnets', text)),
+  );
+  const subnets = cidrs.map((cidr) => ({ cidr, excluded: [] as Range[] }));
+  const exclude = (field: string, text: string, range: Range) => {
+    const { family, first, last } = range;
+    const subnet = subnets.find(({ cidr }) => [first, last].every((value) => contains(cidr, { family, value })));
+    if (!subnet) throw invalid(field, `${text} must lie in one of the subnets`);
+    subnet.excluded.push(range);
+  };
+  for (const text of body.exclude_ips ?? []) {
+    const { family, value } = addressField('exclude_ips', text);
+    exclude('exclude_ips', text, { family, first: value, last: value });
+  }
+  for (const text of body.exclude_subnets ?? []) {
+    const cidr = cidrField('exclude_subnets', text);
+    exclude('exclude_subnets', text, { family: cidr.family, first: cidr.base, last: lastAddress(cidr) });
+  }
+  return subnets;
+}
+
+/** @throws PoolError `invalid_request` */
+export function toWorkload(membership: Membership, body: Type.Static<typeof Allocation>): WorkloadRequest {
+  const { workload_id: workload } = body;
+  const reference = `${membership.cluster}/${workload}`;
+  if (reference.length > LONGEST) {
+    throw invalid('workload_id', `with the name of the cluster, it must be shorter than ${LONGEST} characters`);
+  }
+  const owner = body.owner === '' ? undefined : body.owner;
+  const vm_id = owner === undefined ? vmIdOf('workload', reference) : vmIdOf('owner', owner);
+  // The prefix length that may follow an address is that of its subnet.
+  const addresses = (body.requested_ips ?? []).map((text) =>
+    addressField('requested_ips', text.replace(/\/\d{1,3}$/, '')),
+  );
+  return { ...membership, workload, owner, vm_id, addresses: oneOfEach('requested_ips', addresses) };
+}
+
+/** A valid id of a VM that people recognize. Its digest tells apart the texts that look the same in it. */
+function vmIdOf(kind: 'workload' | 'owner', text: string): string {
+  const digest = createHash('sha256').update(`${kind} ${text}`).digest('hex').slice(0, 24);
+  return `${text.replaceAll(/[^\w.-]|^\W/g, '_').slice(0, 100)}~${digest}`;
+}
+
+function oneOfEach<T extends Pick<Address, 'family'>>(field: string, values: T[]): T[] {
+  const [first, second] = values;
+  if (second && second.family === first?.family) throw invalid(field, 'it must have at most one of each family');
+  return values.sort((a, b) => a.family - b.family);
+}

@@ -1,0 +1,62 @@
+import { invalid } from '../../api/fields.ts';
+import type { LocatedAllocation } from '../../service/located-allocation.ts';
+import type { Network } from '../../service/networks.ts';
+import { ownerIn, referencesOf } from '../../service/ovn/reference.ts';
+import type { Membership } from '../../service/ovn/registrations.ts';
+
+const PAGE = 1000;
+
+/** The addresses of a workload, with the references of all clusters. */
+export function allocationView(name: string, workload: string, located: readonly LocatedAllocation[]) {
+  const attributes = located[0]?.allocation.attributes ?? {};
+  return {
+    workload_id: workload,
+    network: name,
+    ips: located.map(({ network, allocation }) => `${network.ipAt(allocation.offset)}/${network.cidr.prefixLength}`),
+    owner: ownerIn(attributes) ?? '',
+    references: referencesOf(attributes).map(({ cluster, workload: workload_id }) => ({ workload_id, cluster })),
+  };
+}
+
+/**
+ * A page of the workloads of a cluster, in the order of their ids. It names no other cluster, so that a client that releases what
+ * it does not know cannot harm one.
+ *
+ * @throws PoolError `invalid_request`
+ */
+export function pageView(
+  { name, cluster }: Membership,
+  workloads: ReadonlyMap<string, readonly LocatedAllocation[]>,
+  query: URLSearchParams,
+) {
+  const limit = query.get('limit') ?? String(PAGE);
+  if (!/^[1-9]\d*$/.test(limit)) throw invalid('limit', 'it must be a whole number from 1');
+  const after = Buffer.from(query.get('continue') ?? '', 'base64url').toString();
+  const rest = [...workloads.keys()].filter((workload) => workload > after).sort();
+  const page = rest.slice(0, Math.min(Number(limit), PAGE));
+  return {
+    references: page.map((workload) => {
+      const view = allocationView(name, workload, workloads.get(workload) ?? []);
+      return { ...view, references: view.references.filter((each) => each.cluster === cluster) };
+    }),
+    continue: rest.length > page.length ? Buffer.from(page.at(-1) ?? '').toString('base64url') : '',
+  };
+}
+
+export function statusView(isReady: boolean, pools: ReadonlyMap<string, readonly Network[]>) {
+  return {
+    ready: isReady,
+    api_version: 'v1',
+    supported_api_versions: ['v1'],
+    capabilities: ['owner-references', 'requested-ips'],
+    pools: Object.fromEntries([...pools].map(([name, networks]) => [name, poolView(networks)])),
+  };
+}
+
+function poolView(networks: readonly Network[]) {
+  const usage = networks.map(({ cidr, allocated, available }) => {
+    const counts = { allocated: Number(allocated), ...(available < 2n ** 53n && { available: Number(available) }) };
+    return [`IPv${cidr.family}`, counts] as const;
+  });
+  return { subnets: networks.map(({ cidrText }) => cidrText), usage: Object.fromEntries(usage) };
+}

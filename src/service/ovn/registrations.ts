@@ -1,0 +1,143 @@
+import { PoolError } from '../../errors.ts';
+import type { Family } from '../../net/address.ts';
+import { type Cidr, formatCidr } from '../../net/cidr.ts';
+import { formatRange, normalizeRanges, type Range } from '../../net/range.ts';
+import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../pool/decide/network.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { AllocationsOptions } from '../allocations.ts';
+import { newId } from '../id.ts';
+import { ALL } from '../inflight.ts';
+import type { Scope } from '../scope.ts';
+import type { Visibility } from '../visibility.ts';
+import { referencesIn } from './reference.ts';
+
+/** A network of OVN-Kubernetes, as one of the clusters that share it names it. */
+export interface Membership {
+  readonly name: string;
+  readonly cluster: string;
+}
+
+/** One family of such a network. */
+export interface Subnet {
+  readonly cidr: Cidr;
+  readonly excluded: readonly Range[];
+}
+
+export interface RegistrationsOptions extends AllocationsOptions {
+  /** For how long deleted networks can be restored; milliseconds. */
+  readonly keepDeletedMs?: number | undefined;
+}
+
+/** Each has a VRF of its own, because their subnets may overlap. */
+const VRF_PREFIX = 'ovn-';
+/** Followed by the name of a cluster, it is a tag of each network that the cluster has registered. */
+const CLUSTER_TAG = 'ovn:';
+/** As many tags as the API accepts, so that an export can be imported. */
+const MOST_TAGS = 32;
+
+const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
+
+/** The networks behind a name, IPv4 first; none if nobody has registered it. */
+export function networksOf(visibility: Visibility, scope: Scope, name: string): Network[] {
+  return ([4, 6] as const).flatMap((family) => visibility.named(scope, nameOf(name, family), VRF_PREFIX + name));
+}
+
+export function isRegistered({ settings }: Network, cluster: string): boolean {
+  return settings.tags?.includes(CLUSTER_TAG + cluster) ?? false;
+}
+
+/** The use cases of the networks that clusters of OVN-Kubernetes share. */
+export class Registrations {
+  readonly #options: RegistrationsOptions;
+
+  constructor(options: RegistrationsOptions) {
+    this.#options = options;
+  }
+
+  /** The networks behind each name. */
+  list(scope: Scope): Map<string, Network[]> {
+    const { transactions, visibility } = this.#options;
+    transactions.local();
+    const vrfs = new Set(visibility.networks(scope).map(({ vrf }) => vrf));
+    const names = [...vrfs].filter((vrf) => vrf.startsWith(VRF_PREFIX)).map((vrf) => vrf.slice(VRF_PREFIX.length));
+    const all = names.map((name) => [name, networksOf(visibility, scope, name)] as const);
+    return new Map(all.filter(([, networks]) => networks.length > 0));
+  }
+
+  /**
+   * Adds the networks for the first cluster, and records each further one.
+   *
+   * @param subnets at most one of each family, IPv4 first
+   * @throws PoolError `network_exists` if others have registered other subnets or exclusions; as {@link decideAddNetwork}
+   */
+  register(scope: Scope, { name, cluster }: Membership, subnets: readonly Subnet[]): Promise<void> {
+    const { pool, visibility, random } = this.#options;
+    return this.#commit(scope, name, (networks, origin) => {
+      if (networks.length === 0) {
+        const vrf = VRF_PREFIX + name;
+        visibility.requireVrf(scope, vrf);
+        return subnets.flatMap(({ cidr, excluded }) => {
+          const spec = { vrf, cidr, excluded, name: nameOf(name, cidr.family), tags: [CLUSTER_TAG + cluster] };
+          return decideAddNetwork(pool, newId('net', random), spec, origin);
+        });
+      }
+      refuseOtherSubnets(name, networks, subnets);
+      return networks.flatMap((network) => {
+        const { tags = [] } = network.settings;
+        if (isRegistered(network, cluster)) return [];
+        if (tags.length >= MOST_TAGS) {
+          const text = `The network ${name} has ${MOST_TAGS} clusters and tags, and takes no more: deregister one`;
+          throw new PoolError('quota_exceeded', text);
+        }
+        return decideUpdateNetwork(pool, network, { tags: [...tags, CLUSTER_TAG + cluster] }, origin);
+      });
+    });
+  }
+
+  /**
+   * Ends the registration of a cluster, if there is one. The networks go with the last one, unless others have addresses there.
+   *
+   * @throws PoolError `network_in_use` while workloads of the cluster have addresses
+   */
+  deregister(scope: Scope, { name, cluster }: Membership): Promise<void> {
+    const { pool, keepDeletedMs } = this.#options;
+    const without = ({ settings: { tags = [] } }: Network) => tags.filter((tag) => tag !== CLUSTER_TAG + cluster);
+    const isUnused = (network: Network) =>
+      network.count === 0 && !without(network).some((tag) => tag.startsWith(CLUSTER_TAG));
+    return this.#commit(scope, name, (networks, origin) => {
+      if (!networks.some((network) => isRegistered(network, cluster))) return [];
+      for (const network of networks) {
+        for (const { workload } of referencesIn(network, cluster)) {
+          const text = `The workload ${workload} of ${cluster} still has an address in ${name}: release it first`;
+          throw new PoolError('network_in_use', text);
+        }
+      }
+      return networks.every(isUnused)
+        ? networks.flatMap((network) => decideRemoveNetwork(network, false, origin, Infinity, keepDeletedMs))
+        : networks.flatMap((network) => decideUpdateNetwork(pool, network, { tags: without(network) }, origin));
+    });
+  }
+
+  async #commit(scope: Scope, name: string, decide: (networks: Network[], origin: Origin) => PoolEvent[]) {
+    const { transactions, visibility } = this.#options;
+    await transactions.latest();
+    await transactions.commitAlone(
+      scope,
+      () => ALL,
+      (origin) => ({ events: decide(networksOf(visibility, scope, name), origin), result: undefined }),
+    );
+  }
+}
+
+function refuseOtherSubnets(name: string, networks: readonly Network[], subnets: readonly Subnet[]): void {
+  const textOf = (cidr: string, excluded: readonly string[]) =>
+    excluded.length === 0 ? cidr : `${cidr} without ${excluded.join(', ')}`;
+  const has = networks.map(({ cidrText, settings }) => textOf(cidrText, settings.excluded)).join(' and ');
+  const wanted = subnets.map(({ cidr, excluded }) =>
+    textOf(formatCidr(cidr), normalizeRanges(excluded).map(formatRange)),
+  );
+  if (has === wanted.join(' and ')) return;
+  const text = `The network ${name} is registered as ${has}: send the same, or deregister all its clusters first`;
+  throw new PoolError('network_exists', text, { field: 'subnets' });
+}

@@ -1,0 +1,139 @@
+import { PoolError } from '../../errors.ts';
+import { type Address, formatAddress } from '../../net/address.ts';
+import { contains } from '../../net/cidr.ts';
+import { ownerOf } from '../../pool/allocation.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import type { Network } from '../../pool/network.ts';
+import { type AllocationRequest, type AllocationResult, decidePart } from '../allocation-request.ts';
+import type { AllocationsOptions } from '../allocations.ts';
+import { ownerSubject } from '../inflight.ts';
+import type { LocatedAllocation } from '../located-allocation.ts';
+import { partsOf, subjectsOf } from '../request-parts.ts';
+import type { Scope } from '../scope.ts';
+import {
+  isSameReference,
+  MOST_REFERENCES,
+  type Reference,
+  referencesIn,
+  referencesOf,
+  withReferences,
+} from './reference.ts';
+import { isRegistered, type Membership, networksOf } from './registrations.ts';
+
+export interface WorkloadRequest extends Membership, Reference {
+  /** What outlives the workload, such as a VM, and shares its addresses with the next one. */
+  readonly owner: string | undefined;
+  /** Stands for the owner, or else for the workload. */
+  readonly vm_id: string;
+  /** Exactly these, at most one of each family; empty: one of each family of the network. */
+  readonly addresses: readonly Address[];
+}
+
+/** The use cases of the addresses that workloads of OVN-Kubernetes have. */
+export class Workloads {
+  readonly #options: AllocationsOptions;
+
+  constructor(options: AllocationsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Allocates the addresses of a workload, all or none; or returns those that it has, or that its owner has.
+   *
+   * @throws PoolError `network_not_found`; `address_taken` for a third workload of an owner; as {@link decidePart}
+   */
+  async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
+    const { pool, transactions, forwarding, random } = this.#options;
+    await transactions.latest();
+    const affected = () => {
+      const requests = requestsFor(this.#resolve(scope, request), request);
+      const parts = partsOf(forwarding, scope, requests, 'requested_ips');
+      return { networks: parts.map(({ network }) => network), owners: subjectsOf(parts), parts };
+    };
+    return transactions.commit(scope, affected, (origin, _hold, { parts }) => {
+      const decisions = parts.map((part) => decidePart(pool, part, undefined, random, origin));
+      return { events: decisions.flatMap(({ events }) => events), result: decisions.map(({ result }) => result) };
+    });
+  }
+
+  /** Removes the reference of a workload, if it has one. The last one takes the addresses with it. @throws PoolError `network_not_found` */
+  async release(scope: Scope, request: Membership & Reference): Promise<void> {
+    const { transactions } = this.#options;
+    await transactions.latest();
+    const affected = () => {
+      const networks = this.#resolve(scope, request);
+      const found = allocationsOf(networks, request);
+      return { networks, owners: found.flatMap((each) => ownerSubject(each.network, each.allocation) ?? []), found };
+    };
+    await transactions.commit(scope, affected, (origin, _hold, { found }) => {
+      const events = found.flatMap(({ network, allocation }) => {
+        const others = referencesOf(allocation.attributes).filter((each) => !isSameReference(each, request));
+        if (others.length === 0) return decideRelease(network, allocation, 'released', origin);
+        return decideUpdate(network, allocation, withReferences(allocation.attributes, others), origin);
+      });
+      return { events, result: undefined };
+    });
+  }
+
+  /** The addresses of each workload of a cluster. @throws PoolError `network_not_found` */
+  async list(scope: Scope, membership: Membership): Promise<Map<string, LocatedAllocation[]>> {
+    await this.#options.transactions.latest();
+    const all = new Map<string, LocatedAllocation[]>();
+    for (const network of this.#resolve(scope, membership)) {
+      for (const { workload, allocation } of referencesIn(network, membership.cluster)) {
+        all.set(workload, [...(all.get(workload) ?? []), { network, allocation }]);
+      }
+    }
+    return all;
+  }
+
+  #resolve(scope: Scope, { name, cluster }: Membership): Network[] {
+    const networks = networksOf(this.#options.visibility, scope, name);
+    if (networks.some((network) => isRegistered(network, cluster))) return networks;
+    throw new PoolError(
+      'network_not_found',
+      `The cluster ${cluster} has not registered a network ${name}: do that first`,
+    );
+  }
+}
+
+function allocationsOf(networks: readonly Network[], { cluster, workload }: Reference): LocatedAllocation[] {
+  return networks.flatMap((network) =>
+    Array.from(referencesIn(network, cluster, workload), ({ allocation }) => ({ network, allocation })),
+  );
+}
+
+/** One for each network in which the workload gets an address. */
+function requestsFor(networks: readonly Network[], request: WorkloadRequest): AllocationRequest[] {
+  const [known] = allocationsOf(networks, request);
+  const owner = known ? ownerOf(known.allocation) : { vm_id: request.vm_id, nic: '' };
+  const owned = networks.filter((network) => network.byOwner(owner));
+  const places =
+    request.addresses.length > 0
+      ? request.addresses.map((address) => placeOf(networks, address))
+      : (owned.length > 0 ? owned : networks).map((network) => ({ network, ip: undefined }));
+  return places.map(({ network, ip }) => {
+    const before = network.byOwner(owner)?.attributes ?? {};
+    const references = referencesOf(before);
+    if (!references.some((each) => isSameReference(each, request))) references.push(request);
+    if (references.length > MOST_REFERENCES) {
+      const text = `${MOST_REFERENCES} workloads of ${request.owner ?? owner.vm_id} use its address already: release one first`;
+      throw new PoolError('address_taken', text, { field: 'owner' });
+    }
+    return {
+      network: network.id,
+      owner,
+      ip,
+      attributes: withReferences(before, references, known ? undefined : request.owner),
+    };
+  });
+}
+
+function placeOf(networks: readonly Network[], address: Address) {
+  const ip = formatAddress(address.family, address.value);
+  const network = networks.find(({ cidr }) => contains(cidr, address));
+  if (network) return { network, ip };
+  const text = `requested_ips has ${ip}: choose an address in ${networks.map(({ cidrText }) => cidrText).join(' or ')}`;
+  throw new PoolError('invalid_address', text, { field: 'requested_ips' });
+}

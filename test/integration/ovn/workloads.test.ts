@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { Pool } from '../../../src/pool/pool.ts';
+import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
+import { logStore } from '../../store/replicated/node.ts';
+import { familiesOf } from '../../support/families.ts';
+import { startBlue, startOvn } from './clusters.ts';
+
+const VM = { owner: 'vm/shop/db' };
+const countOf = ({ networks }: Pool) => [...networks].reduce((sum, { count }) => sum + count, 0);
+
+describe('a workload of OVN-Kubernetes', () => {
+  it('gets an address of each family, and the same again', async () => {
+    const { east, west } = await startBlue();
+    const first = await east.allocate('shop/web/1', { metadata: { node: 'n1' } });
+    const references = [{ workload_id: 'shop/web/1', cluster: 'east' }];
+    const body = {
+      workload_id: 'shop/web/1',
+      network: 'blue',
+      ips: ['10.50.0.2/29', 'fd50::1/64'],
+      owner: '',
+      references,
+    };
+    assert.deepEqual([first.status, first.body], [201, body]);
+    const again = await east.allocate('shop/web/1', VM);
+    assert.deepEqual([again.status, again.body], [200, body]);
+    assert.equal((await west.allocate('shop/web/1')).status, 201, 'of another cluster');
+    assert.equal((await east.allocate('shop_web_1')).status, 201, 'that looks the same in the id of a VM');
+    assert.equal((await west.allocate('x', { owner: 'east/shop/web/1' })).status, 201, 'an owner of that name');
+  });
+
+  it('gets exactly what it requests, or nothing', async () => {
+    const { east, ips } = await startBlue();
+    assert.deepEqual((await east.allocate('a', { requested_ips: ['10.50.0.5/29'] })).body.ips, ['10.50.0.5/29']);
+    assert.deepEqual((await east.allocate('a')).body.ips, ['10.50.0.5/29']);
+    for (const ip of ['10.50.0.5/29', '10.50.0.1/29', '10.50.0.7/29', '10.60.0.1/29']) {
+      assert.equal((await east.allocate('b', { requested_ips: ['fd50::9/64', ip] })).status, 409, ip);
+    }
+    for (const more of [{ requested_ips: ['x'] }, { workload_id: '' }, { workload_id: 'x'.repeat(251) }]) {
+      assert.equal((await east.allocate('b', more)).status, 400);
+    }
+    assert.deepEqual(await ips('?vrf=ovn-blue'), ['10.50.0.5']);
+  });
+
+  it('is told to try again when one family is exhausted, and takes nothing of the other', async () => {
+    const { east, stats } = await startBlue();
+    for (let nth = 0; nth < 5; nth++) await east.allocate(`w${nth}`);
+    const { status, headers } = await east.allocate('late');
+    assert.deepEqual([status, headers['retry-after']], [503, '5']);
+    assert.equal((await stats('blue-ipv6')).allocated_ips, 5);
+  });
+
+  it('shares the addresses of its VM during a migration, and sees only its own cluster in the list', async () => {
+    const { east, west, ips } = await startBlue();
+    const source = await east.allocate('pod-1', VM);
+    const target = await west.allocate('pod-2', VM);
+    assert.deepEqual([target.status, target.body.ips, target.body.references.length], [200, source.body.ips, 2]);
+    assert.equal((await west.allocate('pod-3', VM)).status, 409);
+    const [listed] = (await west.list()).references;
+    assert.deepEqual([listed?.owner, listed?.references], [VM.owner, [{ workload_id: 'pod-2', cluster: 'west' }]]);
+    await west.release('pod-1');
+    await east.release('pod-1');
+    assert.equal((await ips('?vrf=ovn-blue')).length, 2);
+    await west.release('pod-2');
+    assert.deepEqual(await ips('?vrf=ovn-blue'), []);
+  });
+
+  it('is on exactly one page of the list', async () => {
+    const { east } = await startBlue();
+    for (const id of ['c', 'a', 'b']) await east.allocate(id);
+    const first = await east.list('?limit=2');
+    await east.release('a');
+    const second = await east.list(`?limit=2&continue=${first.continue}`);
+    const ids = [...first.references, ...second.references].map(({ workload_id }) => workload_id);
+    assert.deepEqual([ids, second.continue], [['a', 'b', 'c'], '']);
+    assert.equal((await east.send('get', '/allocations?limit=0')).status, 400);
+  });
+
+  it('survives an export and an import', async () => {
+    const [from, to] = [await startBlue(), await startOvn()];
+    await from.east.allocate(`-${'x/ '.repeat(80)}`);
+    await from.east.allocate('pod-1', VM);
+    const imported = await to.post('/import', (await from.get<object>('/export?vrf=ovn-blue')).body);
+    assert.equal(imported.status, 200, imported.text);
+    assert.deepEqual(await to.east.list(), await from.east.list());
+  });
+
+  it('loses no reference, and gets no third, when two nodes change them at once', async (t) => {
+    const shelf = new Shelf();
+    const open = (node: string, pool = new Pool()) => {
+      const store = logStore(t, new MemoryEngine(shelf), { node, families: familiesOf(pool) });
+      return startBlue({ store, pool, timeoutMs: 60_000 });
+    };
+    const [a, b] = [await open('n1'), await open('n2')];
+    const all = await Promise.all([a.east.allocate('1', VM), b.west.allocate('2', VM), b.east.allocate('3', VM)]);
+    assert.deepEqual(all.map(({ status }) => status).sort(), [200, 201, 409]);
+    await Promise.all([b.east.release('1'), a.west.release('2'), a.east.release('3')]);
+    for (const node of [a, b]) assert.deepEqual([(await node.east.list()).references, countOf(node.pool)], [[], 0]);
+  });
+
+  it('agrees with a naive model', async () => {
+    const step = fc.record({
+      isRelease: fc.boolean(),
+      cluster: fc.constantFrom('east' as const, 'west' as const),
+      workload: fc.constantFrom('a', 'A', 'a/b', 'ab'),
+      owner: fc.constantFrom('', 'x', 'y'),
+    });
+    const agrees = async (steps: readonly (typeof step extends fc.Arbitrary<infer T> ? T : never)[]) => {
+      const site = await startBlue();
+      /** Whose addresses each workload uses. */
+      const model = new Map<string, string>();
+      for (const { isRelease, cluster, workload, owner } of steps) {
+        const key = `${cluster} ${workload}`;
+        if (isRelease) {
+          assert.equal((await site[cluster].release(workload)).status, 204);
+          model.delete(key);
+        } else {
+          const user = model.get(key) ?? (owner || key);
+          const others = [...model.values()].filter((each) => each === user).length;
+          const isFull = new Set(model.values()).size === 5;
+          const expected = model.has(key) || others === 1 ? 200 : others === 2 ? 409 : isFull ? 503 : 201;
+          assert.equal((await site[cluster].allocate(workload, { owner })).status, expected);
+          if (expected < 400) model.set(key, user);
+        }
+        assert.equal(countOf(site.pool), 2 * new Set(model.values()).size);
+      }
+    };
+    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), agrees), { numRuns: 15 });
+  });
+});
