@@ -1,13 +1,13 @@
 import { isEventType } from '../api/events.ts';
-import { PoolError } from '../errors.ts';
 import type { EventFilter, Events, EventStart, Selects } from '../service/events.ts';
 import type { Subscription } from '../service/feed.ts';
 import type { Recorded } from '../service/history.ts';
-import { isLimited, type Scope } from '../service/scope.ts';
+import { hasSameLimits, isLimited, type Scope } from '../service/scope.ts';
 import { isBehind } from '../service/events.ts';
 import type { CallerIds } from './caller-ids.ts';
-import { EventStream } from './event-stream.ts';
+import type { EventStream } from './event-stream.ts';
 import { EventViews } from './event-view.ts';
+import { type OpenStreams, RETRY_MS } from './open-streams.ts';
 
 /** Streams that get the same events, which are encoded and filtered once for all of them. */
 interface Group {
@@ -19,22 +19,8 @@ interface Group {
   after: string | undefined;
 }
 
-/** How many streams may be open. A client that does not read needs up to 1 MiB. */
-interface StreamBounds {
-  /** On this node. */
-  readonly all: number;
-  /** Of one caller. */
-  readonly each: number;
-}
-
-const MOST: StreamBounds = { all: 1024, each: 128 };
-
 /** Under load, events are written together, this long after those before; milliseconds. */
 const TOGETHER_MS = 50;
-/** Shorter than the 30 s after which this server, and the 60 s after which nginx, closes a silent connection. */
-const HEARTBEAT_MS = 15_000;
-/** How long a client waits before it connects again; milliseconds. */
-const RETRY_MS = 2000;
 
 /**
  * All event streams of this node. Each begins with its own reader, which may read the history, and joins the others when it has
@@ -47,20 +33,18 @@ export class EventStreams {
   readonly #events: Events;
   readonly #callerIds: CallerIds;
   readonly #views = new EventViews();
-  /** With their callers. */
-  readonly #all = new Map<EventStream, string | undefined>();
-  readonly #most: StreamBounds;
+  readonly #open: OpenStreams;
+  readonly #all = new Set<EventStream>();
   #groups: Group[] = [];
   #pending: Recorded[] = [];
   #subscription: Subscription | undefined;
-  #heartbeat: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #flushed = 0;
 
-  constructor(events: Events, callerIds: CallerIds, most = MOST) {
+  constructor(events: Events, callerIds: CallerIds, open: OpenStreams) {
     this.#events = events;
     this.#callerIds = callerIds;
-    this.#most = most;
+    this.#open = open;
   }
 
   /**
@@ -74,9 +58,7 @@ export class EventStreams {
   async open(scope: Scope, filter: EventFilter, start: EventStart | undefined, caller?: string): Promise<EventStream> {
     const selects = published(this.#events.selects(scope, filter));
     const from = start && (await this.#events.begin(start));
-    this.#refuseExcess(caller);
-    const stream = new EventStream();
-    this.#add(stream, caller);
+    const stream = this.#add(caller);
     // Without an event, a client that is cut off would otherwise not know where to resume.
     const newest = from ? undefined : this.#events.newest();
     stream.send(
@@ -114,7 +96,7 @@ export class EventStreams {
       name: 'event streams',
       receive: (events) => this.#receive(events),
       ended: (error) => {
-        for (const each of this.#all.keys())
+        for (const each of this.#all)
           if (error === undefined) each.end();
           else each.destroy();
       },
@@ -160,38 +142,13 @@ export class EventStreams {
     this.#groups = groups;
   }
 
-  #refuseExcess(caller: string | undefined): void {
-    const { all, each } = this.#most;
-    if (this.#all.size >= all) {
-      throw new PoolError(
-        'overloaded',
-        `This node has ${all} event streams, and no more: try again, or use another node`,
-      );
-    }
-    if (caller === undefined) return;
-    let own = 0;
-    for (const other of this.#all.values()) if (other === caller) own++;
-    if (own < each) return;
-    throw new PoolError(
-      'rate_limited',
-      `The caller has ${each} event streams on this node, and no more: close one first`,
-      {
-        retry_after: RETRY_MS / 1000,
-      },
-    );
-  }
-
-  #add(stream: EventStream, caller: string | undefined): void {
-    this.#all.set(stream, caller);
-    this.#heartbeat ??= setInterval(() => {
-      for (const each of this.#all.keys()) if (each.isIdle) each.send(':\n\n');
-    }, HEARTBEAT_MS).unref();
-    stream.once('close', () => {
+  #add(caller: string | undefined): EventStream {
+    const stream = this.#open.add(caller);
+    this.#all.add(stream);
+    return stream.once('close', () => {
       this.#all.delete(stream);
       for (const group of this.#groups) group.streams.delete(stream);
       if (this.#all.size > 0) return;
-      clearInterval(this.#heartbeat);
-      this.#heartbeat = undefined;
       this.#subscription?.close();
       this.#subscription = undefined;
       this.#groups = [];
@@ -213,7 +170,7 @@ export function published(selects: Selects): Selects {
 
 function isSame(a: Group, b: Group): boolean {
   if (a.after !== undefined || b.after !== undefined || a.filter !== b.filter) return false;
-  return a.scope.networks === b.scope.networks && a.scope.tenant === b.scope.tenant && a.scope.host === b.scope.host;
+  return hasSameLimits(a.scope, b.scope);
 }
 
 /** Equal filters have equal texts. */

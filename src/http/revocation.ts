@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import type { Scope } from '../service/scope.ts';
+import { hasSameRights, type Scope } from '../service/scope.ts';
 
 /** How often the caller of an open response is checked again; milliseconds. */
 const RECHECK_MS = 1000;
@@ -26,8 +26,4 @@ export function endWhenRefused(
   };
   const timer = setInterval(() => void recheck(), RECHECK_MS).unref();
   response.once('close', () => clearInterval(timer));
-}
-
-function hasSameRights(a: Scope, b: Scope): boolean {
-  return a.role === b.role && a.networks === b.networks && a.tenant === b.tenant && a.host === b.host;
 }

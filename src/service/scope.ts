@@ -27,6 +27,16 @@ export function isLimited({ networks, tenant, host }: Pick<Scope, 'networks' | '
   return (networks ?? tenant ?? host) !== undefined;
 }
 
+/** Whether two scopes see the same networks and allocations. Those of two tokens with networks never do. */
+export function hasSameLimits(a: Scope, b: Scope): boolean {
+  return a.networks === b.networks && a.tenant === b.tenant && a.host === b.host;
+}
+
+/** Whether two scopes may also do the same. */
+export function hasSameRights(a: Scope, b: Scope): boolean {
+  return a.role === b.role && hasSameLimits(a, b);
+}
+
 /**
  * For what belongs to the whole site, and so to no tenant, network, or host.
  *

@@ -12,6 +12,7 @@ import { EventStreams } from '../../src/http/event-streams.ts';
 import { localCounter } from '../../src/http/limits/counter.ts';
 import { bounded } from '../../src/http/limits/load.ts';
 import { RateLimits } from '../../src/http/limits/rate-limits.ts';
+import { OpenStreams } from '../../src/http/open-streams.ts';
 import { RequestIds } from '../../src/http/request-id.ts';
 import { refusal } from '../../src/http/send.ts';
 import type { AppOptions } from '../support/app.ts';
@@ -79,7 +80,7 @@ describe('GET /api/v1/events', () => {
 
   it('sends nothing twice to a stream that catches up while the same events wait for the others', async () => {
     const site = await startSite();
-    const streams = new EventStreams(site.events, new CallerIds(site));
+    const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams());
     const scope = { actor: 'a', requestId: 'r' };
     const opened = [await streams.open(scope, {}, undefined)];
     for (let n = 0; n < 10; n++) {
@@ -249,7 +250,7 @@ describe('GET /api/v1/events', () => {
 
   it('bounds the streams of a node, and opens another one as soon as one is closed', async () => {
     const site = await startSite();
-    const streams = new EventStreams(site.events, new CallerIds(site), { all: 2, each: 1 });
+    const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams({ all: 2, each: 1 }));
     const open = () => streams.open({ actor: 'a', requestId: 'r' }, {}, undefined);
     const [first] = [await open(), await open()];
     await assert.rejects(open(), { code: 'overloaded' });

@@ -10,6 +10,7 @@ import { EventStreams, published } from '../event-streams.ts';
 import { EventViews } from '../event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
 import type { RateLimits } from '../limits/rate-limits.ts';
+import { OpenStreams } from '../open-streams.ts';
 import { parseCursor, respondList, selectionOf, slicesOf } from '../pagination.ts';
 
 const DEFAULT_LIMIT = 100;
@@ -26,7 +27,8 @@ export function eventHandlers(
   callerIds: CallerIds,
   limits: RateLimits | undefined,
 ): Handlers<typeof EVENT_OPERATIONS> {
-  const streams = new EventStreams(events, callerIds);
+  const open = new OpenStreams();
+  const streams = new EventStreams(events, callerIds, open);
   const { view } = new EventViews();
   const parseId = (scope: Scope, field: string, text: string) => {
     const id = callerIds.read(scope, text);
