@@ -3,6 +3,7 @@ import type { Role } from './roles.ts';
 const READ = ['viewer', 'allocator', 'operator', 'admin'] as const;
 const ALLOCATE = ['allocator', 'operator', 'admin'] as const;
 const OPERATE = ['operator', 'admin'] as const;
+const WATCH = ['viewer', 'auditor', 'allocator', 'operator', 'admin'] as const;
 const AUDIT = ['auditor', 'operator', 'admin'] as const;
 const ADMIN = ['admin'] as const;
 /** Also without a token: probes, and the description of the API. */
@@ -96,6 +97,7 @@ export const RULES = {
   'GET /api/v1/history': AUDIT,
   'GET /api/v1/audit': AUDIT,
   'GET /api/v1/events': AUDIT,
+  'GET /api/v1/activity': WATCH,
   'POST /api/v1/reconcile': OPERATE,
   'GET /api/v1/export': READ,
   'POST /api/v1/import': OPERATE,
@@ -168,6 +170,7 @@ export const OF_ONE_HOST: ReadonlySet<string> = new Set([
   'POST /api/v1/allocations/{id}/renew',
   'GET /api/v1/networks',
   'GET /api/v1/networks/{network}',
+  'GET /api/v1/activity',
 ]);
 
 /** Whether everybody may call an operation, also without a token. */

@@ -1,4 +1,5 @@
 import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/history.ts';
+import type { Activity } from '../api/activity.ts';
 import type { Event } from '../api/events.ts';
 import type { SearchResult } from '../api/search.ts';
 import type { Summary, SummaryForecast } from '../api/summary.ts';
@@ -11,7 +12,7 @@ import { Addresses } from './addresses.ts';
 import { AllocationsClient } from './allocations.ts';
 import { NetworksClient } from './networks.ts';
 import type { AuditFilter, HistoryQuery, ImportResult, ImportRequest, SummaryQuery, UsageQuery } from './records.ts';
-import { watchEvents, type WatchOptions } from './events.ts';
+import { watchActivity, watchEvents, type WatchOptions } from './events.ts';
 import { ClusterClient } from './cluster.ts';
 import { DriftClient } from './drift.ts';
 import { PlansClient } from './plans.ts';
@@ -31,6 +32,7 @@ export type { AllocationFilter } from './allocations.ts';
 export type { DriftFilter } from './drift.ts';
 export type { Drift, DriftRule, Link, Mapping, RemedyReport, RemedyResult } from '../api/drift.ts';
 export type { EventFilter, WatchOptions } from './events.ts';
+export type { Activity, Change } from '../api/activity.ts';
 export type { Event } from '../api/events.ts';
 export type { AuditFilter, HistoryQuery, ImportResult, ImportRefusal, ImportRequest, SummaryQuery } from './records.ts';
 export type * from '../api/allocations.ts';
@@ -187,6 +189,11 @@ export class Client {
   /** Yields events as they happen. The only call that tries again: it continues behind the last event. */
   watch(options: WatchOptions = {}): AsyncGenerator<Event, never> {
     return watchEvents(this.#transport, options);
+  }
+
+  /** Yields what changes, summed up twice a second at most. It ends with its connection: read the state again then. */
+  activity(): AsyncGenerator<Activity, void> {
+    return watchActivity(this.#transport);
   }
 
   /** Lists the owners of an address, or the addresses of a VM, newest first. */

@@ -1,3 +1,4 @@
+import type { Activity } from '../api/activity.ts';
 import type { Event } from '../api/events.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { PlacementQuery } from './records.ts';
@@ -57,6 +58,13 @@ export async function* watchEvents(
       onInterrupted?.(error);
     }
     await new Promise((resolve) => setTimeout(resolve, retry));
+  }
+}
+
+/** Yields what changes, summed up, until the service ends the stream. @throws ApiError, Unreachable */
+export async function* watchActivity(transport: Pick<Transport, 'text'>): AsyncGenerator<Activity, void> {
+  for await (const { data } of messagesIn(transport.text('/api/v1/activity', {}, STREAM_TYPE))) {
+    if (data !== undefined) yield JSON.parse(data) as Activity;
   }
 }
 

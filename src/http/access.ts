@@ -22,6 +22,11 @@ export function scopeOf(ctx: Context): Scope {
   return ctx.state.scope as Scope;
 }
 
+/** Whether a caller may call another operation, too: for responses that include what that one shows. */
+export function canCall({ role, host }: Scope, operation: OperationId): boolean {
+  return role === undefined || isPermitted({ role, host }, operation);
+}
+
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 /** NetBox's clients send `Token`. */
 const AUTHORIZATION = /^(?:Bearer|Token) +(\S+)$/i;

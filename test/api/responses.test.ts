@@ -129,6 +129,13 @@ describe('every response', () => {
     const draining = await start();
     draining.health.phase = 'draining';
     for (const what of await made(document, draining.api, [['get /api/v1/health', 503]])) given.add(what);
+    // A stream has no other end. Its messages are compared with their schema in http/activity.test.ts.
+    const watched = await start();
+    const closing = setInterval(() => watched.feed.close(), 10);
+    const stream = await watched.api.get('/api/v1/activity').accept('text/event-stream').buffer();
+    clearInterval(closing);
+    assertDescribed(document, document.paths['/api/v1/activity']?.get?.responses[stream.status], stream, 'activity');
+    given.add(`get /api/v1/activity ${stream.status}`);
 
     const operations = operationsOf(document);
     for (const { name, operation } of operations) {

@@ -1,3 +1,4 @@
+import { Activity } from '../activity.ts';
 import { Event, EVENT_TYPE_LIST, EventList } from '../events.ts';
 import { type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
@@ -21,6 +22,14 @@ export const EVENT_OPERATIONS = {
       lines: Event,
       isStream: true,
       errors: [400, 404, 409, 410, 503],
+    },
+  },
+  '/api/v1/activity': {
+    get: {
+      summary: 'Watch what changes, summed up in at most two messages a second; send Accept: text/event-stream',
+      responses: { 200: { type: 'string', description: 'data: has one object each', contentSchema: Activity } },
+      contentType: 'text/event-stream',
+      errors: [400, 503],
     },
   },
 } as const satisfies Operations;

@@ -89,6 +89,7 @@ export const CLASS_OF: Readonly<Record<OperationId, LimitClass | undefined>> = {
   'GET /api/v1/history': 'read',
   'GET /api/v1/audit': 'read',
   'GET /api/v1/events': 'read',
+  'GET /api/v1/activity': 'read',
   'POST /api/v1/reconcile': 'bulk',
   'GET /api/v1/export': 'bulk',
   'POST /api/v1/import': 'bulk',

@@ -1,11 +1,14 @@
+import type { Context } from 'koa';
 import type { EVENT_OPERATIONS } from '../../api/operations/events.ts';
 import { invalid } from '../../api/fields.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import type { Recorded } from '../../service/history.ts';
 import type { Scope } from '../../service/scope.ts';
 import { scopeOf } from '../access.ts';
+import { ActivityStreams } from '../activity-streams.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
+import type { EventStream } from '../event-stream.ts';
 import { EventStreams, published } from '../event-streams.ts';
 import { EventViews } from '../event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
@@ -18,7 +21,7 @@ const STREAM_TYPE = 'text/event-stream';
 const LAST_ID = 'Last-Event-ID';
 
 /**
- * The handler of the list of events, and of the stream that goes on with those to come.
+ * The handlers of the list of events, of the stream that goes on with those to come, and of the one that sums them up.
  *
  * @param limits undefined: one caller may have all streams
  */
@@ -29,6 +32,7 @@ export function eventHandlers(
 ): Handlers<typeof EVENT_OPERATIONS> {
   const open = new OpenStreams();
   const streams = new EventStreams(events, callerIds, open);
+  const activity = new ActivityStreams(events, callerIds, open);
   const { view } = new EventViews();
   const parseId = (scope: Scope, field: string, text: string) => {
     const id = callerIds.read(scope, text);
@@ -44,13 +48,9 @@ export function eventHandlers(
       const wanted = await events.resolve(scope, { ...filter, types });
       const where = events.where(scope, wanted);
       ctx.vary('Accept');
-      if (ctx.accepts('application/json', 'application/x-ndjson', STREAM_TYPE) === STREAM_TYPE) {
+      if (acceptsStream(ctx)) {
         const start = after === undefined && since === undefined ? undefined : { after, since, where };
-        const stream = await streams.open(scope, wanted, start, limits?.callerOf(ctx.req, scope));
-        ctx.type = STREAM_TYPE;
-        ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first
-        ctx.body = stream;
-        ctx.res.emit(ENDLESS);
+        respondStream(ctx, await streams.open(scope, wanted, start, limits?.callerOf(ctx.req, scope)));
         return;
       }
       const page = parseCursor(cursor, (text) => callerIds.read(scope, text));
@@ -61,5 +61,23 @@ export function eventHandlers(
         callerIds.show(scope, each.id),
       );
     },
+
+    'GET /api/v1/activity': (ctx) => {
+      // A client that expects JSON would wait for the end of the response forever.
+      if (!acceptsStream(ctx)) throw invalid('Accept', `this is a stream without an end, so send ${STREAM_TYPE}`);
+      const scope = scopeOf(ctx);
+      respondStream(ctx, activity.open(scope, limits?.callerOf(ctx.req, scope)));
+    },
   };
+}
+
+function acceptsStream(ctx: Context): boolean {
+  return ctx.accepts('application/json', 'application/x-ndjson', STREAM_TYPE) === STREAM_TYPE;
+}
+
+function respondStream(ctx: Context, stream: EventStream): void {
+  ctx.type = STREAM_TYPE;
+  ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first
+  ctx.body = stream;
+  ctx.res.emit(ENDLESS);
 }

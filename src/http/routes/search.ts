@@ -1,4 +1,3 @@
-import { isPermitted } from '../../access/rules.ts';
 import { MOST_CELLS, type NetworkMap } from '../../api/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
@@ -6,7 +5,7 @@ import { formatCidr } from '../../net/cidr.ts';
 import type { Scope } from '../../service/scope.ts';
 import type { AddressReport } from '../../service/finding.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { scopeOf } from '../access.ts';
+import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';
 import { viewHistory } from '../history-view.ts';
@@ -53,8 +52,6 @@ export function searchHandlers({ finding, history }: UseCases): Handlers<typeof 
       const scope = scopeOf(ctx);
       const report = await finding.address(scope, params.network, params.ip, query.vrf);
       const { network, ip, state, reason, allocation, reservation, alternatives } = report;
-      const { role } = scope;
-      const mayReadHistory = role === undefined || isPermitted({ role }, 'GET /api/v1/history');
       respondJson(ctx, 200, {
         network_id: network.id,
         vrf: network.vrf,
@@ -65,7 +62,7 @@ export function searchHandlers({ finding, history }: UseCases): Handlers<typeof 
         allocation: allocation ? view.allocation({ network, allocation }) : null,
         reservation: reservation ? view.reservation({ network, reservation }) : null,
         alternatives,
-        ...(mayReadHistory && { history: await ownersOf(scope, report) }),
+        ...(canCall(scope, 'GET /api/v1/history') && { history: await ownersOf(scope, report) }),
       });
     },
   };
