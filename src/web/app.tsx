@@ -1,7 +1,5 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
-import { parseRole, type Role } from '../access/roles.ts';
-import { isPermitted, type OperationId } from '../access/rules.ts';
-import { Live } from './live.ts';
+import { useEffect, useState } from 'preact/hooks';
+import type { OperationId } from '../access/rules.ts';
 import { Login } from './login.tsx';
 import { AllocationPage } from './allocation/page.tsx';
 import { AllocationsPage } from './allocations/page.tsx';
@@ -20,8 +18,9 @@ import type { PageProps } from './page.ts';
 import type { Entry } from './palette/entries.ts';
 import { Palette } from './palette/palette.tsx';
 import { Problem } from './parts.tsx';
-import { linkTo, useRoute } from './route.ts';
-import { clientOf, loadSession, type Session, signOut } from './session.ts';
+import { linkTo } from './route.ts';
+import { type Session, signOut } from './session.ts';
+import { type Store, StoreContext } from './store.ts';
 
 /** The pages, and what a role must permit to see them. */
 const PAGES = [
@@ -51,44 +50,29 @@ const ACTIONS = [
   ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'POST /api/v1/providers'],
   ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'POST /api/v1/tokens'],
 ] as const satisfies readonly (readonly [string, string, string, OperationId])[];
-/** After the service could not say who is signed in; milliseconds. */
-const RETRY_MS = 2000;
 
-/** The console: it loads the session, and shows the page in the URL. */
-export function App() {
-  const [session, setSession] = useState<Session>();
-  const [error, setError] = useState<unknown>();
-  const load = () => {
-    loadSession().then(
-      (loaded) => {
-        setError(undefined);
-        setSession(loaded);
-      },
-      (problem: unknown) => {
-        setError(problem);
-        setTimeout(load, RETRY_MS);
-      },
-    );
-  };
-  useEffect(load, []);
+/** The console: the page in the URL, once the store knows who is signed in. */
+export function App({ store }: { readonly store: Store }) {
+  const { error, session, live } = store;
   if (error !== undefined) return <Problem error={error} />;
   if (!session) return null;
-  return session.actor === null ? <Login session={session} onDone={load} /> : <Shell session={session} onEnd={load} />;
+  if (!live) return <Login session={session} onDone={store.identify} />;
+  return (
+    <StoreContext.Provider value={store}>
+      <Shell store={store} session={session} live={live} />
+    </StoreContext.Provider>
+  );
 }
 
-function Shell({ session, onEnd }: { readonly session: Session; readonly onEnd: () => void }) {
-  const requested = useRoute();
-  const [isLive, setLive] = useState(true);
-  const role = parseRole(session.role ?? '') ?? 'viewer';
-  const pages = PAGES.filter(([, , operation]) => isPermitted({ role }, operation));
+interface ShellProps extends Pick<PageProps, 'live'> {
+  readonly store: Store;
+  readonly session: Session;
+}
+
+function Shell({ store: { client, can, route: requested }, session, live }: ShellProps) {
+  const pages = PAGES.filter(([, , operation]) => can(operation));
   const isShown = pages.some(([page]) => page === requested.page);
   const route = isShown ? requested : { ...requested, page: pages[0]?.[0] ?? '', id: undefined };
-  const client = useMemo(() => clientOf(session, onEnd), [session]);
-  const live = useMemo(
-    () => (isPermitted({ role }, 'GET /api/v1/events') ? new Live(setLive, onEnd) : undefined),
-    [session],
-  );
-  useEffect(() => () => live?.close(), [live]);
   const [isSearching, setSearching] = useState(false);
   useEffect(() => {
     const open = (event: KeyboardEvent) => {
@@ -123,11 +107,9 @@ function Shell({ session, onEnd }: { readonly session: Session; readonly onEnd: 
           <kbd>Ctrl K</kbd>
         </button>
         <span class="who">
-          {live && (
-            <span class={isLive ? 'state live' : 'state lost'} role="status">
-              {isLive ? 'live' : 'connecting …'}
-            </span>
-          )}
+          <span class={live.isLost ? 'state lost' : 'state live'} role="status">
+            {live.isLost ? 'connecting …' : 'live'}
+          </span>
           <span title={`role ${session.role ?? ''}`}>{session.actor}</span>
           {session.csrf_token !== null && (
             <button type="button" onClick={() => void signOut(session)}>
@@ -137,27 +119,21 @@ function Shell({ session, onEnd }: { readonly session: Session; readonly onEnd: 
         </span>
       </header>
       <main>
-        <Page
-          key={`${route.page}/${route.id ?? ''}`}
-          client={client}
-          live={live}
-          route={route}
-          can={(operation) => isPermitted({ role }, operation)}
-        />
+        <Page key={`${route.page}/${route.id ?? ''}`} client={client} live={live} route={route} can={can} />
       </main>
-      {isSearching && <Palette client={client} commands={commandsFor(role)} onClose={() => setSearching(false)} />}
+      {isSearching && <Palette client={client} commands={commandsFor(can)} onClose={() => setSearching(false)} />}
     </>
   );
 }
 
 /** The pages and actions of the palette. */
-function commandsFor(role: Role): Entry[] {
+function commandsFor(can: PageProps['can']): Entry[] {
   return [
     ...PAGES.map(
       ([page, title, operation]) => ({ kind: 'page', title, note: '', href: linkTo(page), operation }) as const,
     ),
     ...ACTIONS.map(([title, note, href, operation]) => ({ kind: 'action', title, note, href, operation }) as const),
-  ].filter(({ operation }) => isPermitted({ role }, operation));
+  ].filter(({ operation }) => can(operation));
 }
 
 function Page(props: PageProps) {

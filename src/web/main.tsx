@@ -1,4 +1,5 @@
 import { render } from 'preact';
 import { App } from './app.tsx';
+import { Store } from './store.ts';
 
-render(<App />, document.body);
+new Store((store) => render(<App store={store} />, document.body)).identify();

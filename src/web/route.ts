@@ -1,5 +1,3 @@
-import { useEffect, useState } from 'preact/hooks';
-
 /** The page in the URL, such as `#/networks/net_1?filter=web`. It is behind the #, so that the server has one page only. */
 export interface Route {
   readonly page: string;
@@ -24,15 +22,4 @@ export function setQuery(query: Readonly<Record<string, string>>): void {
   const { page, id } = routeOf(location.hash);
   history.replaceState(null, '', linkTo(page, id, query));
   dispatchEvent(new HashChangeEvent('hashchange'));
-}
-
-export function useRoute(): Route {
-  const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const update = () => setHash(location.hash);
-    addEventListener('hashchange', update);
-    update(); // effects run after the first paint, and the URL may have changed since
-    return () => removeEventListener('hashchange', update);
-  }, []);
-  return routeOf(hash);
 }

@@ -1,5 +1,3 @@
-import { Client, type Fetch } from '../client/client.ts';
-
 /** The response to GET /login/session. */
 export interface Session {
   /** Null: nobody is signed in, and the service requires it. */
@@ -34,15 +32,4 @@ export async function signOut({ csrf_token }: Session): Promise<void> {
   const response = await checked(await fetch('/logout', { method: 'POST', headers }));
   const { location: next } = (await response.json()) as { readonly location: string };
   location.assign(next);
-}
-
-/** A client for the session. @param onEnd called when the service no longer accepts it */
-export function clientOf({ csrf_token }: Session, onEnd: () => void): Client {
-  const send: Fetch = async (url, { headers, ...init }) => {
-    const all = csrf_token === null ? headers : { ...headers, 'X-CSRF-Token': csrf_token };
-    const response = await fetch(url, { ...init, headers: all });
-    if (response.status === 401) onEnd();
-    return response;
-  };
-  return new Client({ server: location.origin, fetch: send });
 }

@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/chromium.ts';
+import { startServer } from '../support/server.ts';
 import { consoleSite } from './site.ts';
 
 describe('an open page', () => {
@@ -28,6 +30,31 @@ describe('an open page', () => {
     isCut = false;
     await page.getByRole('link', { name: '10.74.0.0/24' }).waitFor();
     assert.equal(await page.locator('.state').innerText(), 'live');
+  });
+
+  it('connects again after the service has refused the stream', async () => {
+    const { client, open } = await consoleSite();
+    const { page } = await open('#/networks?text=refused');
+    await page.route('**/activity', (route) => route.fulfill({ status: 503 }));
+    await page.reload();
+    await page.getByText('No network matches').waitFor();
+    await page.locator('.state.lost').waitFor();
+    await client.networks.add({ cidr: '10.74.1.0/24', name: 'refused' });
+    await page.unroute('**/activity');
+    await page.getByRole('link', { name: '10.74.1.0/24' }).waitFor();
+  });
+
+  it('counts all changes of a minute, and lists the last ones', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const client = new Client({ server: server.url });
+    const { id: network } = await client.networks.add({ cidr: '10.74.4.0/22' });
+    const { page } = await openPage((await consoleSite()).browser, server.url);
+    await page.locator('.latest li').first().waitFor();
+    const requests = Array.from({ length: 700 }, (_, index) => ({ network, vm_id: `counted-${index}` }));
+    await client.allocations.bulk({ requests, atomic: true });
+    await page.locator('.latest li:first-child', { hasText: 'counted-699' }).waitFor();
+    await page.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 
   it('loads again after a request that got no response', async () => {

@@ -85,6 +85,19 @@ describe('a session with a token', () => {
     }
   });
 
+  it('shows a viewer what others change', async () => {
+    const admin = new Client({ server: local, token: SECRET });
+    const { secret } = await admin.tokens.create({ name: 'watcher', role: 'viewer' });
+    const { id } = await admin.networks.add({ cidr: '192.0.2.0/28' });
+    const { page, problems } = await openPage((await consoleSite()).browser, `${local}/#/networks/${id}`);
+    await page.getByLabel('Token').fill(secret);
+    await page.getByRole('button', { name: 'Sign in with the token' }).click();
+    await page.getByText('0 used, 0 cooling').waitFor();
+    await admin.allocations.create({ network: id, vm_id: 'watched' });
+    await page.getByText('1 used, 0 cooling').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
   it('does not begin on a page that came over plain HTTP from another machine', async () => {
     const addresses = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
     const address = addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;

@@ -40,7 +40,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
       <Problem error={error} />
       <Facts allocation={allocation} />
       <Command path={`/api/v1/allocations/${id}`} />
-      {live && (
+      {can('GET /api/v1/history') && (
         <div class="timelines">
           <Timeline client={client} live={live} of={{ ip, vrf }} />
           {vm_id !== null && <Timeline client={client} live={live} of={{ vm_id }} />}

@@ -148,7 +148,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
           </button>
         )}
       </Table>
-      {live && text.length >= 2 && (
+      {can('GET /api/v1/history') && text.length >= 2 && (
         <Timeline
           client={client}
           live={live}

@@ -62,7 +62,7 @@ export function MapSection({ client, live, route, can, network, onRange, onOpen 
               client={client}
               network={id}
               by={by}
-              hasChanges={live !== undefined}
+              hasChanges={can('GET /api/v1/audit')}
               onSelect={(next) => setQuery({ at, by: next })}
             />
           }

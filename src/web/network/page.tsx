@@ -72,7 +72,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               onRange={setDragged}
               onOpen={(next, range) => setRanged({ form: next, range })}
             />
-            {live && <Changes client={client} live={live} network={network} />}
+            {props.can('GET /api/v1/audit') && <Changes client={client} live={live} network={network} />}
           </div>
           <div>
             <section>

@@ -22,7 +22,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
   );
   // It is about days, so no event concerns it.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
-  const { changes, perMinute } = useRecent(client, live);
+  const recent = useRecent({ client, live, can });
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
   return (
@@ -41,7 +41,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
         )}
         <Facets groups={summary.groups} selection={selection} />
       </div>
-      <Tiles summary={summary} selection={selection} perMinute={live && perMinute} />
+      <Tiles summary={summary} selection={selection} perMinute={recent?.perMinute} />
       <div class="panels">
         <div>
           <FillingFirst {...forecast} />
@@ -54,7 +54,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
         <div>
           <Accounts groups={summary.groups} onSelect={(account) => setQuery({ ...selection, account })} />
           {cluster && <Nodes cluster={cluster} />}
-          {live && <Changes changes={changes} />}
+          {recent && <Changes changes={recent.changes} />}
         </div>
       </div>
       <Command path={`/api/v1/summary${key === '{}' ? '' : `?${new URLSearchParams(route.query).toString()}`}`} />

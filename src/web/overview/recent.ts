@@ -1,7 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { auditText } from '../../api/audit-text.ts';
-import type { AuditEntry, Client } from '../../client/client.ts';
-import type { Live } from '../live.ts';
+import type { Activity, AuditEntry } from '../../client/client.ts';
+import { take } from '../lists.ts';
+import type { PageProps } from '../page.ts';
 
 /** A change, as the audit log and the event stream have it. */
 export interface Change {
@@ -21,59 +22,58 @@ export interface Recent {
 const SHOWN = 8;
 const MINUTES = 15;
 const MINUTE_MS = 60_000;
-/** However many changes there are, the page shows them so often; milliseconds. */
-const SHOW_MS = 500;
+/** Entries of the audit log with which it begins, and goes on after a lost connection. */
+const PAST = 100;
 
-/** The newest changes, and how many there are in a minute. The past comes from the audit log, the rest from the event stream. */
-export function useRecent(client: Client, live: Live | undefined): Recent {
+/**
+ * The newest changes, and how many there are in a minute. The past comes from the audit log, the rest from the connection.
+ *
+ * @returns undefined: the role of the caller does not permit it
+ */
+export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Recent | undefined {
   const [recent, setRecent] = useState<Recent>({ changes: [], perMinute: [] });
+  const isPermitted = can('GET /api/v1/audit');
   useEffect(() => {
-    if (!live) return undefined;
+    if (!isPermitted) return undefined;
     const byMinute = new Map<number, number>();
     let changes: readonly Change[] = [];
-    const add = (more: readonly Change[]) => {
-      for (const { at } of more) {
-        const minute = minuteOf(Date.parse(at));
-        byMinute.set(minute, (byMinute.get(minute) ?? 0) + 1);
-      }
+    /** @param more the newest first */
+    const show = (more: readonly Change[]) => {
       const all = new Map([...more, ...changes].map((change) => [change.id, change]));
-      changes = [...all.values()].sort((a, b) => (a.at < b.at ? 1 : -1)).slice(0, SHOWN);
-    };
-    const show = () => {
-      const now = minuteOf(new Date().getTime());
+      changes = [...all.values()].sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, SHOWN);
+      const now = minuteOf(new Date());
       const perMinute = Array.from({ length: MINUTES }, (_, index) => byMinute.get(now - MINUTES + 1 + index) ?? 0);
       for (const minute of byMinute.keys()) if (minute <= now - MINUTES) byMinute.delete(minute);
       setRecent({ changes, perMinute });
     };
-    let arrived: Change[] = [];
-    const end = live.listen(({ type, data, ...event }) =>
-      arrived.push(toChange({ ...event, action: type, details: data })),
-    );
-    const timer = setInterval(() => {
-      if (arrived.length === 0 && new Date().getSeconds() > 0) return;
-      add(arrived);
-      arrived = [];
-      show();
-    }, SHOW_MS);
-    void past(client).then((found) => {
-      add(found);
-      show();
-    }, show);
+    const catchUp = async () => {
+      const past = (await take(client.audit({ limit: PAST })).catch(() => [])).map(toChange);
+      const minutes = past.map(({ at }) => minuteOf(new Date(at)));
+      // The connection may have counted the same changes.
+      for (const minute of new Set(minutes)) {
+        byMinute.set(minute, Math.max(byMinute.get(minute) ?? 0, minutes.filter((each) => each === minute).length));
+      }
+      show(past);
+    };
+    const receive = ({ count, latest = [] }: Activity) => {
+      const minute = minuteOf(new Date());
+      byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
+      show(latest.map(({ type, data, ...event }) => toChange({ ...event, action: type, details: data })).reverse());
+    };
+    const listening = live.started.then(() => {
+      void catchUp();
+      return live.listen((activity) => (activity ? receive(activity) : void catchUp()));
+    });
+    const timer = setInterval(() => new Date().getSeconds() === 0 && show([]), 1000);
     return () => {
-      end();
+      void listening.then((end) => end());
       clearInterval(timer);
     };
-  }, [client, live]);
-  return recent;
+  }, [live, isPermitted]);
+  return isPermitted ? recent : undefined;
 }
 
-const minuteOf = (at: number) => Math.floor(at / MINUTE_MS);
-
-async function past(client: Client): Promise<Change[]> {
-  const found: Change[] = [];
-  for await (const entry of client.audit({ limit: 100 })) found.push(toChange(entry));
-  return found;
-}
+const minuteOf = (time: Date) => Math.floor(time.getTime() / MINUTE_MS);
 
 function toChange(entry: Pick<AuditEntry, 'id' | 'timestamp' | 'action' | 'resource' | 'user' | 'details'>): Change {
   return { id: entry.id, at: entry.timestamp, text: auditText(entry), user: entry.user };

@@ -1,9 +1,10 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { Event, Page } from '../../client/client.ts';
+import type { Page } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
 import { Command, Problem } from '../parts.tsx';
 import type { Route } from '../route.ts';
+import type { Concerns } from '../store.ts';
 import type { Column } from './column.ts';
 import { Export } from './export.tsx';
 import { type Filter, filtersIn } from './filter.ts';
@@ -29,8 +30,8 @@ interface TableProps<Row> {
   /** Between the heading and the rows. */
   readonly note?: ComponentChildren;
   readonly keyOf: (row: Row) => string;
-  /** Which events change the rows. Undefined: every event does. */
-  readonly concerns?: (event: Event) => boolean;
+  /** Which changes concern the rows. Undefined: every change does. */
+  readonly concerns?: Concerns;
   /** The same list in the API. The filters are added, unless it has a query. */
   readonly path: string;
   /** Shown if there is no row at all: the first step. */

@@ -1,0 +1,124 @@
+import { createContext } from 'preact';
+import { parseRole } from '../access/roles.ts';
+import { isPermitted, type OperationId } from '../access/rules.ts';
+import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
+import { Connection } from './connection.ts';
+import type { Load } from './load.ts';
+import { routeOf } from './route.ts';
+import { loadSession, type Session } from './session.ts';
+
+/** After the service could not say who is signed in; milliseconds. */
+const RETRY_MS = 2000;
+
+/** Whether a change concerns what is loaded. */
+export type Concerns = (change: Change) => boolean;
+
+type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
+
+/** The state of the console: who is signed in, which page is shown, the connection, and what is loaded. */
+export class Store {
+  /** Undefined until the service has said who is signed in. */
+  session: Session | undefined;
+  /** Why the service has not. */
+  error: unknown;
+  route = routeOf(location.hash);
+  /** Undefined: nobody is signed in. */
+  live: Connection | undefined;
+  readonly client = new Client({ server: location.origin, fetch: (url, init) => this.#fetch(url, init) });
+  readonly #onChange: (store: Store) => void;
+  /** Those that follow the changes. */
+  readonly #loads = new Map<Follower, Concerns>();
+  /** Requests that are on their way, by URL, unless something has changed since they were sent. */
+  readonly #reading = new Map<string, Promise<Response>>();
+
+  /** @param onChange called when one of the public members has changed */
+  constructor(onChange: (store: Store) => void) {
+    this.#onChange = onChange;
+    addEventListener('hashchange', () => {
+      this.route = routeOf(location.hash);
+      onChange(this);
+    });
+  }
+
+  /** Whether the role of the caller permits an operation. */
+  readonly can = (operation: OperationId): boolean =>
+    isPermitted({ role: parseRole(this.session?.role ?? '') ?? 'viewer' }, operation);
+
+  /** Asks the service who is signed in, until it says so. Another session gets another connection. */
+  readonly identify = (): void => {
+    loadSession().then(
+      (session) => {
+        if (JSON.stringify(session) !== JSON.stringify(this.session)) this.#begin(session);
+        this.error = undefined;
+        this.#onChange(this);
+      },
+      (error: unknown) => {
+        this.error = error;
+        this.#onChange(this);
+        setTimeout(this.identify, RETRY_MS);
+      },
+    );
+  };
+
+  /** Runs a load, and again after the changes that concern it. @returns ends that */
+  follow(load: Follower, concerns: Concerns): () => void {
+    let isCurrent = true;
+    // What changes between a response and the start of the stream would never be shown.
+    void this.live?.started.then(() => {
+      if (!isCurrent) return;
+      this.#loads.set(load, concerns);
+      load.run();
+    });
+    return () => {
+      isCurrent = false;
+      this.#loads.delete(load);
+    };
+  }
+
+  #begin(session: Session): void {
+    this.session = session;
+    this.#reading.clear();
+    this.live?.close();
+    this.live = session.actor === null ? undefined : new Connection(() => this.#onChange(this), this.identify);
+    this.live?.listen((activity) => this.#receive(activity));
+  }
+
+  #receive(activity: Activity | undefined): void {
+    this.#reading.clear();
+    for (const [load, concerns] of this.#loads) {
+      if (!activity) load.run();
+      else if (activity.has_more) load.changed(activity.count);
+      else {
+        const count = activity.changes.filter(concerns).reduce((sum, change) => sum + change.count, 0);
+        if (count > 0) load.changed(count);
+      }
+    }
+  }
+
+  readonly #fetch: Fetch = async (url, { headers, ...init }) => {
+    const token = this.session?.csrf_token ?? null;
+    const send = () =>
+      fetch(url, { ...init, headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) } });
+    const isShared = init.method === 'GET' && headers.Accept === 'application/json'; // the others may have no end
+    const response = await (isShared ? this.#share(url, send) : send());
+    if (response.status === 401) this.identify();
+    if (init.method !== 'GET') {
+      this.#reading.clear();
+      for (const load of this.#loads.keys()) load.hurry();
+    }
+    return response;
+  };
+
+  /** Parts of a page that load the same get one request. */
+  async #share(url: string, send: () => Promise<Response>): Promise<Response> {
+    const response = this.#reading.get(url) ?? send();
+    this.#reading.set(url, response);
+    try {
+      return (await response).clone();
+    } finally {
+      if (this.#reading.get(url) === response) this.#reading.delete(url);
+    }
+  }
+}
+
+export const StoreContext = createContext<Store | undefined>(undefined);
