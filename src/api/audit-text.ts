@@ -48,6 +48,10 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   decline_lifted: (ip) => `Stopped holding ${ip} back`,
   drift_found: (id, { problem }) => `Found drift${text(': ', problem)} (${id})`,
   drift_resolved: (id, { subject }) => `The drift ${id}${text(' of ', subject)} has ended`,
+  realization_set: (id, { provider, phase }) =>
+    `The subnet of network ${id}${text(' at ', provider)}${text(': ', phase)}`,
+  realization_removed: (id) => `Network ${id} is no longer realized`,
+  mark_forgotten: (key, { subnet }) => `Forgot the deleted subnet${text(' ', subnet)} of ${key}`,
   webhook_added: (url) => `Added webhook ${url}`,
   webhook_removed: (url) => `Removed webhook ${url}`,
   node_joined: (name) => `Node ${name} joined`,

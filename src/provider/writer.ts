@@ -10,6 +10,8 @@ import type { ObservedSubnet } from '../drift/resource.ts';
 export interface Writer {
   /** The kinds of actions that it can carry out. */
   readonly actions: readonly ProviderAction['kind'][];
+  /** Each subnet has a network of its own, as in libvirt, so that a creation names no parent. */
+  readonly isParentless?: true;
   /**
    * The calls that an action takes, in their order, for a confirmation. Does no I/O.
    *

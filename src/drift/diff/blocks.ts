@@ -1,4 +1,6 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
+import { MARK_TAG } from '../action.ts';
+import { isAwaited } from '../realizations/realization.ts';
 import type { Link } from '../records/events.ts';
 import type { Observation } from '../resource.ts';
 import { type Domain, isUntouched, type MappedDomain } from './domain.ts';
@@ -110,9 +112,10 @@ export class BlockDiff {
   }
 
   #compare({ observation, text: subject }: Prefix, vrf: string): Difference | undefined {
-    const { desired, records } = this.#input;
+    const { desired, records, realizations } = this.#input;
     const cidr = parseCidr(subject);
-    if (!cidr) return undefined;
+    // What ippool is creating is linked as soon as that is done.
+    if (!cidr || realizations?.expected.has(observation.resource.tags?.[MARK_TAG] ?? '')) return undefined;
     const kind = blockKindOf(observation);
     const block = desired.findExact(kind, cidr, vrf);
     if (!block) {
@@ -122,6 +125,8 @@ export class BlockDiff {
     }
     const links = records.links.get(block.id);
     if (links ?? block.settings.meta?.account) this.#matched.add(block.id); // no other could be missing
+    const realization = realizations?.all.get(block.id);
+    if (realization?.phase === 'creating' && realization.subnet === observation.resource.id) return undefined;
     const isMoved = isElsewhere(block, observation) && links?.every((link) => this.#isGone(link));
     if (isMoved) return { kind: 'moved', vrf, subject, remedies: ['correct'], observation, block };
     return { kind: 'unlinked', vrf, subject, remedies: LINK, observation, block };
@@ -130,6 +135,7 @@ export class BlockDiff {
   /** Whether a provider has shown that a linked resource, or the CIDR of it, no longer exists. */
   #isGone(link: Link): boolean {
     const { observed } = this.#input;
+    if (link.is_new && isAwaited(observed, link)) return false;
     const observation = observed.find(link.observation);
     if (!observation) return observed.listedAt(link.provider, link, link.resource_kind) !== undefined;
     return !this.#isThere(link);

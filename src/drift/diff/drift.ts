@@ -1,4 +1,5 @@
 import type { DriftKind, Remedy, Severity } from '../kind.ts';
+import type { RealizationTable } from '../realizations/table.ts';
 import type { AddressDeclined, Link } from '../records/events.ts';
 import type { DriftRecords } from '../records/records.ts';
 import type { Observation, ObservedState } from '../resource.ts';
@@ -9,6 +10,8 @@ export interface DiffInput {
   readonly observed: ObservedState;
   readonly desired: DesiredState;
   readonly records: DriftRecords;
+  /** Absent: ippool creates nothing. */
+  readonly realizations?: Pick<RealizationTable, 'all' | 'expected'>;
 }
 
 /** A difference between the real network and the plan, before rules apply to it. */

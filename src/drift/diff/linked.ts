@@ -61,8 +61,8 @@ export function compareLinked(
   const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
   const details: Difference['kind'][] = [];
   if (isElsewhere(block, observation)) details.push('moved');
-  if (hasOtherName(block, observation, subject)) details.push('name_mismatch');
-  if (hasOtherLabels(linked, observation)) details.push('tag_mismatch');
+  if (!link.is_range && hasOtherName(block, observation, subject)) details.push('name_mismatch');
+  if (!link.is_range && hasOtherLabels(linked, observation)) details.push('tag_mismatch');
   if (details.length > 0 && isDescribedBy(input, link)) kinds.push(...details);
   const differences = kinds.map((kind): Difference => {
     const remedies = kind === 'cidr_mismatch' ? (['correct', 'unlink'] as const) : CORRECT;

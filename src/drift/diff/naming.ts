@@ -1,3 +1,4 @@
+import { MARK_TAG } from '../action.ts';
 import { digestOf } from '../digest.ts';
 import type { Observation, Resource } from '../resource.ts';
 
@@ -28,10 +29,11 @@ function withSuffix(name: string, source: string): string {
   return `${name.slice(0, NAME_LENGTH - SUFFIX_LENGTH - 1)}-${digestOf(source).slice(-SUFFIX_LENGTH)}`;
 }
 
-/** The tags that can be labels, up to {@link MOST_LABELS} by name. That leaves out those of AWS itself, such as `aws:createdBy`. */
+/** The tags that can be labels, up to {@link MOST_LABELS} by name. That leaves out those of AWS itself, such as `aws:createdBy`, and our mark. */
 export function labelsOf({ name, tags = {} }: Resource): [name: string, value: string][] {
   return Object.entries(tags)
     .filter(([tag, value]) => LABEL_NAME.test(tag) && LABEL_VALUE.test(value) && !(tag === 'Name' && value === name))
+    .filter(([tag]) => tag !== MARK_TAG)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .slice(0, MOST_LABELS);
 }

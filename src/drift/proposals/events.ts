@@ -1,6 +1,7 @@
 import type { ProviderAction } from '../action.ts';
 import type { Severity } from '../kind.ts';
 import type { ProviderSpec } from '../observed/events.ts';
+import type { RealizationEvent } from '../realizations/events.ts';
 import type { Origin } from '../records/events.ts';
 import type { PolicyEvent, Terms } from './policy-events.ts';
 
@@ -77,4 +78,11 @@ export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provide
 
 /** Every type of this family that was ever written stays readable. */
 export type ProposalEvent =
-  PolicyEvent | ProposalMade | ProposalApproved | ProposalCommented | ProposalEnded | CallBegun | CallEnded;
+  | PolicyEvent
+  | ProposalMade
+  | ProposalApproved
+  | ProposalCommented
+  | ProposalEnded
+  | CallBegun
+  | CallEnded
+  | RealizationEvent;

@@ -13,6 +13,10 @@ const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
   proposal_ended: undefined,
   call_begun: undefined,
   call_ended: undefined,
+  realization_set: undefined,
+  realization_removed: undefined,
+  subnet_marked: undefined,
+  mark_forgotten: undefined,
 };
 const ASPECT = 'proposals';
 

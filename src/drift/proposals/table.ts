@@ -1,3 +1,4 @@
+import { isRealizationEvent, RealizationTable } from '../realizations/table.ts';
 import type { ProposalEvent } from './events.ts';
 import type { PolicySet, Terms } from './policy-events.ts';
 import { endOf, type Proposal } from './proposal.ts';
@@ -8,6 +9,7 @@ export class ProposalTable {
   readonly all = new Map<string, Proposal>();
   /** Those of them that have not ended. */
   readonly open = new Map<string, Proposal>();
+  readonly realizations = new RealizationTable();
   #policies: readonly PolicySet[] = [];
 
   /** By name. */
@@ -16,6 +18,7 @@ export class ProposalTable {
   }
 
   apply(event: ProposalEvent): void {
+    if (isRealizationEvent(event)) return this.realizations.apply(event);
     switch (event.type) {
       case 'policy_set':
       case 'policy_removed': {
@@ -33,12 +36,14 @@ export class ProposalTable {
       default: {
         const before = this.all.get(event.proposal);
         if (before) this.#set({ made: before.made, events: [...before.events, event] });
+        if (before && event.type === 'proposal_ended') this.realizations.applyEnd(before.made, event);
       }
     }
   }
 
   snapshot(): ProposalEvent[] {
-    return [...this.#policies, ...[...this.all.values()].flatMap(({ made, events }) => [made, ...events])];
+    const proposals = [...this.all.values()].flatMap(({ made, events }) => [made, ...events]);
+    return [...this.#policies, ...proposals, ...this.realizations.snapshot()];
   }
 
   #tighten(id: string, terms: Terms): void {

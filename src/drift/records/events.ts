@@ -23,6 +23,10 @@ export interface Link extends Origin, Location {
   readonly resource_id: string;
   /** The names of its tags at that time, so that a removed tag can be told from a label that only the plan has. */
   readonly tag_names?: readonly string[];
+  /** ippool had just created it, so that listings of that time lack it. */
+  readonly is_new?: true;
+  /** The block is a further range of the subnet, whose name and tags describe another block. */
+  readonly is_range?: true;
 }
 
 export interface LinkRemoved extends Origin {
