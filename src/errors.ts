@@ -42,6 +42,7 @@ export type ErrorCode =
   | 'network_in_use'
   | 'ambiguous_vrf'
   | 'network_draining'
+  | 'network_realized'
   | 'reservation_not_found'
   | 'reservation_overlap'
   | 'allocation_not_found'

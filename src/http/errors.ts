@@ -30,6 +30,7 @@ export const STATUS = {
   network_in_use: 409,
   ambiguous_vrf: 409,
   network_draining: 409,
+  network_realized: 409,
   reservation_overlap: 409,
   unsafe_reconcile: 409,
   import_refused: 409,

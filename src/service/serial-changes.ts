@@ -26,6 +26,14 @@ export class SerialChanges {
     this.#transactions = transactions;
   }
 
+  /** Runs a change that commits by itself on the newest state, while none of these is under way. It must not call {@link run}. */
+  exclusively<T>(change: () => Promise<T>): Promise<T> {
+    return this.#mutex.runExclusive(async () => {
+      await this.#store.barrier();
+      return change();
+    });
+  }
+
   /** Resolves with the events when they are durable. @throws PoolError what `decide` throws */
   run<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     return this.#mutex.runExclusive(async () => {

@@ -17,6 +17,7 @@ export const NEEDS_BARRIER: ReadonlySet<ErrorCode> = new Set([
   'network_overlap',
   'network_exists',
   'network_draining',
+  'network_realized',
   'reservation_overlap',
   'precondition_failed',
   'quota_exceeded',
