@@ -1,0 +1,32 @@
+import type { Proposal } from '../../drift/proposals/proposal.ts';
+import { subnetOf } from '../../drift/realizations/realization.ts';
+import { subnetKey } from '../../drift/realizations/table.ts';
+import type { RealizationOptions } from './options.ts';
+
+/** Why a proposal must not begin, because the plan no longer wants it; undefined: it may. */
+export function findVeto(
+  { pool, records, table }: Pick<RealizationOptions, 'pool' | 'records' | 'table'>,
+  { made }: Proposal,
+): string | undefined {
+  const { action, proposal } = made;
+  const { realizations } = table;
+  const { block, cidr } = action;
+  const network = block === undefined ? undefined : pool.find(block);
+  if (block !== undefined && !network) return `The network ${block} is deleted`;
+  if (network && network.cidrText !== cidr) return `The network ${network.id} no longer has ${cidr}`;
+  const owner = realizations.byProposal.get(proposal)?.block;
+  if (action.kind !== 'delete_subnet' && action.kind !== 'remove_range') return undefined;
+  if (network && network.count > 0) return `The network ${network.id} has allocations again`;
+  const key = subnetKey(action);
+  const realized = [...realizations.all.values()].filter((each) => {
+    const id = each.subnet === action.subnet ? subnetOf(each) : undefined;
+    return id && subnetKey(id) === key;
+  });
+  const users = [...realized, ...records.linksOf(key)].flatMap((each) =>
+    each.block === owner ? [] : (pool.find(each.block) ?? []),
+  );
+  const user = users.find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
+  return (
+    user && `The network ${user.id} stands for ${user.cidrText} of this subnet: decommission or delete that instead`
+  );
+}
