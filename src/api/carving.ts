@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { CARVE_LIMIT } from './limits.ts';
 import { REQUESTED_METADATA } from './metadata.ts';
 import { CidrText, Description, Kind, Name, NAME_RULE, Network, NEW_NETWORK, Tags } from './networks.ts';
+import { REALIZATION_REQUEST } from './realization.ts';
 import { nullable } from './schema.ts';
 
 // Networks and containers that are carved from a container.
@@ -54,6 +55,7 @@ export const CarveRequest = Type.Object(
     ),
     ...NEW_NETWORK,
     ...REQUESTED_METADATA,
+    ...REALIZATION_REQUEST,
   },
   { description: 'a JSON object such as {"prefix_length":24,"name":"web"}' },
 );

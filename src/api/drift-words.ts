@@ -18,6 +18,10 @@ export const DRIFT_KINDS = [
   'default_network',
 ] as const;
 
+/** What makes a provider follow the plan: for `missing`, `unmanaged`, and `tag_mismatch`. */
+export const DRIFT_ACTIONS = ['create_subnet', 'delete_subnet', 'tag_subnet'] as const;
+/** Proposals that one request makes from drift. */
+export const PROPOSAL_LIMIT = 200;
 export const REMEDIES = ['import', 'link', 'unlink', 'correct', 'adopt', 'decline', 'release'] as const;
 export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
 

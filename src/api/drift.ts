@@ -1,7 +1,8 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES, REMEDY_LIMIT } from './drift-words.ts';
+import { DRIFT_ACTIONS, DRIFT_KINDS, DRIFT_SEVERITIES, PROPOSAL_LIMIT, REMEDIES, REMEDY_LIMIT } from './drift-words.ts';
 import { Time, Vrf } from './networks.ts';
+import { Confirmation, REASON } from './realization.ts';
 import { Name, nullable } from './schema.ts';
 
 // How the real network differs from the plan, and what is done about it.
@@ -23,6 +24,7 @@ function text(what: string, maxLength = 255) {
 const Kind = oneOf(DRIFT_KINDS);
 const Severity = oneOf(DRIFT_SEVERITIES);
 const Remedy = oneOf(REMEDIES);
+const Action = oneOf(DRIFT_ACTIONS);
 const Texts = Type.Record(Type.String(), Type.String());
 const OrNone = nullable(Type.String());
 const PLACE = { provider: Type.String(), account: Type.String(), region: Type.String() } as const;
@@ -65,6 +67,8 @@ export const Drift = Type.Object({
   desired: nullable(DesiredSide, 'null: the plan has nothing there'),
   overlaps: nullable(ObservedSide, 'the other one of two observed resources that overlap'),
   remedies: Type.Array(Remedy, { description: 'those that apply, the usual first' }),
+  action: nullable(Action, 'what can be proposed, so that the provider follows the plan'),
+  proposal: nullable(Type.String(), 'the id of its open proposal'),
   ignored: nullable(Type.Object({ reason: Type.String(), until: Time, by: Type.String() })),
 });
 export type Drift = Static<typeof Drift>;
@@ -124,6 +128,30 @@ export const RemedyReport = Type.Object({
   results: Type.Array(RemedyResult, { description: `at most ${REMEDY_LIMIT} of each outcome` }),
 });
 export type RemedyReport = Static<typeof RemedyReport>;
+
+export const DriftProposalRequest = Type.Object(
+  { action: Action, ids: RemedyRequest.properties.ids, dry_run: RemedyRequest.properties.dry_run, ...REASON },
+  { description: 'a JSON object such as {"action":"create_subnet","dry_run":false}' },
+);
+export type DriftProposalRequest = Static<typeof DriftProposalRequest>;
+
+const DriftProposalResult = Type.Object({
+  ...RemedyResult.properties,
+  outcome: oneOf(['proposed', 'unchanged', 'failed']),
+  proposal: nullable(Type.String(), 'its id; null in a dry run, unless it is open already'),
+  confirmation: nullable(Confirmation),
+});
+export type DriftProposalResult = Static<typeof DriftProposalResult>;
+
+export const DriftProposalReport = Type.Object({
+  dry_run: Type.Boolean(),
+  proposed: Type.Integer(),
+  unchanged: Type.Integer({ description: 'drifts that have an open proposal, or no longer exist' }),
+  failed: Type.Integer(),
+  remaining: Type.Integer({ description: 'more than 0: send the request again' }),
+  results: Type.Array(DriftProposalResult, { description: `at most ${PROPOSAL_LIMIT} of each outcome` }),
+});
+export type DriftProposalReport = Static<typeof DriftProposalReport>;
 
 export const LinkRequest = Type.Object(
   {

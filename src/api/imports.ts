@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { AccountRecord } from './accounts.ts';
 import { BulkItem } from './allocations.ts';
 import { EXPORT_VERSION } from './exports.ts';
-import { NetworkRequest } from './networks.ts';
+import { PlainNetworkRequest } from './networks.ts';
 
 // Imports of networks and allocations. An import succeeds or fails as a whole.
 
@@ -51,7 +51,7 @@ export const ImportBody = Type.Object(
 );
 export type ImportBody = Static<typeof ImportBody>;
 
-export const NetworkRow = NetworkRequest;
+export const NetworkRow = PlainNetworkRequest;
 export const AllocationRow = BulkItem;
 export type AllocationRow = Static<typeof AllocationRow>;
 

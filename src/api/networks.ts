@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { VRF_PATTERN, VRF_RULE } from '../net/vrf.ts';
 import { LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
+import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
 import { Name, NAME_RULE, nullable, Strategy } from './schema.ts';
 
 export { Name, NAME_RULE, Strategy };
@@ -139,19 +140,17 @@ const ALIASES = {
   tenant_id: Type.Optional(nullable(TagValue, 'a tenant such as acme, which becomes the tag tenant:acme')),
 } as const;
 
-export const NetworkRequest = Type.Object(
-  {
-    ...{ cidr: CidrText, vrf: Type.Optional(nullable(Vrf)), kind: Type.Optional(Kind) },
-    ...SETTINGS,
-    ...NEW_NETWORK,
-    ...ALIASES,
-  },
-  { description: 'a JSON object such as {"cidr":"10.1.0.0/16","gateway":"10.1.0.1","name":"vms"}' },
-);
+const PLACE = { cidr: CidrText, vrf: Type.Optional(nullable(Vrf)), kind: Type.Optional(Kind) } as const;
+const EXAMPLE = {
+  description: 'a JSON object such as {"cidr":"10.1.0.0/16","gateway":"10.1.0.1","name":"vms"}',
+} as const;
+/** A network that is only in the plan, as those of an import are. */
+export const PlainNetworkRequest = Type.Object({ ...PLACE, ...SETTINGS, ...NEW_NETWORK, ...ALIASES }, EXAMPLE);
+export const NetworkRequest = Type.Object({ ...PlainNetworkRequest.properties, ...REALIZATION_REQUEST }, EXAMPLE);
 export type NetworkRequest = Static<typeof NetworkRequest>;
 
 export const NetworkChange = Type.Object(
-  { cidr: Type.Optional(CidrText), vrf: Type.Optional(nullable(Vrf)), ...SETTINGS },
+  { cidr: Type.Optional(CidrText), vrf: Type.Optional(nullable(Vrf)), ...SETTINGS, ...REALIZATION_REQUEST },
   { description: 'a JSON object with the settings to change, such as {"status":"deprecated"}' },
 );
 export type NetworkChange = Static<typeof NetworkChange>;
@@ -185,6 +184,7 @@ const NETWORK = {
   created_at: Time,
   created_by: Type.Optional(Type.String({ description: 'only for callers that see all networks, and for itself' })),
   updated_at: Time,
+  ...REALIZATION,
 } as const;
 export const Network = Type.Object(NETWORK);
 export type Network = Static<typeof Network>;

@@ -14,6 +14,7 @@ import {
   Time,
   Vrf,
 } from './networks.ts';
+import { PLACEMENT, REALIZATION, TERMS } from './realization.ts';
 import { nullable } from './schema.ts';
 
 // Plans: where networks of certain sizes have a place, before they exist.
@@ -62,6 +63,7 @@ const Requirement = Type.Object({
   tags: RequestedTags,
   ...NEW_NETWORK,
   ...REQUESTED_METADATA,
+  ...PLACEMENT,
 });
 export type Requirement = Static<typeof Requirement>;
 
@@ -119,6 +121,12 @@ export const PlanRequest = Type.Object(
 );
 export type PlanRequest = Static<typeof PlanRequest>;
 
+export const PlanApplication = Type.Object(
+  { ...PLACEMENT, account: REQUESTED_METADATA.account, region: REQUESTED_METADATA.region, ...TERMS },
+  { description: 'a JSON object for all networks, such as {"realize":true,"provider":"aws","dry_run":false}' },
+);
+export type PlanApplication = Static<typeof PlanApplication>;
+
 const Ref = Type.String({ description: 'that of the requirement' });
 const OptionalRef = (description: string) => Type.Union([Type.String(), Type.Null()], { description });
 
@@ -131,6 +139,7 @@ export const PlannedBlock = Type.Object({
   name: Type.String(),
   purpose: Type.String(),
   priority: Type.Integer(),
+  realization: REALIZATION.realization,
 });
 export type PlannedBlock = Static<typeof PlannedBlock>;
 
@@ -183,7 +192,7 @@ const SAVED = {
 } as const;
 
 /** A plan that is kept. */
-export const SavedPlan = Type.Object({ ...SAVED, ...Plan.properties });
+export const SavedPlan = Type.Object({ ...SAVED, ...Plan.properties, dry_run: REALIZATION.dry_run });
 export type SavedPlan = Static<typeof SavedPlan>;
 
 export const ListedPlan = Type.Object({

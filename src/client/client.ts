@@ -30,7 +30,17 @@ export type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 export type { ClientOptions, Page, Tagged } from './transport.ts';
 export type { AllocationFilter } from './allocations.ts';
 export type { DriftFilter } from './drift.ts';
-export type { Drift, DriftRule, Link, Mapping, RemedyReport, RemedyResult } from '../api/drift.ts';
+export type { Realization } from '../api/realization.ts';
+export type {
+  Drift,
+  DriftProposalReport,
+  DriftProposalResult,
+  DriftRule,
+  Link,
+  Mapping,
+  RemedyReport,
+  RemedyResult,
+} from '../api/drift.ts';
 export type { EventFilter, WatchOptions } from './events.ts';
 export type { Activity, Change } from '../api/activity.ts';
 export type { Event } from '../api/events.ts';

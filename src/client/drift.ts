@@ -1,5 +1,7 @@
 import type {
   Drift,
+  DriftProposalReport,
+  DriftProposalRequest,
   DriftRule,
   DriftSummary,
   IgnoreRequest,
@@ -76,6 +78,11 @@ export class DriftClient {
       }
       applied.push(...report.results.filter(({ outcome }) => outcome === 'applied'));
     }
+  }
+
+  /** Proposes to change providers so that drift ends. A dry run, unless the request says otherwise; safe to repeat. */
+  propose(request: DriftProposalRequest, filter: DriftFilter = {}): Promise<DriftProposalReport> {
+    return this.#transport.json('POST', `${PATH}/proposals`, { query: filter, body: request });
   }
 
   links(): Promise<Link[]> {

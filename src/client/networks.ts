@@ -2,6 +2,7 @@ import type { CarveRequest, ContainerBlock } from '../api/carving.ts';
 import type { NetworkForecast } from '../api/forecast.ts';
 import type { NetworkMap } from '../api/map.ts';
 import type { ListedNetwork, Network, NetworkChange, NetworkRequest, NetworkStats } from '../api/networks.ts';
+import type { DecommissionRequest } from '../api/realization.ts';
 import type { AddressReport } from '../api/search.ts';
 import type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/reshaping.ts';
 import type { Reservation, ReservationRequest } from '../api/reservations.ts';
@@ -122,6 +123,12 @@ export class NetworksClient {
     { force, purge, vrf, ifMatch }: Guarded & Partial<Readonly<Record<'force' | 'purge', boolean | undefined>>> = {},
   ): Promise<void> {
     return this.#transport.json('DELETE', pathOf(network), { query: { force, purge, vrf }, headers: guard(ifMatch) });
+  }
+
+  /** Proposes to delete the subnet of a realized network, and then the network. A dry run, unless the request says otherwise. */
+  decommission(network: string, request: DecommissionRequest = {}, { vrf, ifMatch }: Guarded = {}): Promise<Network> {
+    const path = `${pathOf(network)}/decommission`;
+    return this.#transport.json('POST', path, { query: { vrf }, body: request, headers: guard(ifMatch) });
   }
 
   /** Networks and containers that can be restored. */

@@ -1,4 +1,4 @@
-import type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/plans.ts';
+import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/plans.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/plans';
@@ -29,9 +29,9 @@ export class PlansClient {
     return this.#transport.json('GET', pathOf(id));
   }
 
-  /** Adds its networks, all or none. Safe to repeat. */
-  apply(id: string): Promise<SavedPlan> {
-    return this.#transport.json('POST', `${pathOf(id)}/apply`);
+  /** Adds its networks, all or none. Safe to repeat. With networks to realize, it is a dry run unless the application says otherwise. */
+  apply(id: string, application?: PlanApplication): Promise<SavedPlan> {
+    return this.#transport.json('POST', `${pathOf(id)}/apply`, application && { body: application });
   }
 
   /** Makes it again, for what is free now. */

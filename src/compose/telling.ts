@@ -26,7 +26,7 @@ interface TellingOptions {
 const LOOK_MS = 5000;
 /** How often a node looks whether a background job is due; milliseconds. */
 const JOB_MS = 10_000;
-/** How often a node checks whether a renumbering can advance; milliseconds. */
+/** How often a node checks whether a renumbering can advance, or a network can follow its subnet; milliseconds. */
 const RENUMBER_MS = 1000;
 /** How often a node checks whether a sync is due, or was begun or cancelled on another node; milliseconds. */
 const SYNC_MS = 1000;
@@ -35,7 +35,7 @@ const DRIFT_MS = 2000;
 
 /** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
 export function telling({ cases, site, store, cluster, config, log, now }: TellingOptions) {
-  const { webhooks, events, changes, jobs, renumberingJob, syncs } = cases;
+  const { webhooks, events, changes, jobs, renumberingJob, follower, syncs } = cases;
   const clusterLog = cluster && new ClusterLog({ site, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
   const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
@@ -50,6 +50,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
   const renumber = () => {
     // Any node could, but they would only conflict with each other.
     if (isTurn()) void renumberingJob.run().catch((err: unknown) => log.warn({ err }, 'a renumbering will be retried'));
+    if (isTurn())
+      void follower.run().catch((err: unknown) => log.warn({ err }, 'a network will follow its subnet later'));
   };
   // A command that works on a data folder starts no timer, but may request a sync.
   syncs.start({ isTurn, log });
@@ -85,6 +87,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       clearInterval(syncTimer);
       await syncs.close();
       await renumberingJob.close();
+      await follower.close();
       await deliveries.close();
       sender.close();
     },

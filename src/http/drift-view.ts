@@ -1,12 +1,21 @@
-import type { Drift as DriftBody, Link, Mapping as MappingBody, ObservedSide } from '../api/drift.ts';
+import type {
+  Drift as DriftBody,
+  DriftProposalResult as ResultBody,
+  Link,
+  Mapping as MappingBody,
+  ObservedSide,
+} from '../api/drift.ts';
 import { type Drift, type Drifts, type Observation, problemOf } from '../service/drift/drifts.ts';
 import type { LocatedLink, Mapping } from '../service/drift/links.ts';
+import type { DriftProposalResult, Prospects } from '../service/realization/drift-proposals.ts';
+import { confirmationOf } from './realization.ts';
 
 const time = (at: number) => new Date(at).toISOString();
 
 /** Converts a drift to the body of a response, with both of its sides. */
-export function viewDrift(drifts: Drifts, drift: Drift): DriftBody {
+export function viewDrift(drifts: Drifts, prospects: Prospects, drift: Drift): DriftBody {
   const { id, kind, severity, vrf, subject, observation, other, remedies } = drift;
+  const { action = null, proposal = null } = prospects(drift);
   const ignored = drifts.findIgnored(drift);
   return {
     ...{ id, kind, severity, vrf, subject },
@@ -15,6 +24,8 @@ export function viewDrift(drifts: Drifts, drift: Drift): DriftBody {
     desired: viewDesired(drift),
     overlaps: other ? viewObserved(drifts, other.observation) : null,
     remedies: [...remedies],
+    action,
+    proposal,
     ignored: ignored ? { reason: ignored.reason, until: time(ignored.until), by: ignored.actor } : null,
   };
 }
@@ -42,6 +53,17 @@ function viewDesired({ block, allocation }: Drift): DriftBody['desired'] {
   return {
     ...{ kind: block.kind, network_id: block.id, cidr: block.cidrText, name, account, region, labels },
     allocation: allocation ? { ip, vm_id: vm_id === '' ? null : vm_id, hostname, mac } : null,
+  };
+}
+
+export function viewProposed(result: DriftProposalResult, isDryRun: boolean): ResultBody {
+  const { id, subject = null, outcome, proposal, error } = result;
+  return {
+    ...{ id, subject, outcome },
+    description: error?.message ?? proposal?.made.description ?? 'There is no such drift, or no longer',
+    code: error?.code ?? null,
+    proposal: !proposal || (isDryRun && outcome === 'proposed') ? null : proposal.made.proposal,
+    confirmation: proposal ? confirmationOf(proposal) : null,
   };
 }
 

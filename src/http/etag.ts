@@ -9,7 +9,7 @@ import { respondJson } from './respond.ts';
  * restart, and nothing needs to be stored.
  */
 function etagOf(representation: object): string {
-  const { created_by: _, ...same } = representation as { readonly created_by?: string }; // not for everybody
+  const { created_by: _, realization: __, ...same } = representation as Record<string, unknown>; // not for everybody
   const hash = createHash('sha256').update(JSON.stringify(same)).digest('hex');
   return `"${hash.slice(0, 32)}"`;
 }

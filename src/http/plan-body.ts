@@ -5,7 +5,8 @@ import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../service
 import type { PlanSpec } from '../service/plan-draft.ts';
 import { containerSpecOf } from './container-spec.ts';
 import { withOwnNames } from './own-names.ts';
-import { specOf } from './routes/networks.ts';
+import { refuseRealizing, takeRealizing } from './realization.ts';
+import { specOf } from './network-body.ts';
 import type { Templates } from './templates.ts';
 
 /**
@@ -52,7 +53,9 @@ function wantedOf(requirement: Requirement, ref: string, templates: Templates): 
   const { kind = 'network' } = withOwnNames(requirement);
   const { parent_ref, name, cidr, prefix_length, preferred_size, min_hosts, max_hosts, growth_factor, ...more } =
     requirement;
-  const { ref: _, count: __, priority, ...rest } = more;
+  const { ref: _, count: __, priority, ...requested } = more;
+  const { realizing, rest } = takeRealizing(requested);
+  if (kind === 'container') refuseRealizing(realizing);
   const { name: ___, vrf: ____, ...settings } = specOf(templates.complete(rest));
   if (kind === 'container') containerSpecOf(settings);
   return {
@@ -68,6 +71,7 @@ function wantedOf(requirement: Requirement, ref: string, templates: Templates): 
     priority: priority ?? undefined,
     purpose: requirement.purpose ?? undefined,
     settings,
+    subnet: realizing.realize ? realizing.request : undefined,
   };
 }
 

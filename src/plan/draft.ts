@@ -8,7 +8,7 @@ import { FreeBlocks } from '../pool/free-blocks.ts';
 import { refuseInactive } from '../pool/network-status.ts';
 import type { Pool } from '../pool/pool.ts';
 import { place, type PlanStrategy, type Shortage, type Space, type Unplaced } from './place.ts';
-import type { Wanted } from './wanted.ts';
+import type { Wanted, WantedSubnet } from './wanted.ts';
 
 /** A network or container as a plan adds it: the event, without who does so, and when. */
 export type Addition = Omit<NetworkAdded, keyof Origin> | Omit<ContainerChanged, keyof Origin>;
@@ -19,6 +19,7 @@ export interface PlannedBlock {
   readonly parent?: string | undefined;
   readonly priority?: number | undefined;
   readonly added: Addition;
+  readonly subnet?: WantedSubnet;
 }
 
 /** What a plan adds, and what has no place. */
@@ -55,7 +56,7 @@ export function draft({ pool, vrf, container, strategy, wanted, newId, defaultGa
   const blocks = placed
     .toSorted((a, b) => byAddress(a.cidr, b.cidr))
     .map(({ requirement, cidr }): PlannedBlock => {
-      const { ref, parent, priority, kind, name, settings } = requirement;
+      const { ref, parent, priority, kind, name, settings, subnet } = requirement;
       if (name !== undefined && names.has(name)) throw twice(ref, name);
       if (name !== undefined) names.add(name);
       const gateway = settings.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : settings.gateway;
@@ -67,6 +68,7 @@ export function draft({ pool, vrf, container, strategy, wanted, newId, defaultGa
         ...(parent !== undefined && { parent }),
         ...(priority !== undefined && { priority }),
         added,
+        ...(subnet && { subnet }),
       };
     });
   const lost = unplaced.map(({ requirement: { ref }, ...rest }) => ({ ref, ...rest }));

@@ -1,10 +1,19 @@
 import type { NetworkSpec } from '../pool/decide/network.ts';
 import { invalid, type Requirement } from './requirement.ts';
 
+/** Where the subnet of a planned network is to be. Plans store it as it is. Undefined: it follows from the rest. */
+export interface WantedSubnet {
+  readonly provider?: string | undefined;
+  readonly parent?: string | undefined;
+  readonly zone?: string | undefined;
+}
+
 /** A network or container that a plan adds. */
 export interface Wanted extends Requirement {
   readonly name?: string | undefined;
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
+  /** Undefined: the network is only in the plan. */
+  readonly subnet?: WantedSubnet | undefined;
 }
 
 /** What a blueprint has containers for. */

@@ -4,10 +4,12 @@ import { isPlaced, type Placement, rangeOf, startsIn } from '../net/placement.ts
 import { type BlockFilter, type BlockState, blocksOf } from '../pool/blocks.ts';
 import type { Container } from '../pool/container.ts';
 import { type CarveSpec, type ChildName, decideCarve, prefixLengthFor, refuseLength } from '../pool/decide/carve.ts';
+import type { Origin } from '../pool/events.ts';
 import { stateOf } from '../pool/snapshot.ts';
 import type { Block } from '../pool/tree.ts';
-import { CarveBatches } from './carve-batches.ts';
+import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { ContainersOptions } from './containers.ts';
+import type { Decision } from './decision.ts';
 import { newId } from './id.ts';
 import { gatewayOf } from './networks.ts';
 import type { Scope } from './scope.ts';
@@ -63,9 +65,26 @@ export class Carving {
    *   name; `forbidden` as for an addition in any other way: that a caller sees the container permits nothing
    */
   async carve(scope: Scope, text: string, request: CarveRequest, vrf?: string): Promise<Carved> {
+    return this.#batches.add(scope, await this.#decider(scope, text, request, vrf));
+  }
+
+  /** The decision of {@link carve}, for a commit of its own that does more. */
+  async carving(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
+    const decide = await this.#decider(scope, text, request, vrf);
+    return (origin: Origin): Decision<Carved> => {
+      const draft = new CarveDraft();
+      try {
+        return decide(origin, draft);
+      } finally {
+        draft.pending.release(0);
+      }
+    };
+  }
+
+  async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
     const { pool, visibility, random, defaultGateway } = this.#options;
     await this.#findFree(visibility.findBlock(scope, text, vrf));
-    return this.#batches.add(scope, (origin, draft) => {
+    return (origin: Origin, draft: CarveDraft): Decision<Carved> => {
       const container = visibility.resolveContainer(scope, text, vrf);
       visibility.requireVrf(scope, container.vrf);
       const prefixLength = prefixLengthOf(request, container);
@@ -85,7 +104,7 @@ export class Carving {
       const fresh = stateOf(events);
       const blocks = children.map(({ id }, nth) => known[nth] ?? fresh.find(id) ?? fresh.tree.container(id));
       return { events, result: { blocks, isNew: missing.length > 0 } };
-    });
+    };
   }
 
   /**

@@ -20,7 +20,8 @@ import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 import type { Pool } from '../pool/pool.ts';
 import { stateOf } from '../pool/snapshot.ts';
-import type { DecideAlone } from './decision.ts';
+import type { Origin } from '../pool/events.ts';
+import type { Decision } from './decision.ts';
 import { newId } from './id.ts';
 import { type Cidr, contains, sizeOf } from '../net/cidr.ts';
 import { type NetworkStats, statsOf } from './network-stats.ts';
@@ -84,13 +85,17 @@ export class Networks {
 
   /** Adds a network with a new id. @throws PoolError as {@link decideAddNetwork}, and as {@link Visibility.requireVrf} */
   add(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)): Promise<Network> {
+    return this.#transactions.commitAlone(scope, () => id, this.addition(scope, spec, id));
+  }
+
+  /** The decision of {@link add}, for a commit that does more. */
+  addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
     const gateway = gatewayOf(spec.gateway, sizeOf(spec.cidr), this.#defaultGateway);
-    const decide: DecideAlone<Network> = (origin) => {
+    return (origin: Origin): Decision<Network> => {
       this.#visibility.requireVrf(scope, spec.vrf);
       const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
       return { events, result: stateOf(events).network(id) };
     };
-    return this.#transactions.commitAlone(scope, () => id, decide);
   }
 
   /**

@@ -2,10 +2,14 @@ import { Mutex } from 'async-mutex';
 import { type SavedPlan, MOST_PLANS, type PlanTable } from '../plan/plan-table.ts';
 import { decideApply } from '../plan/apply.ts';
 import { PoolError } from '../errors.ts';
-import type { Planned } from '../plan/events.ts';
+import type { PlanApplied, Planned } from '../plan/events.ts';
+import type { Origin, PoolEvent } from '../pool/events.ts';
+import { changeMetadata, type MetadataChange } from '../pool/metadata.ts';
 import type { CarvingOptions } from './carving.ts';
+import type { Decision } from './decision.ts';
 import { newId } from './id.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
+import type { RealizationRequest, Realizations, Realized, Terms } from './realization/realizations.ts';
 import type { Scope } from './scope.ts';
 import type { SerialChanges } from './serial-changes.ts';
 
@@ -16,6 +20,17 @@ export type { Planned } from '../plan/events.ts';
 export interface PlansOptions extends CarvingOptions {
   readonly plans: PlanTable;
   readonly changes: SerialChanges;
+  readonly realizations: Realizations;
+}
+
+/** What the application of a plan says about all of its networks. */
+export interface Application {
+  /** Undefined: as its requirements say. */
+  readonly realize?: boolean | undefined;
+  readonly request?: RealizationRequest;
+  readonly terms?: Terms;
+  /** For those that have none. */
+  readonly meta?: Pick<MetadataChange, 'account' | 'region'>;
 }
 
 /** A plan as requested, with the request itself, so that the plan can be made again. */
@@ -74,27 +89,33 @@ export class Plans {
   }
 
   /**
-   * Adds the networks of a plan, all or none. A repeated call changes nothing.
+   * Adds the networks of a plan, all or none, and proposes the subnets of those that are to be realized. A repeated call changes
+   * nothing.
    *
-   * @throws PoolError `plan_not_found`; as {@link decideApply}; `forbidden` as for any other addition
+   * @throws PoolError `plan_not_found`; as {@link decideApply} and {@link Realizations.add}; `forbidden` as for any other addition
    */
-  async apply(scope: Scope, id: string): Promise<SavedPlan> {
-    const { pool, transactions, visibility } = this.#options;
+  async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<SavedPlan>> {
+    const { pool, transactions, visibility, realizations } = this.#options;
+    const { terms = {}, meta } = application;
+    const decide = (origin: Origin): Decision<undefined> => {
+      const { set, applied } = this.#require(scope, id);
+      if (applied || set.blocks.length === 0) return { events: [], result: undefined };
+      visibility.requireVrf(scope, set.vrf);
+      const events = decideApply(pool, set, origin).map((event) => withDefaults(event, meta));
+      const applying: PlanApplied = { type: 'plan_applied', plan: id, ...origin };
+      return { events, also: [applying], result: undefined };
+    };
     await transactions.latest();
-    await this.#mutex.runExclusive(() =>
-      transactions.commitAlone(
-        scope,
-        () => '',
-        (origin) => {
-          const { set, applied } = this.#require(scope, id);
-          if (applied || set.blocks.length === 0) return { events: [], result: undefined };
-          visibility.requireVrf(scope, set.vrf);
-          const events = decideApply(pool, set, origin);
-          return { events, also: [{ type: 'plan_applied', plan: id, ...origin }], result: undefined };
-        },
-      ),
-    );
-    return this.#require(scope, id);
+    const realized = await this.#mutex.runExclusive(async () => {
+      const requests = requestsOf(this.#require(scope, id), application);
+      if (requests.size > 0 || terms.isDryRun)
+        return realizations.add(scope, { ...terms, plan: id }, [...requests.values()], decide, (network) =>
+          requests.get(network),
+        );
+      await transactions.commitAlone(scope, () => '', decide);
+      return { isDryRun: false, networks: new Map<string, never>(), proposing: [] };
+    });
+    return { ...realized, result: this.#require(scope, id) };
   }
 
   /** What it has added stays. @throws PoolError `plan_not_found` */
@@ -138,4 +159,22 @@ export class Plans {
 function refuseApplied({ set: { plan }, applied }: SavedPlan): void {
   if (!applied) return;
   throw new PoolError('plan_outdated', `Plan ${plan} is applied already: make another one`, { plan });
+}
+
+/** By the id of their network. What a requirement says comes before what the application says. */
+function requestsOf({ set, applied }: SavedPlan, { realize, request }: Application): Map<string, RealizationRequest> {
+  const blocks = applied || realize === false ? [] : set.blocks;
+  return new Map(
+    blocks.flatMap(({ added, subnet }) => {
+      if (added.type !== 'network_added' || !(subnet ?? realize)) return [];
+      const { provider = request?.provider, parent = request?.parent, zone = request?.zone } = subnet ?? {};
+      return [[added.network, { provider, parent, zone }]];
+    }),
+  );
+}
+
+function withDefaults(event: PoolEvent, defaults: Application['meta']): PoolEvent {
+  if (event.type !== 'network_added') return event;
+  const meta = changeMetadata(changeMetadata(undefined, defaults), event.meta);
+  return meta ? { ...event, meta } : event;
 }

@@ -16,6 +16,7 @@ import { ALL } from './inflight.ts';
 import { decideIf, type Precondition } from './precondition.ts';
 import type { Quotas } from './quotas.ts';
 import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
+import type { RealizationGuard } from './realization/guard.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -41,6 +42,7 @@ export interface ReshapingOptions {
   readonly pool: Pool;
   readonly tokens: TokenTable;
   readonly quotas: Quotas;
+  readonly guard: RealizationGuard;
   readonly renumberings: RenumberingTable;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
@@ -136,6 +138,7 @@ export class Reshaping {
           refuseRenumbering(this.#options.renumberings, ids);
           refuseForwardedTo(this.#options.renumberings, ids);
         }
+        this.#options.guard.check(scope, events);
         return { events: isDryRun ? [] : events, result };
       },
     );

@@ -11,7 +11,6 @@ import { AddressCounts } from './address-counts.ts';
 import type { Allocations } from './allocations.ts';
 import { Backups } from './backups.ts';
 import { Bulk } from './bulk.ts';
-import { MirroredTransactions } from './mirrored-transactions.ts';
 import { HistoryService } from './history.ts';
 import type { Clock } from './clock.ts';
 import { ClockCorrection } from './clock-correction.ts';
@@ -41,6 +40,9 @@ import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './plans.ts';
 import { type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
 import { Quotas } from './quotas.ts';
+import { RealizationGuard } from './realization/guard.ts';
+import { GuardedTransactions } from './realization/guarded-transactions.ts';
+import { type RealizationUpkeep, type RealizationUseCases, realizationUseCases } from './realization/use-cases.ts';
 import { Reclaim } from './reclaim.ts';
 import { Recommendations } from './recommendations.ts';
 import { RenumberingJob } from './renumbering-job.ts';
@@ -63,7 +65,7 @@ import { Waiting } from './waiting.ts';
 export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
-export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseCases {
+export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseCases, RealizationUseCases {
   readonly allocations: Allocations;
   readonly bulk: Bulk;
   readonly vms: VmAddresses;
@@ -100,7 +102,7 @@ export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseC
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep {
+export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, RealizationUpkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
@@ -150,10 +152,9 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const visibility = new Visibility(pool, tokens.tenants);
   const quotas = new Quotas(pool, tokens);
   const { renumberings } = plans;
-  const transactions = new MirroredTransactions(
-    { pool, visibility, quotas, store, clock, atOnce, timeoutMs },
-    renumberings,
-  );
+  const guard = new RealizationGuard({ pool, table, observed, records });
+  const committing = { pool, visibility, quotas, store, clock, atOnce, timeoutMs };
+  const transactions = new GuardedTransactions(committing, renumberings, guard);
   const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
   const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, quotas };
   const allocations = new CountedAllocations(allocating);
@@ -171,6 +172,12 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
   const { connections } = discovering;
   const proposing = proposalUseCases({ table, observed, connections, changes, transactions, random });
+  const comparing = { ...allocating, observed, records, changes, quotas, guard, keepDeletedMs, position };
+  const { options: drift, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });
+  const realizing = realizationUseCases(
+    { ...drift, ...proposing, observed, table, renumberings, connections },
+    drifting.drifts,
+  );
   return {
     allocations,
     listing,
@@ -183,27 +190,19 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     selection: new Selection(allocating, outcomes),
     waiting: new Waiting({ feed, visibility }),
     carving: new Carving({ pool, transactions, visibility, random, defaultGateway }),
-    plans: new Plans({ pool, plans, changes, transactions, visibility, random, defaultGateway }),
+    plans: new Plans({ ...allocating, ...realizing, plans, changes, defaultGateway }),
     renumberings: new Renumberings(renumbering),
     renumberingJob: new RenumberingJob(renumbering),
-    reshaping: new Reshaping({ pool, tokens, quotas, renumberings, transactions, visibility, defaultGateway }),
+    reshaping: new Reshaping({ ...renumbering, tokens, guard, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,
     filling: new Filling({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
     checks,
-    recommendations: new Recommendations({
-      pool,
-      site,
-      tokens,
-      renumberings,
-      checks,
-      changes,
-      transactions,
-      visibility,
-    }),
-    ...driftUseCases({ ...allocating, observed, records, changes, quotas, keepDeletedMs, position }),
+    recommendations: new Recommendations({ ...renumbering, site, tokens, checks, changes }),
+    ...drifting,
+    ...realizing,
     verification,
     reports,
     jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),

@@ -42,6 +42,7 @@ const pathOf = (id: string) => id.replace(/^\w+ /, '').replaceAll(/\{\w+\}/g, 'n
 /** What belongs to no tenant, and is refused to one. Those with a body are not here: the test sends none, which is 400. */
 const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'DELETE /api/v1/drift/links/{network}',
+  'POST /api/v1/networks/{network}/decommission',
   'GET /api/v1/drift/vrfs',
   'GET /api/v1/drift/rules',
   'GET /api/v1/provider-types',

@@ -39,6 +39,8 @@ const at = (path: string, query: Readonly<Record<string, string>> = {}): ScopedR
 const one = (path: string) => () => [at(path)];
 
 /** A path for each network in each VRF. */
+const REALIZE = { realize: true, provider: 'lab', dry_run: false };
+
 const inNetworks =
   (suffix = '', body?: object, query: Readonly<Record<string, string>> = {}) =>
   ({ networks }: Targets): ScopedRequest[] =>
@@ -98,19 +100,23 @@ export const SCOPED_REQUESTS: Table = {
     { at: '/networks', body: { cidr: '10.9.0.0/24', name: 'nine' } },
     { at: '/networks', body: { cidr: '10.1.0.0/24', vrf: 'green' } },
     { at: '/networks', body: { cidr: '10.1.0.0/25' } },
+    { at: '/networks', body: { cidr: '10.8.0.0/24', ...REALIZE } },
   ],
   'GET /api/v1/networks/{network}': inNetworks(),
-  'PATCH /api/v1/networks/{network}': inNetworks('', { description: 'changed' }),
+  'PATCH /api/v1/networks/{network}': (targets) =>
+    [{ description: 'changed' }, REALIZE, { realize: false }].flatMap((body) => inNetworks('', body)(targets)),
   'DELETE /api/v1/networks/{network}': (targets) => [
     ...inNetworks()(targets),
     ...inNetworks('', undefined, { force: 'true' })(targets),
     ...inNetworks('', undefined, { purge: 'true' })(targets),
   ],
   'POST /api/v1/networks/{network}/restore': inNetworks('/restore'),
+  'POST /api/v1/networks/{network}/decommission': inNetworks('/decommission', { dry_run: false }),
   'GET /api/v1/networks/{network}/children': inNetworks('/children'),
   // Where something hidden is cannot be hidden from those who carve beside it: see the last but one test there.
   'POST /api/v1/networks/{network}/children': (targets) => [
     ...inNetworks('/children', { prefix_length: 24, strategy: 'sparse', name: 'carved' })(targets),
+    ...inNetworks('/children', { prefix_length: 24, ...REALIZE })(targets),
     ...inNetworks('/children', { prefix_length: 26, kind: 'container', strategy: 'sparse' })(targets),
   ],
   'GET /api/v1/networks/{network}/blocks': inNetworks('/blocks', undefined, { prefix_length: '21', status: 'free' }),
@@ -186,6 +192,7 @@ export const SCOPED_REQUESTS: Table = {
     lists('/drift/remedies', { network: networks }).flatMap((request) =>
       [true, false].map((dry_run) => ({ ...request, body: { remedy: 'correct', dry_run } })),
     ),
+  'POST /api/v1/drift/proposals': () => [{ at: '/drift/proposals', body: { action: 'create_subnet' } }],
   'GET /api/v1/drift/links': one('/drift/links'),
   'POST /api/v1/drift/links': ({ networks }) =>
     networks.map((network) => ({ at: '/drift/links', body: { observation: 'res-1', network } })),

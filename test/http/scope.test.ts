@@ -72,8 +72,8 @@ function useCasesOf(cases: UseCases): UseCases {
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
   const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
-  const { drifts, remedies, links, driftRules, proposals } = cases;
-  const drift = { drifts, remedies, links, driftRules, proposals };
+  const { drifts, remedies, links, driftRules, proposals, realizations, driftProposals } = cases;
+  const drift = { drifts, remedies, links, driftRules, proposals, realizations, driftProposals };
   return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 

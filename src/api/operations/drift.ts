@@ -1,6 +1,8 @@
 import {
   Drift,
   DriftList,
+  DriftProposalReport,
+  DriftProposalRequest,
   DriftRule,
   DriftRuleList,
   DriftSummary,
@@ -61,6 +63,15 @@ export const DRIFT_OPERATIONS = {
       parameters: [...FILTERS, ACTOR],
       body: RemedyRequest,
       responses: { 200: RemedyReport },
+      errors: [409, ...WITH_BODY],
+    },
+  },
+  '/api/v1/drift/proposals': {
+    post: {
+      summary: 'Propose to change providers so that drift ends; a dry run unless dry_run is false',
+      parameters: [...FILTERS, ACTOR],
+      body: DriftProposalRequest,
+      responses: { 200: DriftProposalReport },
       errors: [409, ...WITH_BODY],
     },
   },

@@ -1,5 +1,6 @@
 import { SORT_FIELDS } from '../network-order.ts';
 import { ListedNetwork, Network, NetworkChange, NetworkList, NetworkRequest, NetworkStats } from '../networks.ts';
+import { DecommissionRequest } from '../realization.ts';
 import {
   ACTOR,
   CHANGE,
@@ -58,9 +59,9 @@ export const NETWORK_OPERATIONS = {
       summary: 'Add a network, or a container for networks',
       parameters: [ACTOR],
       body: NetworkRequest,
-      responses: { 201: Network },
+      responses: { 200: Network, 201: Network },
       hasETag: true,
-      errors: [400, 409, 413, 415, ...CHANGE],
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/networks/{network}': {
@@ -102,6 +103,18 @@ export const NETWORK_OPERATIONS = {
       responses: { 200: Network },
       hasETag: true,
       errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/networks/{network}/decommission': {
+    post: {
+      summary:
+        'Propose to delete the subnet of a realized network, and then the network; a dry run unless dry_run is false',
+      parameters: [NETWORK_PATH, VRF_QUERY, IF_MATCH, ACTOR],
+      body: DecommissionRequest,
+      isBodyOptional: true,
+      responses: { 200: Network },
+      hasETag: true,
+      errors: [400, 404, 409, 412, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/networks/{network}/stats': {

@@ -1,6 +1,6 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { PLAN_FORMATS } from '../plan-text.ts';
-import { SavedPlan, ListedPlan, Plan, PlanList, PlanRequest } from '../plans.ts';
+import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../plans.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
 
@@ -48,10 +48,12 @@ export const PLAN_OPERATIONS = {
   },
   '/api/v1/plans/{plan}/apply': {
     post: {
-      summary: 'Add the networks of a plan, all or none',
+      summary: 'Add the networks of a plan, all or none, and propose the subnets of those that are to be realized',
       parameters: [PLAN_PATH, ACTOR],
+      body: PlanApplication,
+      isBodyOptional: true,
       responses: { 200: SavedPlan },
-      errors: [400, 404, 409, ...CHANGE],
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/plans/{plan}/rebase': {

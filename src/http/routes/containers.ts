@@ -10,17 +10,18 @@ import { containerSpecOf } from '../container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
 import { idPartOf } from '../idempotency-key.ts';
 import { only, parseCursor, respondList, selectionOf } from '../pagination.ts';
+import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../templates.ts';
 import { Views } from '../view.ts';
-import { specOf } from './networks.ts';
+import { specOf } from '../network-body.ts';
 
 /** A /8 has more than a million blocks of /28. */
 const PAGE_SIZE = 1000;
 
 /** The handlers of what lies in containers. The containers themselves are among the networks: see {@link ./networks.ts}. */
 export function containerHandlers(
-  { containers, carving }: UseCases,
+  { containers, carving, realizations }: UseCases,
   templates: Templates,
 ): Handlers<typeof CONTAINER_OPERATIONS> {
   const view = new Views();
@@ -29,11 +30,27 @@ export function containerHandlers(
     'GET /api/v1/networks/{network}/children': async (ctx, { params, query }) => {
       const children = containers.children(scopeOf(ctx), params.network, query.vrf);
       const placed = only(children, ({ block }) => isPlaced(rangeOf(block.cidr), query));
-      await respondList(ctx, selectionOf(ctx, undefined), placed, view.entry);
+      await respondList(ctx, selectionOf(ctx, undefined), placed, (entry) =>
+        Object.assign(view.entry(entry), realizationFor(realizations, scopeOf(ctx), entry.block)),
+      );
     },
 
     'POST /api/v1/networks/{network}/children': async (ctx, { params, query, body }) => {
-      const request = { ...carveRequestOf(body, templates), key: idPartOf(ctx) };
+      const { realizing, rest } = takeRealizing(body);
+      const request = { ...carveRequestOf(rest, templates), key: idPartOf(ctx) };
+      if (realizing.realize && request.kind === 'network') {
+        const scope = scopeOf(ctx);
+        const decide = await carving.carving(scope, params.network, request, query.vrf);
+        const carved = await realizations.add(scope, realizing.terms, [realizing.request], decide);
+        const { blocks, isNew } = carved.result;
+        respondJson(
+          ctx,
+          isNew && !carved.isDryRun ? 201 : 200,
+          blocks.map(realizedViews(view, realizations, scope, carved)),
+        );
+        return;
+      }
+      refuseRealizing(realizing);
       const { blocks, isNew } = await carving.carve(scopeOf(ctx), params.network, request, query.vrf);
       respondJson(ctx, isNew ? 201 : 200, blocks.map(view.block));
     },

@@ -1,9 +1,11 @@
-import { REMEDY_LIMIT } from '../../api/drift-words.ts';
+import type { Context } from 'koa';
+import { PROPOSAL_LIMIT, REMEDY_LIMIT } from '../../api/drift-words.ts';
 import { timeField } from '../../api/fields.ts';
 import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
-import type { DriftUseCases } from '../../service/drift/use-cases.ts';
+import type { Drift } from '../../service/drift/drifts.ts';
+import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
-import { viewDrift, viewLink, viewMapping } from '../drift-view.ts';
+import { viewDrift, viewLink, viewMapping, viewProposed } from '../drift-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
@@ -17,16 +19,20 @@ export function driftHandlers({
   remedies,
   links,
   driftRules: rules,
-}: DriftUseCases): Handlers<typeof DRIFT_OPERATIONS> {
+  driftProposals,
+}: UseCases): Handlers<typeof DRIFT_OPERATIONS> {
+  const viewOne = (ctx: Context, drift: Drift) => viewDrift(drifts, driftProposals.prospects(scopeOf(ctx)), drift);
+
   return {
     'GET /api/v1/drift': async (ctx, { query: { limit, cursor, ...filter } }) => {
       const after = parseCursor(cursor, (text) => (/^\d .* drift-[0-9a-f]{16}$/.test(text) ? text : undefined));
       const slices = drifts.list(scopeOf(ctx), filter, after);
+      const prospects = driftProposals.prospects(scopeOf(ctx));
       await respondList(
         ctx,
         selectionOf(ctx, limit, PAGE),
         slices,
-        ({ drift }) => viewDrift(drifts, drift),
+        ({ drift }) => viewDrift(drifts, prospects, drift),
         ({ position }) => position,
       );
     },
@@ -36,12 +42,12 @@ export function driftHandlers({
     },
 
     'GET /api/v1/drift/items/{drift}': async (ctx, { params }) => {
-      respondJson(ctx, 200, viewDrift(drifts, await drifts.get(scopeOf(ctx), params.drift)));
+      respondJson(ctx, 200, viewOne(ctx, await drifts.get(scopeOf(ctx), params.drift)));
     },
 
     'POST /api/v1/drift/items/{drift}/ignore': async (ctx, { params, body }) => {
       const drift = await drifts.ignore(scopeOf(ctx), params.drift, body.reason, timeField('until', body.until));
-      respondJson(ctx, 200, viewDrift(drifts, drift));
+      respondJson(ctx, 200, viewOne(ctx, drift));
     },
 
     'DELETE /api/v1/drift/items/{drift}/ignore': async (ctx, { params }) => {
@@ -58,6 +64,12 @@ export function driftHandlers({
         ...{ dry_run, applied, unchanged, failed, remaining, further_addresses },
         results: results.map(({ subject = null, code = null, ...result }) => ({ ...result, subject, code })),
       });
+    },
+
+    'POST /api/v1/drift/proposals': async (ctx, { query: filter, body: { dry_run = true, ...body } }) => {
+      const request = { ...body, filter, isDryRun: dry_run, limit: PROPOSAL_LIMIT };
+      const { results, ...counts } = await driftProposals.propose(scopeOf(ctx), request);
+      respondJson(ctx, 200, { dry_run, ...counts, results: results.map((each) => viewProposed(each, dry_run)) });
     },
 
     'GET /api/v1/drift/links': async (ctx) => {

@@ -18,7 +18,7 @@ import { SameMacs } from '../same-macs.ts';
 import { scopeOf } from '../access.ts';
 import { warnOfUse } from '../use-warning.ts';
 import { accountSpecOf } from './accounts.ts';
-import { newNetworkOf } from './networks.ts';
+import { newNetworkOf } from '../network-body.ts';
 
 const checkNetwork = rowChecker(NetworkRow, Network);
 const checkAllocation = rowChecker(AllocationRow, NetworkAllocation);

@@ -1,22 +1,19 @@
 import type { Context } from 'koa';
 import type { NETWORK_OPERATIONS } from '../../api/operations/networks.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { NetworkRequest } from '../../api/networks.ts';
-import type { Address } from '../../net/address.ts';
 import { formatRange } from '../../net/range.ts';
-import { PoolError } from '../../errors.ts';
 import type { Block, TreeEntry } from '../../service/containers.ts';
 import { matcherOf } from '../../service/network-filter.ts';
 import { sortTree } from '../../service/tree-order.ts';
 import { isLimited, type Scope } from '../../service/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
+import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
+import type { Realized } from '../../service/realization/realizations.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import type { PoolRequests } from '../../api/pools.ts';
-import { addressField, cidrField, invalid, rangeField, rangesField } from '../../api/fields.ts';
+import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
-import { takeMetadata } from '../metadata.ts';
-import { type NetworkNames, withOwnNames } from '../own-names.ts';
+import { newNetworkOf, specOf } from '../network-body.ts';
 import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/tree-position.ts';
 import { scopeOf } from '../access.ts';
@@ -31,11 +28,17 @@ const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, deleted, listing }: UseCases,
+  { networks, containers, deleted, listing, realizations }: UseCases,
   templates: Templates,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
-  const shown = (ctx: Context, block: Block) => Object.assign(view.block(block), creatorFor(scopeOf(ctx), block));
+  const realization = (ctx: Context, block: Block) => realizationFor(realizations, scopeOf(ctx), block);
+  const shown = (ctx: Context, block: Block) =>
+    Object.assign(view.block(block), creatorFor(scopeOf(ctx), block), realization(ctx, block));
+  const respondRealized = (ctx: Context, status: number, realized: Realized) => {
+    const body = realizedViews(view, realizations, scopeOf(ctx), realized)(realized.result);
+    respondTagged(ctx, realized.isDryRun ? 200 : status, body);
+  };
 
   return {
     'GET /api/v1/networks': async (ctx, { query }) => {
@@ -67,7 +70,8 @@ export function networkHandlers(
       const isExpanded = outsideOf(collapsed?.split(',') ?? []);
       const entries = (after?: string) =>
         only(containers.tree(scope, { vrf, after }), (entry) => isExpanded(entry) && isWanted(entry.block));
-      const toEntry = count ? (entry: TreeEntry) => ({ ...view.entry(entry), ...statsIn(entry.block) }) : view.entry;
+      const toEntry = (entry: TreeEntry) =>
+        Object.assign(view.entry(entry), statsIn(entry.block), realization(ctx, entry.block));
       const selection = selectionOf(ctx, limit);
       if (sort === undefined) {
         const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
@@ -81,13 +85,23 @@ export function networkHandlers(
     },
 
     'POST /api/v1/networks': async (ctx, { body }) => {
-      const spec = newNetworkOf(templates.complete(body));
+      const { realizing, rest } = takeRealizing(body);
+      const spec = newNetworkOf(templates.complete(rest));
       if (spec.kind === 'container') {
+        refuseRealizing(realizing);
         const container = await containers.add(scopeOf(ctx), containerSpecOf(spec));
         ctx.set('Location', `/api/v1/networks/${container.id}`);
         respondTagged(ctx, 201, shown(ctx, container));
         return;
       }
+      if (realizing.realize) {
+        const { terms, request } = realizing;
+        const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec));
+        if (!added.isDryRun) ctx.set('Location', `/api/v1/networks/${added.result.id}`);
+        respondRealized(ctx, 201, added);
+        return;
+      }
+      refuseRealizing(realizing);
       const network = await networks.add(scopeOf(ctx), spec);
       ctx.set('Location', `/api/v1/networks/${network.id}`);
       warnOfUse(ctx, [network.cidr]);
@@ -99,9 +113,11 @@ export function networkHandlers(
     },
 
     'PATCH /api/v1/networks/{network}': async (ctx, { params, query, body }) => {
-      const { cidr, ...rest } = body;
+      const { realizing, rest: settings } = takeRealizing(body);
+      const { cidr, ...rest } = settings;
       const { kind } = await containers.resolve(scopeOf(ctx), params.network, query.vrf);
       if (kind === 'container') {
+        refuseRealizing(realizing);
         const spec = containerSpecOf({
           ...specOf(rest),
           cidr: cidr === undefined ? undefined : cidrField('cidr', cidr),
@@ -113,6 +129,15 @@ export function networkHandlers(
       }
       const change = { ...(cidr === undefined ? {} : { cidr: cidrField('cidr', cidr) }), ...specOf(rest) };
       const precondition = ifMatch(ctx, view.network);
+      if (realizing.realize !== undefined) {
+        const { realize, request, terms } = realizing;
+        const choice = { network: params.network, vrf: query.vrf, precondition };
+        const changed = realize
+          ? realizations.realize(scopeOf(ctx), choice, change, request, terms)
+          : realizations.letGo(scopeOf(ctx), choice, change, terms);
+        respondRealized(ctx, 200, await changed);
+        return;
+      }
       const network = await networks.update(scopeOf(ctx), params.network, change, query.vrf, precondition);
       if (cidr !== undefined) warnOfUse(ctx, [network.cidr]);
       respondTagged(ctx, 200, shown(ctx, network));
@@ -134,7 +159,15 @@ export function networkHandlers(
     },
 
     'POST /api/v1/networks/{network}/restore': async (ctx, { params, query }) => {
-      respondTagged(ctx, 200, view.block(await deleted.restore(scopeOf(ctx), params.network, query.vrf)));
+      await realizations.keep(scopeOf(ctx), { network: params.network, vrf: query.vrf });
+      const block = await deleted.restore(scopeOf(ctx), params.network, query.vrf);
+      respondTagged(ctx, 200, { ...view.block(block), ...realization(ctx, block) });
+    },
+
+    'POST /api/v1/networks/{network}/decommission': async (ctx, { params, query, body = {} }) => {
+      const choice = { network: params.network, vrf: query.vrf, precondition: ifMatch(ctx, view.network) };
+      const { dry_run: isDryRun = true, ...cause } = body;
+      respondRealized(ctx, 200, await realizations.decommission(scopeOf(ctx), choice, { ...cause, isDryRun }));
     },
 
     'GET /api/v1/networks/{network}/stats': async (ctx, { params, query }) => {
@@ -154,50 +187,10 @@ export function networkHandlers(
   };
 }
 
-/** Converts the body that describes a new network. */
-export function newNetworkOf({ cidr, ...rest }: NetworkRequest) {
-  return { cidr: cidrField('cidr', cidr), ...specOf(rest) };
-}
-
 /** Who has added a network, which a caller that does not see everything learns of itself only: others are not its staff. */
 function creatorFor(scope: Scope, { created_by }: Block): { created_by: string } | undefined {
   const isShown = created_by !== undefined && (!isLimited(scope) || scope.actor === created_by);
   return isShown ? { created_by } : undefined;
-}
-
-/** @throws PoolError `invalid_request` */
-export function gatewayOf(text: string): Address | 'first' | 'last' | null {
-  if (text === 'none') return null;
-  return text === 'first' || text === 'last' ? text : addressField('gateway', text);
-}
-
-function poolSpecOf({ range, share, ...rest }: PoolRequests[number], index: number) {
-  return {
-    ...rest,
-    range: typeof range === 'string' ? rangeField(`pools[${index}].range`, range) : undefined,
-    share: share ?? undefined,
-  };
-}
-
-/** Parses the addresses and ranges in the settings of a network, which may have the names of other products. */
-export function specOf(settings: NetworkNames) {
-  const { vrf, gateway, ranges, excluded, pools, tags, name, description, ...more } = withOwnNames(settings);
-  const { meta, rest } = takeMetadata(more);
-  if (gateway === '')
-    throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
-  return {
-    ...rest,
-    meta,
-    vrf: vrf ?? undefined,
-    // Responses have "" for none.
-    name: name === '' ? null : name,
-    description: description === '' ? null : description,
-    tags: tags === null ? ([] as const) : tags,
-    gateway: gateway === undefined || gateway === null ? gateway : gatewayOf(gateway),
-    ranges: ranges === undefined ? undefined : rangesField('ranges', ranges ?? []),
-    excluded: excluded === undefined ? undefined : rangesField('excluded', excluded ?? []),
-    pools: pools === undefined ? undefined : (pools ?? []).map(poolSpecOf),
-  };
 }
 
 /** Tests entries, in the order of the tree, for whether they lie in none of these containers. */

@@ -8,6 +8,7 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { planSpecOf } from '../plan-body.ts';
+import { viewProposing } from '../realization.ts';
 import { respondEmpty, respondJson, respondText } from '../respond.ts';
 import type { Templates } from '../templates.ts';
 
@@ -34,8 +35,15 @@ export function planHandlers({ plans }: UseCases, templates: Templates): Handler
       respondEmpty(ctx);
     },
 
-    'POST /api/v1/plans/{plan}/apply': async (ctx, { params }) => {
-      respondJson(ctx, 200, viewSaved(await plans.apply(scopeOf(ctx), params.plan)));
+    'POST /api/v1/plans/{plan}/apply': async (ctx, { params, body = {} }) => {
+      const { realize, provider, provider_network: parent, zone, dry_run, reason, account, region } = body;
+      const terms = { isDryRun: dry_run, ...(reason && { reason }) };
+      const application = { realize, request: { provider, parent, zone }, terms, meta: { account, region } };
+      const { result, proposing, isDryRun } = await plans.apply(scopeOf(ctx), params.plan, application);
+      const proposed = new Map(proposing.map((each) => [each.realization.block, viewProposing(each, isDryRun)]));
+      const plan = viewSaved(result);
+      const blocks = plan.blocks.map((block) => ({ ...block, realization: proposed.get(block.id) }));
+      respondJson(ctx, 200, { ...plan, blocks, ...(isDryRun && { dry_run: true }) });
     },
 
     'POST /api/v1/plans/{plan}/rebase': async (ctx, { params }) => {

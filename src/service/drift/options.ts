@@ -2,6 +2,7 @@ import type { DriftRecords } from '../../drift/records/records.ts';
 import type { ObservedState } from '../../drift/resource.ts';
 import type { Pool } from '../../pool/pool.ts';
 import type { Quotas } from '../quotas.ts';
+import type { RealizationGuard } from '../realization/guard.ts';
 import type { SerialChanges } from '../serial-changes.ts';
 import type { Transactions } from '../transactions.ts';
 import type { Visibility } from '../visibility.ts';
@@ -19,6 +20,7 @@ export interface DriftOptions {
   readonly changes: SerialChanges;
   readonly visibility: Visibility;
   readonly quotas: Quotas;
+  readonly guard: RealizationGuard;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */

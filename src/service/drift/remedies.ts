@@ -110,11 +110,12 @@ export class Remedies {
 
   /** @param onDecided gets the events, which are not committed */
   #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyResult {
-    const { transactions, visibility, quotas } = this.#options;
+    const { transactions, visibility, quotas, guard } = this.#options;
     try {
       const origin = { at: transactions.now(), actor: scope.actor, request_id: scope.requestId };
       const { events, result } = this.#decide(scope, remedy, drift, origin);
       quotas.charge(scope, visibility.requireAccounts(scope, events));
+      guard.check(scope, events);
       onDecided?.(events);
       return result;
     } catch (error) {

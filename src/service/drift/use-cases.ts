@@ -22,11 +22,12 @@ export interface DriftUpkeep {
 /** Wires them to one diff. */
 export function driftUseCases(
   parts: Omit<DriftOptions & DriftReportsOptions, 'desired' | 'reports'>,
-): DriftUseCases & DriftUpkeep {
+): DriftUseCases & DriftUpkeep & { readonly options: DriftOptions } {
   const desired = new DesiredPool(parts.pool);
   const options = { ...parts, desired, reports: new DriftReports({ ...parts, desired }) };
   const drifts = new Drifts(options);
   return {
+    options,
     drifts,
     remedies: new Remedies(options, drifts),
     links: new Links(options),

@@ -1,0 +1,93 @@
+import { invalid } from '../api/fields.ts';
+import type { Network as NetworkBody } from '../api/networks.ts';
+import type {
+  Confirmation,
+  Realization as RealizationBody,
+  RealizationRequest as Requested,
+} from '../api/realization.ts';
+import type { Block } from '../service/containers.ts';
+import {
+  type Proposing,
+  type Realization,
+  type RealizationRequest,
+  type Realizations,
+  type Realized,
+  stateOfRealization,
+  type Terms,
+} from '../service/realization/realizations.ts';
+import type { Scope } from '../service/scope.ts';
+import type { Views } from './view.ts';
+
+const ONLY_WITH = 'it works only with "realize":true';
+
+/** What a body says about a subnet. */
+export interface Realizing {
+  /** Undefined: nothing. */
+  readonly realize: boolean | undefined;
+  readonly request: RealizationRequest;
+  readonly terms: Terms;
+}
+
+/** Separates that from the rest of a body. @throws PoolError `invalid_request` for a member that would have no effect */
+export function takeRealizing<Body extends Requested>(body: Body) {
+  const { realize, provider, provider_network, zone, range_of, dry_run, reason, ...rest } = body;
+  const placement = { provider, provider_network, zone, range_of };
+  const needless = { ...(!realize && placement), ...(realize === undefined && { dry_run: dry_run || undefined }) };
+  const [stray] = Object.entries(needless).find(([, value]) => value !== undefined) ?? [];
+  if (stray !== undefined) throw invalid(stray, ONLY_WITH);
+  if (range_of !== undefined && (provider_network ?? zone) !== undefined)
+    throw invalid('range_of', 'a range is where its subnet is, so leave out provider_network and zone');
+  const request = { provider, parent: provider_network, zone, rangeOf: range_of };
+  const realizing: Realizing = { realize, request, terms: { isDryRun: dry_run, ...(reason && { reason }) } };
+  return { realizing, rest };
+}
+
+/** For what has no subnet. @throws PoolError `invalid_request` if it is a container that is to be realized, or a dry run */
+export function refuseRealizing({ realize, terms }: Realizing): void {
+  if (!realize && terms.isDryRun) throw invalid('dry_run', ONLY_WITH);
+  if (realize) throw invalid('realize', 'ippool creates no VPC, so only a network can be realized, and no container');
+}
+
+/** What a network shows of its realization to a scope; undefined: nothing. */
+export function realizationFor(realizations: Realizations, scope: Scope, block: Block) {
+  const found = realizations.find(scope, block);
+  return found && { realization: viewRealization(found) };
+}
+
+/** Makes the bodies of the networks of a request that has changed realizations, or would. */
+export function realizedViews(view: Views, realizations: Realizations, scope: Scope, realized: Realized<unknown>) {
+  const { networks, proposing, isDryRun } = realized;
+  const byBlock = new Map(proposing.map((each) => [each.realization.block, each]));
+  return (block: Block): NetworkBody => {
+    const own = byBlock.get(block.id);
+    return {
+      ...view.block((isDryRun || own ? networks.get(block.id) : undefined) ?? block),
+      ...(own ? { realization: viewProposing(own, isDryRun) } : realizationFor(realizations, scope, block)),
+      ...(isDryRun && { dry_run: true }),
+    };
+  };
+}
+
+/** With the confirmation of its proposal. */
+export function viewProposing({ realization, proposal }: Proposing, isDryRun: boolean): RealizationBody {
+  return {
+    ...viewRealization(realization),
+    ...(isDryRun && { proposal: null }),
+    confirmation: confirmationOf(proposal),
+  };
+}
+
+export function confirmationOf({ made: { description, calls, required } }: Proposing['proposal']): Confirmation {
+  return { description, calls: [...calls], required };
+}
+
+function viewRealization(realization: Realization): RealizationBody {
+  const { provider, account, region, outcome } = realization;
+  const { parent = null, zone = null, range_of = null, subnet = null, proposed_in: proposal = null } = realization;
+  const ending = outcome?.status === 'done' ? undefined : outcome;
+  return {
+    state: stateOfRealization(realization),
+    ...{ provider, account, region, provider_network: parent, zone, range_of, subnet, proposal },
+    problem: ending ? [ending.status.replace('_', ' '), ending.reason].filter(Boolean).join(': ') : null,
+  };
+}
