@@ -66,6 +66,7 @@ export const RULES = {
   'GET /api/v1/networks/{network}/usage': READ,
   'GET /api/v1/networks/{network}/forecast': READ,
   'GET /api/v1/usage': READ,
+  'GET /api/v1/networks/{network}/summary': READ,
   'GET /api/v1/summary': READ,
   'GET /api/v1/summary/forecast': READ,
   'GET /api/v1/check': READ,

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { ClusterStatus } from './cluster.ts';
 import { NetworkStats } from './networks.ts';
 import { HealthReport } from './schema.ts';
 
@@ -18,6 +19,7 @@ const Groups = (description: string) =>
 export const Summary = Type.Object({
   ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
   cluster_mode: Type.Boolean(),
+  cluster: Type.Optional(ClusterStatus),
   networks: Type.Integer(),
   addresses: Type.Array(
     Type.Object({

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { NetworkForecast } from './forecast.ts';
 
 // The use of networks over time.
 
@@ -20,7 +21,12 @@ const use = {
   steps: Type.Array(StepOfUse, { description: 'oldest first, as far as the history goes back' }),
 } as const;
 
-export const NetworkUse = Type.Object({ network_id: Type.String(), cidr: Type.String(), ...use });
+export const NetworkUse = Type.Object({
+  network_id: Type.String(),
+  cidr: Type.String(),
+  ...use,
+  forecast: Type.Optional(NetworkForecast),
+});
 export type NetworkUse = Static<typeof NetworkUse>;
 
 export const UseOfGroup = Type.Object({

@@ -55,6 +55,7 @@ export type { NetworkForecast } from '../api/forecast.ts';
 export type { NetworkUse } from '../api/usage.ts';
 export type * from '../api/history.ts';
 export type { NetworkMap } from '../api/map.ts';
+export type { NetworkSummary } from '../api/network-summary.ts';
 export type * from '../api/networks.ts';
 export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/reshaping.ts';
 export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/plans.ts';
@@ -145,7 +146,7 @@ export class Client {
   }
 
   /** How all networks are used, which are the fullest, and what needs attention. @param query selects networks */
-  summary(query: SummaryQuery = {}): Promise<Summary> {
+  summary(query: SummaryQuery & { readonly include?: 'cluster' } = {}): Promise<Summary> {
     return this.#transport.json('GET', '/api/v1/summary', { query: { ...query } });
   }
 

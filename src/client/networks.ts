@@ -1,6 +1,7 @@
 import type { CarveRequest, ContainerBlock } from '../api/carving.ts';
 import type { NetworkForecast } from '../api/forecast.ts';
 import type { NetworkMap } from '../api/map.ts';
+import type { NetworkSummary } from '../api/network-summary.ts';
 import type { ListedNetwork, Network, NetworkChange, NetworkRequest, NetworkStats } from '../api/networks.ts';
 import type { DecommissionRequest } from '../api/realization.ts';
 import type { AddressReport } from '../api/search.ts';
@@ -26,6 +27,9 @@ interface BlockFilter extends InVrf {
   readonly prefix_length?: number | undefined;
   readonly status?: ContainerBlock['status'] | undefined;
 }
+
+/** Which part of a network, in how many cells, and what their letters stand for. */
+type MapView = InVrf & Partial<Readonly<Record<'prefix' | 'by', string>>> & { readonly cells?: number };
 
 /** Networks, their reservations, and their statistics. The parameter `network` is an id, a name, or a CIDR. */
 export class NetworksClient {
@@ -154,17 +158,19 @@ export class NetworksClient {
   }
 
   /** A network, or a part of it, as cells. @param view.by what the letters stand for, such as `age` or `label:team` */
-  map(
-    network: string,
-    view: InVrf & Partial<Readonly<Record<'prefix' | 'by', string>>> & { readonly cells?: number } = {},
-  ): Promise<NetworkMap> {
+  map(network: string, view: MapView = {}): Promise<NetworkMap> {
     return this.#transport.json('GET', `${pathOf(network)}/map`, { query: { ...view } });
+  }
+
+  /** A network with its counts, its map, and its reservations. @param view as for {@link map} */
+  summary(network: string, view: MapView = {}): Promise<NetworkSummary> {
+    return this.#transport.json('GET', `${pathOf(network)}/summary`, { query: { ...view } });
   }
 
   /** How many addresses were allocated over time. @param period.from RFC 3339; default: 30 days before `to` @param period.to default: now */
   usage(
     network: string,
-    period: InVrf & Partial<Readonly<Record<'from' | 'to' | 'step', string>>> = {},
+    period: InVrf & Partial<Readonly<Record<'from' | 'to' | 'step', string>>> & { readonly include?: 'forecast' } = {},
   ): Promise<NetworkUse> {
     return this.#transport.json('GET', `${pathOf(network)}/usage`, { query: { ...period } });
   }

@@ -109,6 +109,7 @@ export function createApp(options: AppOptions): Koa {
 /** The handlers of {@link NODE_ENDPOINTS}. */
 function nodeHandlers({
   useCases,
+  cluster,
   deliveries,
   health,
   ignoredNames,
@@ -133,7 +134,7 @@ function nodeHandlers({
     ...reservationHandlers(useCases),
     ...allocationHandlers(useCases, log, callerIds),
     ...historyHandlers(useCases, callerIds),
-    ...summaryHandlers(useCases, health),
+    ...summaryHandlers(useCases, health, cluster),
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),
     ...driftHandlers(useCases),

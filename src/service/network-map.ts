@@ -10,6 +10,8 @@ const SHOWN_WHOLE = 2n ** 24n;
 const SAMPLES = 4n;
 /** Values that have a letter of their own, from A on. */
 const LETTERS = 8;
+/** Allocations in which the keys of labels are looked for. */
+const LABELLED = 100;
 const A = 'A'.charCodeAt(0);
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -58,15 +60,31 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   const size = 1n << BigInt(total - cellLength);
   const start = prefix.base - network.origin;
   const valueOf = by === 'use' ? undefined : reader(by, now);
-  const found = Array.from({ length: 2 ** (cellLength - prefix.prefixLength) }, (_, index) => {
-    const first = start + BigInt(index) * size;
-    const cell = { first, last: first + size - 1n };
+  const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
+  const end = start + sizeOf(prefix);
+  // From one address that is not free to the next: most cells of a large network are free, and need no look.
+  for (let at = network.free.gap(start, end); at < end;) {
+    const index = (at - start) / size;
+    const cell = { first: start + index * size, last: start + (index + 1n) * size - 1n };
     const mark = markOf(network, cell);
-    return valueOf && mark >= '1' && mark <= '9' ? { value: commonest(network, cell, valueOf) } : mark;
-  });
+    found[Number(index)] = valueOf && mark >= '1' && mark <= '9' ? { value: commonest(network, cell, valueOf) } : mark;
+    at = network.free.gap(cell.last + 1n, end);
+  }
   const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
   const marks = found.map((each) => (typeof each === 'string' ? each : letterOf(values, each.value)));
   return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };
+}
+
+/** The keys of the labels that the first allocations of a network have, sorted: by these, its map can be drawn. */
+export function labelKeysOf(network: Network): string[] {
+  const keys = new Set<string>();
+  const { last } = network.assignable.space;
+  let allocation = network.within(network.assignable.space);
+  for (let count = 0; allocation && count < LABELLED; count++) {
+    for (const key of Object.keys(allocation.attributes.meta?.labels ?? {})) keys.add(key);
+    allocation = allocation.last < last ? network.within({ first: allocation.last + 1n, last }) : undefined;
+  }
+  return [...keys].sort();
 }
 
 type Found = string | { readonly value: string | undefined };
@@ -75,18 +93,18 @@ type ValueOf = (allocation: Allocation) => string | undefined;
 /** The state of a cell: free, reserved, cooling, or how much of it is in use, from 1 to 9. */
 function markOf(network: Network, { first, last }: Span): string {
   const free = network.free.share(first, last);
-  if (free === 1) return '.';
+  const isUsed = network.within({ first, last }) !== undefined;
+  if (isUsed && free === 0) return '9';
   let assignable = 0;
   for (const span of clipSpans(network.assignable.spans, first, last))
     assignable += Number(span.last - span.first + 1n);
-  if (!network.within({ first, last })) {
+  if (!isUsed) {
     for (const { offset } of network.cooldown.from(first)) {
       if (offset <= last) return 'c';
       break;
     }
     return assignable > 0 ? '.' : 'x';
   }
-  if (free === 0) return '9';
   return String(1 + Math.floor(8 * Math.max(0, 1 - (free * Number(last - first + 1n)) / assignable)));
 }
 

@@ -173,13 +173,14 @@ export const SCOPED_REQUESTS: Table = {
   ],
   'GET /api/v1/networks/{network}/usage': (targets) => [
     ...inNetworks('/usage')(targets),
-    ...inNetworks('/usage', undefined, { step: 'week' })(targets),
+    ...inNetworks('/usage', undefined, { step: 'week', include: 'forecast' })(targets),
   ],
   'GET /api/v1/networks/{network}/forecast': inNetworks('/forecast'),
+  'GET /api/v1/networks/{network}/summary': inNetworks('/summary'),
   'GET /api/v1/summary/forecast': () => [at('/summary/forecast', {}), at('/summary/forecast', { vrf: 'blue' })],
   'GET /api/v1/summary': () =>
-    [{}, { vrf: 'default' }, { vrf: 'blue' }, { tenant: 'acme' }, { account: 'aws:1' }, { label: 'team' }].map(
-      (query) => at('/summary', query),
+    [...VRFS, { tenant: 'acme' }, { account: 'aws:1' }, { label: 'team' }, { include: 'cluster' }].map((query) =>
+      at('/summary', query),
     ),
   'GET /api/v1/drift': ({ networks }) => lists('/drift', { network: networks }),
   'GET /api/v1/drift/summary': ({ networks }) => lists('/drift/summary', { network: networks }),

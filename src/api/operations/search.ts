@@ -4,6 +4,15 @@ import { NETWORK_PATH } from './networks.ts';
 import { NAMES_QUERY, type Operations, VRF_QUERY } from './operation.ts';
 import { CIDR, integer, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
+/** Which network, and how its map is drawn. */
+export const MAP_PARAMETERS = [
+  NETWORK_PATH,
+  query('prefix', 'only this part; default: the network, or the part of a large one that is in use', CIDR),
+  query('cells', 'how many at most (default 4096)', integer(1, MOST_CELLS)),
+  query('by', 'what the letters stand for: age, role, purpose, environment, or label:KEY; default: use', SUBJECT),
+  VRF_QUERY,
+] as const;
+
 /** Finding networks, allocations, and addresses. */
 export const SEARCH_OPERATIONS = {
   '/api/v1/search': {
@@ -32,13 +41,7 @@ export const SEARCH_OPERATIONS = {
   '/api/v1/networks/{network}/map': {
     get: {
       summary: 'Draw a network as cells that say how much of each is in use',
-      parameters: [
-        NETWORK_PATH,
-        query('prefix', 'only this part; default: the network, or the part of a large one that is in use', CIDR),
-        query('cells', 'how many at most (default 4096)', integer(1, MOST_CELLS)),
-        query('by', 'what the letters stand for: age, role, purpose, environment, or label:KEY; default: use', SUBJECT),
-        VRF_QUERY,
-      ],
+      parameters: MAP_PARAMETERS,
       responses: { 200: NetworkMap },
       errors: [400, 404, 409, 503],
     },

@@ -1,6 +1,8 @@
+import { NetworkSummary } from '../network-summary.ts';
 import { Summary, SummaryForecast } from '../summary.ts';
 import type { Operations } from './operation.ts';
-import { NAME, query, VRF } from './parameter.ts';
+import { NAME, oneOf, query, VRF } from './parameter.ts';
+import { MAP_PARAMETERS } from './search.ts';
 
 const SELECTION = [
   query('vrf', 'only the networks of this VRF', VRF),
@@ -9,12 +11,12 @@ const SELECTION = [
   query('label', 'only the networks with this label: a key, or a key and a value such as team=web', NAME),
 ] as const;
 
-/** All networks at a glance. */
+/** All networks at a glance, and one of them. */
 export const SUMMARY_OPERATIONS = {
   '/api/v1/summary': {
     get: {
       summary: 'Show how all networks are used, which are the fullest, and what needs attention',
-      parameters: SELECTION,
+      parameters: [...SELECTION, query('include', 'also the status of the cluster', oneOf('cluster'))],
       responses: { 200: Summary },
       errors: [400, 503],
     },
@@ -25,6 +27,14 @@ export const SUMMARY_OPERATIONS = {
       parameters: SELECTION,
       responses: { 200: SummaryForecast },
       errors: [400, 503],
+    },
+  },
+  '/api/v1/networks/{network}/summary': {
+    get: {
+      summary: 'Get a network together with its counts, its map, and its reservations',
+      parameters: MAP_PARAMETERS,
+      responses: { 200: NetworkSummary },
+      errors: [400, 404, 409, 503],
     },
   },
 } as const satisfies Operations;

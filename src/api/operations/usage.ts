@@ -29,7 +29,7 @@ export const USAGE_OPERATIONS = {
   '/api/v1/networks/{network}/usage': {
     get: {
       summary: 'Show how many addresses of a network were allocated over time',
-      parameters: [NETWORK_PATH, ...PERIOD, VRF_QUERY],
+      parameters: [NETWORK_PATH, ...PERIOD, query('include', 'also its forecast', oneOf('forecast')), VRF_QUERY],
       responses: { 200: NetworkUse },
       errors: [400, 404, 409, 503],
     },

@@ -58,6 +58,7 @@ export const CLASS_OF: Readonly<Record<OperationId, LimitClass | undefined>> = {
   'GET /api/v1/networks/{network}/usage': 'read',
   'GET /api/v1/networks/{network}/forecast': 'read',
   'GET /api/v1/usage': 'read',
+  'GET /api/v1/networks/{network}/summary': 'read',
   'GET /api/v1/summary': 'read',
   'GET /api/v1/summary/forecast': 'read',
   'GET /api/v1/check': 'read',

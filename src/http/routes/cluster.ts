@@ -15,7 +15,7 @@ export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<ty
   const record = (scope: Scope) => log?.look(scope).catch(() => undefined);
   return {
     'GET /api/v1/cluster/status': async (ctx) => {
-      respondJson(ctx, 200, statusOf(await cluster.status(scopeOf(ctx))));
+      respondJson(ctx, 200, viewCluster(await cluster.status(scopeOf(ctx))));
     },
 
     'POST /api/v1/cluster/nodes': async (ctx, { body }) => {
@@ -35,7 +35,8 @@ export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<ty
   };
 }
 
-function statusOf({ cluster, node, own, leader, members, nodes = [] }: ClusterState): ClusterStatus {
+/** The state of a cluster as the API has it. */
+export function viewCluster({ cluster, node, own, leader, members, nodes = [] }: ClusterState): ClusterStatus {
   const known = members.flatMap(({ state }) => state ?? []);
   const commit = leader?.state?.index ?? Math.max(0, ...known.map(({ index }) => index));
   const roleOf = (member: ClusterState['members'][number]) =>

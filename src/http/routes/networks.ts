@@ -188,7 +188,7 @@ export function networkHandlers(
 }
 
 /** Who has added a network, which a caller that does not see everything learns of itself only: others are not its staff. */
-function creatorFor(scope: Scope, { created_by }: Block): { created_by: string } | undefined {
+export function creatorFor(scope: Scope, { created_by }: Block): { created_by: string } | undefined {
   const isShown = created_by !== undefined && (!isLimited(scope) || scope.actor === created_by);
   return isShown ? { created_by } : undefined;
 }

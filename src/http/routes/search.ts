@@ -1,7 +1,6 @@
-import { MOST_CELLS, type NetworkMap } from '../../api/map.ts';
+import { MOST_CELLS } from '../../api/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
-import { formatCidr } from '../../net/cidr.ts';
 import type { Scope } from '../../service/scope.ts';
 import type { AddressReport } from '../../service/finding.ts';
 import type { UseCases } from '../../service/use-cases.ts';
@@ -9,6 +8,7 @@ import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';
 import { viewHistory } from '../history-view.ts';
+import { viewMap } from '../map-view.ts';
 import { Views } from '../view.ts';
 
 const DEFAULT_LIMIT = 20;
@@ -42,10 +42,7 @@ export function searchHandlers({ finding, history }: UseCases): Handlers<typeof 
     },
 
     'GET /api/v1/networks/{network}/map': async (ctx, { params, query: { vrf, cells = MOST_CELLS, ...rest } }) => {
-      const map = await finding.map(scopeOf(ctx), params.network, { cells, ...rest }, vrf);
-      const { network, prefix, cellLength, marks, values } = map;
-      const of = { network_id: network.id, cidr: network.cidrText, prefix: formatCidr(prefix) };
-      respondJson(ctx, 200, { ...of, cell_prefix_length: cellLength, marks, values: [...values] } satisfies NetworkMap);
+      respondJson(ctx, 200, viewMap(await finding.map(scopeOf(ctx), params.network, { cells, ...rest }, vrf)));
     },
 
     'GET /api/v1/networks/{network}/addresses/{ip}': async (ctx, { params, query }) => {

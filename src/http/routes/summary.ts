@@ -1,22 +1,74 @@
+import { MOST_CELLS } from '../../api/map.ts';
+import { MOST_RESERVATIONS, type NetworkSummary } from '../../api/network-summary.ts';
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
 import type { Summary, SummaryForecast } from '../../api/summary.ts';
+import { PoolError } from '../../errors.ts';
+import type { Cluster } from '../../service/cluster.ts';
+import { labelKeysOf } from '../../service/network-map.ts';
+import type { Scope } from '../../service/scope.ts';
 import type { NetworkGroup } from '../../service/summaries.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import type { Health } from '../../service/health.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
+import { viewMap } from '../map-view.ts';
 import { respondJson } from '../respond.ts';
 import { viewStats } from '../stats-view.ts';
+import { Views } from '../view.ts';
+import { viewCluster } from './cluster.ts';
+import { creatorFor } from './networks.ts';
 
-/** The handlers of the summary. */
-export function summaryHandlers({ summaries, filling }: UseCases, health: Health): Handlers<typeof SUMMARY_OPERATIONS> {
+/** The handlers of the summaries. @param cluster undefined: this is a single node */
+export function summaryHandlers(
+  useCases: UseCases,
+  health: Health,
+  cluster: Cluster | undefined,
+): Handlers<typeof SUMMARY_OPERATIONS> {
+  const { summaries, filling, reservations, finding } = useCases;
+  const view = new Views();
+  // The summary says what is wrong with the store, so it must not fail together with the cluster.
+  const clusterFor = (scope: Scope) =>
+    cluster?.status(scope).then(
+      (state) => ({ cluster: viewCluster(state) }),
+      (error: unknown) => {
+        if (!(error instanceof PoolError)) throw error;
+        return undefined;
+      },
+    );
+
   return {
-    'GET /api/v1/summary': async (ctx, { query }) => {
-      const { fullest, containers, groups, ...counts } = await summaries.of(scopeOf(ctx), query);
+    'GET /api/v1/networks/{network}/summary': async (ctx, { params, query: { vrf, cells = MOST_CELLS, ...rest } }) => {
+      const scope = scopeOf(ctx);
+      const block = await useCases.containers.resolve(scope, params.network, vrf);
+      const network = Object.assign(view.block(block), creatorFor(scope, block));
+      if (block.kind === 'container') {
+        respondJson(ctx, 200, { network } satisfies NetworkSummary);
+        return;
+      }
+      const [stats, map, reserved] = await Promise.all([
+        useCases.networks.stats(scope, block.id),
+        finding.map(scope, block.id, { cells, ...rest }),
+        reservations.list(scope, block.id),
+      ]);
+      const addresses = {
+        stats: viewStats(stats),
+        map: viewMap(map),
+        label_keys: labelKeysOf(map.network),
+        reservations: reserved.slice(0, MOST_RESERVATIONS).map(view.reservation),
+        reservation_count: reserved.length,
+      };
+      respondJson(ctx, 200, { network, addresses } satisfies NetworkSummary);
+    },
+
+    'GET /api/v1/summary': async (ctx, { query: { include, ...selection } }) => {
+      const scope = scopeOf(ctx);
+      const included = include && (await clusterFor(scope));
+      const { fullest, containers, groups, ...counts } = await summaries.of(scope, selection);
       respondJson(ctx, 200, {
         ...health.summary,
         cluster_mode: health.isCluster,
+        ...included,
         ...counts,
         addresses: [...counts.addresses],
         levels: [...counts.levels],

@@ -11,9 +11,12 @@ import { respondJson } from '../respond.ts';
 /** The handlers of the use over time. */
 export function usageHandlers({ usage }: UseCases): Handlers<typeof USAGE_OPERATIONS> {
   return {
-    'GET /api/v1/networks/{network}/usage': async (ctx, { params, query: { vrf, ...period } }) => {
-      const { network, ...use } = await usage.ofNetwork(scopeOf(ctx), params.network, period, vrf);
-      respondJson(ctx, 200, { network_id: network.id, cidr: network.cidrText, ...use, steps: use.steps.map(viewOf) });
+    'GET /api/v1/networks/{network}/usage': async (ctx, { params, query: { vrf, include, ...period } }) => {
+      const scope = scopeOf(ctx);
+      const { network, ...use } = await usage.ofNetwork(scope, params.network, period, vrf);
+      const more = include && { forecast: viewForecast(await usage.forecast(scope, network.id)) };
+      const steps = use.steps.map(viewOf);
+      respondJson(ctx, 200, { network_id: network.id, cidr: network.cidrText, ...use, steps, ...more });
     },
 
     'GET /api/v1/networks/{network}/forecast': async (ctx, { params, query }) => {

@@ -1,0 +1,27 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { NetworkMap } from './map.ts';
+import { Network, NetworkStats } from './networks.ts';
+import { Reservation } from './reservations.ts';
+
+// One network at a glance.
+
+/** Of a summary, which is read again and again. */
+export const MOST_RESERVATIONS = 100;
+
+export const NetworkSummary = Type.Object({
+  network: Network,
+  addresses: Type.Optional(
+    Type.Object(
+      {
+        stats: NetworkStats,
+        map: NetworkMap,
+        label_keys: Type.Array(Type.String(), { description: 'of its first 100 allocations, for by=label:KEY' }),
+        reservations: Type.Array(Reservation, { description: `the first ${MOST_RESERVATIONS}` }),
+        reservation_count: Type.Integer(),
+      },
+      { description: 'a container has none' },
+    ),
+  ),
+});
+export type NetworkSummary = Static<typeof NetworkSummary>;
