@@ -43,8 +43,8 @@ describe('the page of a network', () => {
     const { page, problems } = await open(`#/networks/${id}`);
     const { map, says } = networkPage(page);
     await says('11.0.0.0/20');
-    await says('in use: vm-far');
     await map.hover({ position: { x: 3, y: 3 } });
+    await says('in use: vm-far');
     await page.mouse.wheel(0, -120);
     await page.getByRole('heading', { name: '11.0.0.0/12' }).waitFor();
     await map.focus();
@@ -64,6 +64,17 @@ describe('the page of a network', () => {
     assert.match(page.url(), /at=11\.0\.0\.0%2F24&by=change/);
     await assertAccessible(page);
     assert.deepEqual(problems, []);
+  });
+
+  it('lists the first 100 reservations, and all on request', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.12.1.0/24' });
+    const ranges = Array.from({ length: 101 }, (_, index) => `10.12.1.${index + 2}`);
+    await Promise.all(ranges.map((range) => client.networks.reserve(id, { range, reason: 'many' })));
+    const { page } = await open(`#/networks/${id}`);
+    await page.locator('.reservations li').nth(99).waitFor();
+    await page.getByRole('button', { name: 'Show all 101' }).click();
+    await page.locator('.reservations li').nth(100).waitFor();
   });
 
   it('shows the use over time, and what each change of the settings has changed', async () => {

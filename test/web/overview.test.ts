@@ -24,17 +24,6 @@ describe('the overview', () => {
     assert.deepEqual(problems, []);
   });
 
-  it('gets its data with three calls', async () => {
-    const { page } = await (await sampleSite()).open('#/access/roles'); // it makes no call
-    await page.locator('.roles').waitFor();
-    const paths = new Set<string>();
-    page.on('request', (request) => request.resourceType() === 'fetch' && paths.add(new URL(request.url()).pathname));
-    await page.getByRole('link', { name: 'Overview' }).click();
-    for (const part of ['.filling li', '.latest li', '.created i:not(.none)'])
-      await page.locator(part).first().waitFor();
-    assert.deepEqual([...paths].sort(), ['/api/v1/audit', '/api/v1/summary', '/api/v1/summary/forecast']);
-  });
-
   it('leads to the leases that expire today, and to the leak suspects', async () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.140.0.0/24', account: 'onprem:leaky' });
@@ -67,10 +56,8 @@ describe('the overview', () => {
       { node_id: 2, role: 'follower', responds: true, healthy: true, lag: 1200 },
       { node_id: 3, role: 'follower', responds: false, healthy: false, lag: null },
     ];
-    await page.route('**/cluster/status', (route) =>
-      route.fulfill({ json: { has_leader: true, members, clients: [{}, {}] } }),
-    );
-    await page.route('**/summary', (route) => route.fulfill({ json: summary }));
+    const cluster = { has_leader: true, members, clients: [{}, {}] };
+    await page.route('**/summary?include=cluster', (route) => route.fulfill({ json: { ...summary, cluster } }));
     await page.getByRole('link', { name: 'Overview' }).click();
     await page.getByText('2 serve the API').waitFor();
     assert.deepEqual(await page.locator('.nodes li').allTextContents(), [

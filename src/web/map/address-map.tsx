@@ -38,7 +38,8 @@ interface MapProps {
  */
 export function AddressMap({ map, choice, onMove, onRange, describe, actions }: MapProps) {
   const part = useMemo(() => new Part(map), [map]);
-  const [selection, select] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
+  const [start] = useState<Selection>({ from: part.addressOf(0), to: part.addressOf(0) });
+  const [selection, select] = useState(start);
   const [hovered, hover] = useState<number>();
   const frame = useRef<HTMLDivElement>(null);
   const width = Math.min(useWidth(frame), WIDEST);
@@ -118,7 +119,11 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
         <p id="selected" class="map-about" role="status">
           <span class="address">{text}</span>
           <br />
-          {describe(text, part.isExact && shown.first === shown.last)}
+          {hovered === undefined && selection === start ? (
+            <span class="hint">Point at a cell to see who has it</span>
+          ) : (
+            describe(text, part.isExact && shown.first === shown.last)
+          )}
         </p>
         <span class="map-actions">{actions(part.textOf(first, last), part.sizeOf(first, last))}</span>
       </div>

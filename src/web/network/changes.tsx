@@ -2,32 +2,27 @@ import { useState } from 'preact/hooks';
 import { auditText } from '../../api/audit-text.ts';
 import type { AuditEntry, Network } from '../../client/client.ts';
 import { take } from '../lists.ts';
-import { type Live, useLoaded } from '../live.ts';
+import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { differencesOf } from './differences.ts';
+import { LISTED, useChanges } from './use-changes.ts';
 
-/** In a list. */
-const MOST = 10;
-
-interface ChangesProps extends Pick<PageProps, 'client'> {
-  readonly live: Live;
+interface ChangesProps extends PageProps {
   readonly network: Network;
 }
 
 /** The latest changes of a network, and on request those of its settings. */
 export function Changes(props: ChangesProps) {
-  const { client, live, network } = props;
-  const { id: resource } = network;
+  const { id: resource } = props.network;
   const [hasSettings, setSettings] = useState(false);
-  const load = () => take(client.audit({ resource, limit: MOST }));
-  const { value = [], error } = useLoaded(live, load, [client, resource], ({ network_id }) => network_id === resource);
+  const { value = [], error } = useChanges(props, resource);
   return (
     <section>
       <h2>Changes</h2>
       <Problem error={error} />
-      <Entries entries={value} />
+      <Entries entries={value.slice(0, LISTED)} />
       <a href={linkTo('audit', undefined, { resource })}>All changes</a>
       <details onToggle={({ currentTarget }) => setSettings(currentTarget.open)}>
         <summary>Changes of the settings</summary>
@@ -39,7 +34,7 @@ export function Changes(props: ChangesProps) {
 
 /** Few among many allocations: to find them, the service may read its whole history. So nobody loads them who does not ask. */
 function SettingsChanges({ client, live, network: { id: resource } }: ChangesProps) {
-  const listed = (action: string) => take(client.audit({ resource, action, limit: MOST }));
+  const listed = (action: string) => take(client.audit({ resource, action, limit: LISTED }));
   const load = async () => (await Promise.all([listed('network_updated'), listed('network_added')])).flat();
   const { value = [], error } = useLoaded(
     live,

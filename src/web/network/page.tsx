@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import { Changes } from './changes.tsx';
-import { MapSection } from './map-section.tsx';
+import { MapSection, viewIn } from './map-section.tsx';
 import { RangeDialog, type RangeForm } from './range-forms.tsx';
 import { Pools, Reservations, Settings } from './settings.tsx';
 import { UseOverTime } from './use-over-time.tsx';
@@ -16,19 +16,21 @@ import { DeleteNetwork } from '../networks/forms.tsx';
 /** One network or container: the map of its addresses, how full it is, its settings, and what one can do with it. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {
   const { client, live, id } = props;
-  const load = async () => {
-    const network = await client.networks.get(id);
-    if (network.kind === 'container') return { network };
-    return { network, stats: await client.networks.stats(id) };
-  };
-  const { value, error } = useLoaded(live, load, [client, id], ({ network_id }) => network_id === id);
+  const view = viewIn(props.route.query);
+  const { value, error } = useLoaded(
+    live,
+    () => client.networks.summary(id, view),
+    [id, view.prefix, view.by],
+    ({ network_id }) => network_id === id,
+  );
   const [form, setForm] = useState<'edit' | 'delete'>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
   if (!value) return <Problem error={error} />;
-  const { network, stats } = value;
+  const { network, addresses } = value;
+  const stats = addresses?.stats;
   const { cidr, name, kind, vrf, gateway, description, status } = network;
   const close = () => setForm(undefined);
   const isActive = status === 'active';
@@ -63,16 +65,17 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           `, ${status === 'deprecated' ? 'draining' : status}: it gives no new ${stats ? 'addresses' : 'networks'}`}
         {description !== '' && `. ${description}`}
       </p>
-      {stats && (
+      {addresses && stats && (
         <div class="network">
           <div>
             <MapSection
               {...props}
+              {...addresses}
               network={network}
               onRange={setDragged}
               onOpen={(next, range) => setRanged({ form: next, range })}
             />
-            {props.can('GET /api/v1/audit') && <Changes client={client} live={live} network={network} />}
+            {props.can('GET /api/v1/audit') && <Changes {...props} network={network} />}
           </div>
           <div>
             <section>
@@ -84,7 +87,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               </p>
             </section>
             <UseOverTime client={client} network={network} />
-            <Reservations {...props} network={network} />
+            <Reservations {...props} {...addresses} network={network} />
             <Pools network={network} stats={stats} />
             <Settings network={network} />
           </div>

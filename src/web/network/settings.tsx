@@ -1,4 +1,4 @@
-import type { Network, NetworkStats } from '../../client/client.ts';
+import type { Network, NetworkStats, Reservation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount, Command, Problem } from '../parts.tsx';
@@ -76,13 +76,28 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
   );
 }
 
-/** The reservations of a network, each with a button that ends it. */
-export function Reservations({ client, live, can, network }: PageProps & { readonly network: Network }) {
-  const { value: reservations, error: failure } = useLoaded(
+interface ReservationsProps extends PageProps {
+  readonly network: Network;
+  /** The first ones. */
+  readonly reservations: readonly Reservation[];
+  readonly reservation_count: number;
+}
+
+/** The reservations of a network, each with a button that ends it. If there are very many, the rest is loaded on request. */
+export function Reservations({
+  client,
+  live,
+  can,
+  network,
+  reservations: first,
+  reservation_count,
+}: ReservationsProps) {
+  const [hasAll, setAll] = useState(false);
+  const { value: reservations = first, error: failure } = useLoaded(
     live,
-    () => client.networks.reservations(network.id),
-    [client, network.id],
-    ({ type, network_id }) => network_id === network.id && !type.startsWith('ip_'),
+    async () => (hasAll ? client.networks.reservations(network.id) : undefined),
+    [hasAll, network.id],
+    ({ type, network_id }) => hasAll && network_id === network.id && !type.startsWith('ip_'),
   );
   const [error, setError] = useState<unknown>();
   const end = (id: string) => {
@@ -94,7 +109,7 @@ export function Reservations({ client, live, can, network }: PageProps & { reado
       <h2>Reservations</h2>
       <Problem error={error ?? failure} />
       <ul class="reservations">
-        {reservations?.map(({ id, range, reason, vm_id }) => (
+        {reservations.map(({ id, range, reason, vm_id }) => (
           <li key={id}>
             <span>
               <span class="address">{range}</span>{' '}
@@ -111,7 +126,12 @@ export function Reservations({ client, live, can, network }: PageProps & { reado
           </li>
         ))}
       </ul>
-      {reservations?.length === 0 && (
+      {!hasAll && reservation_count > first.length && (
+        <button type="button" onClick={() => setAll(true)}>
+          Show all {amount(reservation_count)}
+        </button>
+      )}
+      {reservations.length === 0 && (
         <p class="empty">Nothing is reserved. Select addresses in the map to reserve them.</p>
       )}
     </section>

@@ -18,11 +18,10 @@ const PERIODS = [
 /** How many addresses were allocated, and how that continues. It changes slowly, and is loaded once. */
 export function UseOverTime({ client, network }: Pick<PageProps, 'client'> & { readonly network: Network }) {
   const [days, setDays] = useState<number>(30);
-  const load = () =>
-    Promise.all([
-      client.networks.usage(network.id, { from: new Date(new Date().getTime() - days * DAY_MS).toISOString() }),
-      client.networks.forecast(network.id),
-    ]);
+  const load = () => {
+    const from = new Date(new Date().getTime() - days * DAY_MS).toISOString();
+    return client.networks.usage(network.id, { from, include: 'forecast' });
+  };
   const { value, error } = useLoaded(undefined, load, [client, network.id, days]);
   const ahead = PERIODS.find(([back]) => back === days)?.[1] ?? 0;
   return (
@@ -39,7 +38,7 @@ export function UseOverTime({ client, network }: Pick<PageProps, 'client'> & { r
         </label>
       </div>
       <Problem error={error} />
-      {value && <Chart series={seriesOf(...value, ahead)} forecast={value[1]} />}
+      {value?.forecast && <Chart series={seriesOf(value, value.forecast, ahead)} forecast={value.forecast} />}
       <Command path={`/api/v1/networks/${network.id}/forecast`} />
     </section>
   );

@@ -14,17 +14,14 @@ import { linkTo, setQuery } from '../route.ts';
 export function OverviewPage({ client, live, route, can }: PageProps) {
   const selection = selectionIn(route.query);
   const key = JSON.stringify(selection);
-  const { value: summary, error } = useLoaded(live, () => client.summary(selection), [client, key]);
-  const { value: cluster } = useLoaded(
-    live,
-    async () => (summary?.cluster_mode === true ? client.cluster.status() : undefined),
-    [client, summary?.cluster_mode],
-  );
+  const load = () => client.summary({ ...selection, include: 'cluster' });
+  const { value: summary, error } = useLoaded(live, load, [client, key]);
   // It is about days, so no event concerns it.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
+  const { cluster } = summary;
   return (
     <div class="overview">
       <h1 class="hidden">Overview</h1>
