@@ -149,12 +149,13 @@ export function describeWriter(name: string, seed: () => WritableSite | Promise<
     if (gaps.ranges === undefined) {
       it('adds and removes ranges, and keeps the others', async () => {
         const { action, target } = await created();
-        const [a, b] = [site.cidr(++used), site.cidr(++used)];
-        await complete({ kind: 'add_range', ...target, cidr: a, name: 'pods' });
-        const both = await complete({ kind: 'add_range', ...target, cidr: b, name: 'services' });
-        assert.deepEqual(both?.cidrs, [action.cidr, a, b].sort());
+        const a = site.onlyRange ?? site.cidr(++used);
+        const others = site.onlyRange === undefined ? [site.cidr(++used)] : [];
+        for (const cidr of others) await complete({ kind: 'add_range', ...target, cidr, name: 'services' });
+        const all = await complete({ kind: 'add_range', ...target, cidr: a, name: 'pods' });
+        assert.deepEqual(all?.cidrs, [action.cidr, a, ...others].sort());
         const rest = await complete({ kind: 'remove_range', ...target, cidr: a });
-        assert.deepEqual([rest?.cidrs, rest?.tags?.[MARK_TAG]], [[action.cidr, b].sort(), action.mark]);
+        assert.deepEqual([rest?.cidrs, rest?.tags?.[MARK_TAG]], [[action.cidr, ...others].sort(), action.mark]);
       });
     }
 

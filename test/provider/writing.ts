@@ -19,6 +19,8 @@ export interface WritableSite extends TestContextOptions {
   readonly place: Pick<CreateSubnet, 'account' | 'region' | 'parent' | 'zone'>;
   /** The n-th of at least 200 free prefixes, from 1; for subnets and for ranges. */
   cidr(n: number): string;
+  /** Where a subnet can have just one range, such as the IPv6 block in AWS: a free one. */
+  readonly onlyRange?: string;
   /** Text that no error may contain, besides the contents of `secrets`. */
   readonly credentials?: readonly string[];
   /** Puts something into a subnet, such as an interface, until the function that it returns is called. Not called for a gap. */

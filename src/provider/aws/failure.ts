@@ -2,7 +2,11 @@ import { type Failure, failureOfStatus, ProviderError } from '../error.ts';
 
 /** What the SDK throws: an error of AWS with its code as the name, or one of Node. */
 interface SdkError extends NodeJS.ErrnoException {
-  readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: boolean };
+  readonly $metadata?: {
+    readonly httpStatusCode?: number;
+    readonly clockSkewCorrected?: boolean;
+    readonly requestId?: string;
+  };
 }
 
 // Codes: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html, and "Common Errors" of the other services.
@@ -11,18 +15,22 @@ const THROTTLED = /^(RequestLimitExceeded|RequestThrottled|Throttling|TooManyReq
 const GONE = /^(InvalidPaginationToken|InvalidNextToken|.*\.NotFound)$/;
 const FORBIDDEN = /^(UnauthorizedOperation|AccessDenied(Exception)?)$/;
 const REFUSED = /^(AuthFailure|InvalidClientTokenId|SignatureDoesNotMatch|ExpiredToken|RequestExpired|Unrecognized)/;
+/** Their messages say what is wrong with a change, and quote only its parameters. */
+const EXPLAINED = /^(InvalidSubnet\..*|InvalidParameterValue|DependencyViolation|\w+LimitExceeded|TagPolicyViolation)$/;
+const MAX_MESSAGE_LENGTH = 300;
 const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
 
 /**
- * Classifies what the SDK has thrown. The message of AWS is left out: that of a wrong signature quotes the session token.
+ * Classifies what the SDK has thrown. Most messages of AWS are left out: that of a wrong signature quotes the session token.
  *
  * @param action as a policy names it, such as `ec2:DescribeVpcs`
  * @param subject what it was called for, such as an account and a region
  */
 export function toProviderError(thrown: unknown, action: string, subject: string): ProviderError {
-  const { name, code = name, $metadata: { httpStatusCode: status, clockSkewCorrected } = {} } = thrown as SdkError;
+  const { name, message, code = name, $metadata = {} } = thrown as SdkError;
+  const { httpStatusCode: status, clockSkewCorrected, requestId } = $metadata;
   const failed = (failure: Failure, reason: string) =>
-    new ProviderError(failure, `${action} for ${subject} failed: ${reason}`);
+    new ProviderError(failure, `${action} for ${subject} failed: ${reason}`, undefined, requestId);
   if (status === undefined || code === 'ECONNRESET') {
     if (UNTRUSTED.test(code)) return failed('denied', `${code}; set AWS_CA_BUNDLE to the certificate of the authority`);
     return failed('transient', `no complete response (${code})`);
@@ -33,6 +41,8 @@ export function toProviderError(thrown: unknown, action: string, subject: string
   if (GONE.test(name)) return failed('gone', name);
   if (FORBIDDEN.test(name)) return failed('denied', `${name}; allow this action in the policy`);
   if (REFUSED.test(name)) return failed('denied', `${name}; check the credentials, and that the region is enabled`);
+  if (status === 400 && EXPLAINED.test(name))
+    return failed('denied', `${name}: ${message.slice(0, MAX_MESSAGE_LENGTH)}`);
   if (status < 300) return failed('transient', 'the response is incomplete');
   // A 404 is from something else than AWS, and says nothing about a resource.
   return failed(status === 404 ? 'denied' : failureOfStatus(status), `${name} (status ${status})`);

@@ -1,17 +1,20 @@
-import type { EC2, Vpc } from '@aws-sdk/client-ec2';
+import type { DescribeSubnetsRequest, EC2, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Listing } from '../provider.ts';
 import type { Step } from '../steps.ts';
+import type { Call } from '../writer.ts';
 import { addressesOfInterface, toElasticAddress, toNetwork, toPool, toSubnet } from './resources.ts';
 import { loadEc2 } from './sdk.ts';
-import type { Session } from './session.ts';
+import { type Session, sendOnce } from './session.ts';
 
 /** EC2 allows 5 to 1,000. The SDK parses a page in one go, while allocations wait. */
 const MaxResults = 200;
 
+type Query = Pick<DescribeSubnetsRequest, 'Filters' | 'NextToken'>;
+
 /**
- * One region of one account, for the time of one listing.
+ * One region of one account, for the time of one listing or one inspection.
  *
  * A shared VPC and its subnets are visible in every account that uses them. Only their owner reports them.
  */
@@ -62,9 +65,7 @@ export class Region {
 
   subnets(): Step<ObservedSubnet> {
     const read = async (NextToken?: string) => {
-      const page = await this.#call('DescribeSubnets', async (options) =>
-        complete('Subnets', await this.#ec2.describeSubnets({ MaxResults, NextToken }, options)),
-      );
+      const page = await this.#describeSubnets({ NextToken });
       return { resources: this.#owned(page.Subnets).flatMap((subnet) => toSubnet(subnet) ?? []), next: page.NextToken };
     };
     return { name: 'subnets', read };
@@ -78,11 +79,7 @@ export class Region {
   interfaces(isRead: (account: string) => boolean): Step<ObservedAddress> {
     let owners: ReadonlyMap<string | undefined, string> | undefined;
     const read = async (NextToken?: string) => {
-      // An account may hide the interfaces that services manage, but their addresses are in use all the same.
-      const request = { MaxResults, NextToken, IncludeManagedResources: true };
-      const page = await this.#call('DescribeNetworkInterfaces', async (options) =>
-        complete('NetworkInterfaces', await this.#ec2.describeNetworkInterfaces(request, options)),
-      );
+      const page = await this.#describeInterfaces({ NextToken });
       const ours = page.NetworkInterfaces.filter(({ OwnerId = '' }) => OwnerId === this.#account || !isRead(OwnerId));
       if (ours.length > 0) owners ??= await this.#ownersOfSharedVpcs();
       return {
@@ -102,6 +99,54 @@ export class Region {
       return { resources: Addresses.flatMap((address) => toElasticAddress(address) ?? []) };
     };
     return { name: 'elastic', read };
+  }
+
+  /** With a filter, a subnet that does not exist is no error. */
+  findSubnets(filter: 'subnet-id' | 'vpc-id', id: string): Promise<Subnet[]> {
+    const Filters = [{ Name: filter, Values: [id] }];
+    return allPages(async (NextToken) => {
+      const page = await this.#describeSubnets({ Filters, NextToken });
+      return [page.Subnets, page.NextToken];
+    });
+  }
+
+  /** All in a subnet: also those of services, and of the accounts with which it is shared. */
+  findInterfaces(subnet: string): Promise<NetworkInterface[]> {
+    const Filters = [{ Name: 'subnet-id', Values: [subnet] }];
+    return allPages(async (NextToken) => {
+      const page = await this.#describeInterfaces({ Filters, NextToken });
+      return [page.NetworkInterfaces, page.NextToken];
+    });
+  }
+
+  /** A request that changes this region. The client already has its credentials, so sending it takes no other request. */
+  change(
+    operation: string,
+    send: (ec2: EC2, options: { abortSignal: AbortSignal }) => Promise<{ $metadata: { requestId?: string } }>,
+  ): Call {
+    return {
+      operation,
+      send: async (_, signal) => {
+        const { $metadata } = await sendOnce(`ec2:${operation}`, this.#subject, signal, (options) =>
+          send(this.#ec2, options),
+        );
+        return { requestId: $metadata.requestId };
+      },
+    };
+  }
+
+  #describeSubnets(request: Query) {
+    return this.#call('DescribeSubnets', async (options) =>
+      complete('Subnets', await this.#ec2.describeSubnets({ ...request, MaxResults }, options)),
+    );
+  }
+
+  #describeInterfaces(query: Query) {
+    // An account may hide the interfaces that services manage, but their addresses are in use all the same.
+    const request = { ...query, MaxResults, IncludeManagedResources: true };
+    return this.#call('DescribeNetworkInterfaces', async (options) =>
+      complete('NetworkInterfaces', await this.#ec2.describeNetworkInterfaces(request, options)),
+    );
   }
 
   #describeVpcs(NextToken: string | undefined): Promise<{ Vpcs: Vpc[]; NextToken?: string | undefined }> {
@@ -141,8 +186,11 @@ export class Region {
   }
 
   #call<T>(operation: string, send: (options: { abortSignal: AbortSignal }) => Promise<T>): Promise<T> {
-    const { account, region, signal } = this.#listing;
-    return this.#session.call(`ec2:${operation}`, `${account} in ${region}`, signal, send);
+    return this.#session.call(`ec2:${operation}`, this.#subject, this.#listing.signal, send);
+  }
+
+  get #subject(): string {
+    return `${this.#listing.account} in ${this.#listing.region}`;
   }
 }
 

@@ -2,12 +2,12 @@
 import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Tag, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';
-import { enclosingNetwork, lastAddress } from '../../net/cidr.ts';
+import { type Cidr, enclosingNetwork, lastAddress } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
 
 /** A block stays in the description for a while after it has been removed, or has failed. */
-const isAssociated = (state: { State?: string | undefined } | undefined) =>
+export const isAssociated = (state: { State?: string | undefined } | undefined) =>
   !['disassociated', 'failing', 'failed'].includes(state?.State ?? '');
 
 export function toNetwork(vpc: Vpc): ObservedNetwork {
@@ -35,27 +35,25 @@ export function toPool(pool: IpamPool, cidrs: readonly IpamPoolCidr[]): Observed
 /**
  * AWS keeps the first four addresses and the last one of each block, in both families; the second is the router.
  * https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html
- *
- * @returns undefined if its creation has failed, or it has no block yet
  */
+export function reservedIn(block: Cidr): string[] {
+  const { family, base } = block;
+  return [base, base + 1n, base + 2n, base + 3n, lastAddress(block)].map((value) => formatAddress(family, value));
+}
+
+/** Undefined if its creation has failed, or it has no block yet. */
 export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([subnet.CidrBlock, ...ipv6CidrsOf(subnet)]);
   const blocks = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []).sort((a, b) => a.family - b.family);
   const [first] = blocks;
   if (!first || !subnet.VpcId || subnet.State?.startsWith('failed')) return undefined;
-  const reserved = blocks.flatMap((block) =>
-    [0n, 1n, 2n, 3n]
-      .map((offset) => block.base + offset)
-      .concat(lastAddress(block))
-      .map((value) => formatAddress(block.family, value)),
-  );
   return {
     kind: 'subnet',
     ...tagged(subnet.SubnetId, subnet.Tags),
     network: subnet.VpcId,
     cidrs,
     gateway: formatAddress(first.family, first.base + 1n),
-    reserved: reserved.sort(),
+    reserved: blocks.flatMap(reservedIn).sort(),
     ...(subnet.AvailabilityZone && { zone: subnet.AvailabilityZone }),
   };
 }

@@ -56,11 +56,8 @@ export class Session {
     signal: AbortSignal,
     send: (options: { abortSignal: AbortSignal }) => Promise<T>,
   ): Promise<T> {
-    return this.#context.call(action.slice(action.indexOf(':') + 1), signal, (abortSignal) =>
-      send({ abortSignal }).catch((error: unknown) => {
-        abortSignal.throwIfAborted();
-        throw error instanceof ProviderError ? error : toProviderError(error, action, subject);
-      }),
+    return this.#context.call(action.slice(action.indexOf(':') + 1), signal, (attempt) =>
+      sendOnce(action, subject, attempt, send),
     );
   }
 
@@ -131,6 +128,19 @@ export class Session {
     if (credentials) return credentials;
     throw new ProviderError('denied', `The secret ${name} must be JSON with AccessKeyId and SecretAccessKey`);
   }
+}
+
+/** One attempt of {@link Session.call}. @throws ProviderError; the reason of the signal */
+export function sendOnce<T>(
+  action: string,
+  subject: string,
+  abortSignal: AbortSignal,
+  send: (options: { abortSignal: AbortSignal }) => Promise<T>,
+): Promise<T> {
+  return send({ abortSignal }).catch((error: unknown) => {
+    abortSignal.throwIfAborted();
+    throw error instanceof ProviderError ? error : toProviderError(error, action, subject);
+  });
 }
 
 /** From the form that STS and `aws configure export-credentials` have. */

@@ -23,8 +23,8 @@ export interface AwsSettings {
   readonly queue: { readonly url: string; readonly region: string } | undefined;
 }
 
-// A region becomes a part of the host to which requests are sent, so it must not have a dot or a slash.
-const REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
+/** A region becomes a part of the host to which requests are sent, so it must not have a dot or a slash. */
+export const REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
 const QUEUE = /^https:\/\/sqs\.([a-z]{2,4}(?:-[a-z]+)+-\d+)\.amazonaws\.com(?:\.cn)?\/\d{12}\/[\w-]{1,80}$/;
 
 /** @throws PoolError `invalid_request`, which names the setting */

@@ -6,6 +6,7 @@ import { receiveChanges } from './changes.ts';
 import { Region } from './region.ts';
 import { Session } from './session.ts';
 import { type AwsSettings, parseSettings, SETTINGS } from './settings.ts';
+import { awsWriter } from './writer.ts';
 
 /** Amazon Web Services: the VPCs of one account, of several, or of an organization. */
 export const AWS: ProviderType = {
@@ -41,6 +42,7 @@ function awsProvider(settings: AwsSettings, context: ProviderContext): Provider 
     listNetworks: (listing) => list(listing, (region) => [region.vpcs(), ...(hasIpam ? [region.pools()] : [])]),
     listSubnets: (listing) => list(listing, (region) => [region.subnets()]),
     listAddresses: (listing) => list(listing, (region) => [region.interfaces(isRead), region.elasticAddresses()]),
+    writer: awsWriter(session, settings),
     ...(queue && { waitForChanges: (signal) => receiveChanges(session, queue, signal) }),
   };
 }

@@ -1,5 +1,26 @@
-// How the fake of AWS writes its responses. fake.test.ts compares the names with the models of the SDK and of botocore.
+// What the fake of AWS gets, and how it writes its responses.
+// fake.test.ts compares the names with the models of the SDK and of botocore.
+import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
 import type { Reply } from '../fake-server.ts';
+
+/** What an account sees in a region. */
+export interface RegionContent {
+  Vpcs?: Vpc[];
+  Subnets?: Subnet[];
+  NetworkInterfaces?: NetworkInterface[];
+  Addresses?: Address[];
+  IpamPools?: IpamPool[];
+  /** By pool. One without an entry has been deleted, although it is still listed. */
+  IpamPoolCidrs?: Record<string, IpamPoolCidr[]>;
+}
+
+export interface Call {
+  /** As a policy names it, such as `ec2:DescribeVpcs`. */
+  readonly action: string;
+  readonly account: string;
+  readonly region: string;
+  readonly input: Readonly<Record<string, unknown>>;
+}
 
 /** An error of AWS. */
 export class Refusal extends Error {

@@ -3,9 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { EC2 } from '@aws-sdk/client-ec2';
 import { never, readSite } from '../reading.ts';
-import { elementOf } from './fake-wire.ts';
+import { type Call, elementOf } from './fake-wire.ts';
 import { HOME, PAGE_SIZES } from './fake.ts';
 import { CONTENT, EVERYTHING, providerOfFake } from './site.ts';
+import { changeEverything, writableAws } from './writable.ts';
 
 /** A part of service-2.json, the description from which the AWS CLI is made. */
 interface Model {
@@ -48,6 +49,18 @@ function assertShape(model: Model, name: string, value: unknown, hasElements: bo
     assert.equal(typeof value, type, name);
     if (values) assert.ok(values.includes(value as string), `${name} cannot be ${String(value)}`);
   }
+}
+
+/** Asserts that a request of EC2 has a parameter, such as `Tag.1.Key`. */
+function assertParameter(model: Model, shape: string, [first, ...rest]: string[]): void {
+  if (first === undefined) return;
+  const { members = {}, member } = model.shapes[shape]!;
+  const named = Object.entries(members).find(
+    ([name, { locationName = name }]) => locationName.toLowerCase() === first.toLowerCase(),
+  );
+  const inner = member ?? named?.[1];
+  assert.ok(inner, `${shape} has no ${first}`);
+  assertParameter(model, inner.shape, rest);
 }
 
 describe('the fake of AWS', () => {
@@ -98,5 +111,26 @@ describe('the fake of AWS', () => {
       }
       assertShape(model, output.shape, fake.resultOf(call), service === 'ec2');
     }
+  });
+
+  it('does so for changes, too', async (t) => {
+    const site = await writableAws();
+    t.after(site.close);
+    const resultOf = site.fake.resultOf.bind(site.fake);
+    const exchanges: [Call, object][] = [];
+    site.fake.resultOf = (call) => {
+      const result = resultOf(call);
+      if (call.action.startsWith('ec2:')) exchanges.push([call, structuredClone(result)]);
+      return result;
+    };
+    await changeEverything(site);
+    const model = models.ec2!;
+    for (const [call, result] of exchanges) {
+      const { Action, Version, ...parameters } = call.input;
+      const { input, output } = model.operations[String(Action)]!;
+      for (const name of Object.keys(parameters)) assertParameter(model, input.shape, name.split('.'));
+      if (Object.keys(result).length > 0) assertShape(model, output.shape, result, true);
+    }
+    assert.equal(new Set(exchanges.map(([{ action }]) => action)).size, 8);
   });
 });

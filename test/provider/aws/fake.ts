@@ -1,29 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Vpc } from '@aws-sdk/client-ec2';
+import type { NetworkInterface } from '@aws-sdk/client-ec2';
 import type { Account } from '@aws-sdk/client-organizations';
 import { without } from '../environment.ts';
 import type { Reply } from '../fake-server.ts';
-import { failure, Refusal, refusalOf, success } from './fake-wire.ts';
-
-/** What an account sees in a region. */
-export interface RegionContent {
-  Vpcs?: Vpc[];
-  Subnets?: Subnet[];
-  NetworkInterfaces?: NetworkInterface[];
-  Addresses?: Address[];
-  IpamPools?: IpamPool[];
-  /** By pool. One without an entry has been deleted, although it is still listed. */
-  IpamPoolCidrs?: Record<string, IpamPoolCidr[]>;
-}
-
-export interface Call {
-  /** As a policy names it, such as `ec2:DescribeVpcs`. */
-  readonly action: string;
-  readonly account: string;
-  readonly region: string;
-  readonly input: Readonly<Record<string, unknown>>;
-}
+import { FakeSubnets } from './fake-subnets.ts';
+import { type Call, failure, Refusal, refusalOf, type RegionContent, success } from './fake-wire.ts';
 
 /** The account of {@link KEY}; that of moto, too. */
 export const HOME = '123456789012';
@@ -64,8 +46,15 @@ export class FakeAws {
   messages: string[] = [];
   /** Called for each request of a known key. `cut` breaks off the response. */
   intercept: (call: Call) => 'throttled' | 'transient' | 'denied' | 'cut' | Reply | undefined = () => undefined;
+  readonly subnets = new FakeSubnets();
+  #requests = 0;
 
   readonly respond = (request: IncomingMessage, body: string): Reply => {
+    const reply = this.#reply(request, body);
+    return { ...reply, headers: { ...reply.headers, 'x-amzn-requestid': `request-${++this.#requests}` } };
+  };
+
+  #reply(request: IncomingMessage, body: string): Reply {
     const [, key = '', region = '', service = ''] =
       /Credential=(\w+)\/\d+\/([\w-]+)\/(\w+)\//.exec(request.headers.authorization ?? '') ?? [];
     const target = request.headers['x-amz-target'];
@@ -84,7 +73,7 @@ export class FakeAws {
       if (error instanceof Refusal) return { ...failure(service, error), cut: fault === 'cut' };
       throw error;
     }
-  };
+  }
 
   /** With the names of the SDK. */
   resultOf(call: Call): object {
@@ -94,10 +83,10 @@ export class FakeAws {
       case 'ec2:DescribeVpcs':
         return this.#page(call, 'Vpcs', content().Vpcs);
       case 'ec2:DescribeSubnets':
-        return this.#page(call, 'Subnets', content().Subnets);
+        return this.#page(call, 'Subnets', this.subnets.describe(filtered(call, content().Subnets)));
       case 'ec2:DescribeNetworkInterfaces': {
         const isShown = (nic: NetworkInterface) => !nic.Operator?.Managed || input.IncludeManagedResources === 'true';
-        return this.#page(call, 'NetworkInterfaces', content().NetworkInterfaces?.filter(isShown));
+        return this.#page(call, 'NetworkInterfaces', filtered(call, content().NetworkInterfaces).filter(isShown));
       }
       case 'ec2:DescribeAddresses':
         return { Addresses: content().Addresses ?? [] };
@@ -123,8 +112,11 @@ export class FakeAws {
       case 'sqs:ReceiveMessage':
       case 'sqs:DeleteMessageBatch':
         return this.#queue(call);
-      default:
-        throw new Refusal(400, 'InvalidAction');
+      default: {
+        const result = this.subnets.change(call, content());
+        if (!result) throw new Refusal(400, 'InvalidAction');
+        return result;
+      }
     }
   }
 
@@ -162,6 +154,14 @@ export class FakeAws {
     this.messages = this.messages.filter((body) => !entries.some(({ ReceiptHandle }) => ReceiptHandle === body));
     return { Successful: entries.map(({ Id }) => ({ Id })), Failed: [] };
   }
+}
+
+/** It knows one filter with one value. */
+function filtered<T extends Pick<NetworkInterface, 'SubnetId' | 'VpcId'>>({ input }: Call, all: readonly T[] = []) {
+  const { 'Filter.1.Name': name, 'Filter.1.Value.1': value } = input;
+  if (name === undefined) return all;
+  if (name !== 'subnet-id' && name !== 'vpc-id') throw new Refusal(400, 'InvalidParameterValue');
+  return all.filter(({ SubnetId, VpcId }) => (name === 'vpc-id' ? VpcId : SubnetId) === value);
 }
 
 function accountOf(key: string, token: string | string[] | undefined): string {

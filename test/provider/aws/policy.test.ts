@@ -3,11 +3,19 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { never, readSite } from '../reading.ts';
 import { SHOP, EVERYTHING, providerOfFake } from './site.ts';
+import { changeEverything, writableAws } from './writable.ts';
 
-function actionsOf(file: string): string[] {
-  const text = readFileSync(new URL(`../../../config/providers/${file}`, import.meta.url), 'utf8');
-  return (JSON.parse(text) as { Statement: { Action: string[] }[] }).Statement.flatMap(({ Action }) => Action);
+interface Statement {
+  readonly Action: string[];
+  readonly Condition?: Record<string, Record<string, string>>;
 }
+
+function statementsOf(file: string): Statement[] {
+  const text = readFileSync(new URL(`../../../config/providers/${file}`, import.meta.url), 'utf8');
+  return (JSON.parse(text) as { Statement: Statement[] }).Statement;
+}
+
+const actionsOf = (file: string) => statementsOf(file).flatMap(({ Action }) => Action);
 
 describe('policies for AWS', () => {
   it('list exactly the calls that the provider makes', async (t) => {
@@ -28,5 +36,22 @@ describe('policies for AWS', () => {
       withRole.filter(({ action }) => !read.includes(action)),
       [],
     );
+  });
+
+  it('add exactly the calls that the writer makes', async (t) => {
+    const site = await writableAws();
+    t.after(site.close);
+    await changeEverything(site);
+    const read = actionsOf('aws-read-policy.json');
+    const needed = site.calls.filter(({ account, action }) => account === SHOP && !read.includes(action));
+    assert.deepEqual(new Set(needed.map(({ action }) => action)), new Set(actionsOf('aws-write-policy.json')));
+  });
+
+  it('allow nothing but its creation on a subnet without the mark', () => {
+    const unconditional = statementsOf('aws-write-policy.json').filter(
+      ({ Condition }) =>
+        Condition?.Null?.['aws:ResourceTag/ippool'] !== 'false' && !Condition?.StringEquals?.['ec2:CreateAction'],
+    );
+    assert.deepEqual(new Set(unconditional.flatMap(({ Action }) => Action)), new Set(['ec2:CreateSubnet']));
   });
 });

@@ -5,7 +5,8 @@ import type { ProviderSettings } from '../../../src/provider/provider.ts';
 import { testContext, type TestContextOptions } from '../context.ts';
 import { setEnvironment } from '../environment.ts';
 import { serve } from '../fake-server.ts';
-import { awsEnvironment, type Call, FakeAws, HOME, QUEUE, type RegionContent, ROLE } from './fake.ts';
+import type { Call, RegionContent } from './fake-wire.ts';
+import { awsEnvironment, FakeAws, HOME, QUEUE, ROLE } from './fake.ts';
 
 /** Uses a VPC of {@link HOME}. */
 export const SHOP = '222222222222';

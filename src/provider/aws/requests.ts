@@ -1,0 +1,109 @@
+// Translates actions into the requests of EC2, and refuses what EC2 would refuse.
+import type { CreateSubnetRequest, Tag } from '@aws-sdk/client-ec2';
+import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
+import { prefixOf, requireRouter, requireThat } from '../cloud-rules.ts';
+import type { PlannedCall } from '../writer.ts';
+import { type AwsSettings, REGION } from './settings.ts';
+
+type Tags = Readonly<Record<string, string>>;
+
+// https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/Using_Tags.html#tag-restrictions
+const MAX_TAGS = 50;
+const MAX_KEY_LENGTH = 128;
+const MAX_VALUE_LENGTH = 256;
+
+/** See `Writer.callsOf`. */
+export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedCall[] {
+  checkLocation(action, settings);
+  if (action.kind === 'create_subnet') {
+    checkCreation(action);
+    const { TagSpecifications: [{ Tags = [] } = {}] = [], ...members } = creationOf(action);
+    const words = Object.entries(members).map(([name, value]) => `${name}=${String(value)}`);
+    return [{ operation: 'CreateSubnet', detail: `${words.join(' ')} ${formatTags(Tags)}` }];
+  }
+  // The id goes into a filter, where a star would match every subnet.
+  requireThat(/^subnet-\w+$/.test(action.subnet), 'subnet', 'the id of a subnet, such as subnet-0a1b2c3d');
+  if (action.kind === 'delete_subnet') return [{ operation: 'DeleteSubnet', detail: `SubnetId=${action.subnet}` }];
+  if (action.kind === 'tag_subnet') {
+    const { subnet, tags = {}, untags = [] } = action;
+    checkTags('tags', tags, MAX_TAGS);
+    checkTags('untags', Object.fromEntries(untags.map((key) => [key, ''])), MAX_TAGS);
+    requireThat(!untags.some((key) => Object.hasOwn(tags, key)), 'untags', 'other names than those in tags');
+    const call = (operation: string, list: Tag[]) =>
+      list.length > 0 ? [{ operation, detail: `Resources=${subnet} ${formatTags(list)}` }] : [];
+    return [
+      ...call(
+        'DeleteTags',
+        untags.map((Key) => ({ Key })),
+      ),
+      ...call('CreateTags', toTags(tags)),
+    ];
+  }
+  requireThat(prefixOf(action).family === 6, 'cidr', 'IPv6: a subnet of AWS has one IPv4 block, which never changes');
+  checkSize(action);
+  const operation = action.kind === 'add_range' ? 'AssociateSubnetCidrBlock' : 'DisassociateSubnetCidrBlock';
+  return [{ operation, detail: `SubnetId=${action.subnet} Ipv6CidrBlock=${action.cidr}` }];
+}
+
+/** The mark is in the same request, so that the subnet never exists without it. An IPv6 prefix makes a subnet without IPv4. */
+export function creationOf(action: CreateSubnet): CreateSubnetRequest {
+  const { parent, cidr, zone, name, mark, tags } = action;
+  return {
+    VpcId: parent,
+    ...(prefixOf(action).family === 4 ? { CidrBlock: cidr } : { Ipv6CidrBlock: cidr, Ipv6Native: true }),
+    ...(zone !== undefined && { AvailabilityZone: zone }),
+    TagSpecifications: [{ ResourceType: 'subnet', Tags: toTags({ ...tags, Name: name, [MARK_TAG]: mark }) }],
+  };
+}
+
+/** In the form that EC2 takes. */
+export function toTags(tags: Tags): Tag[] {
+  return Object.entries(tags).map(([Key, Value]) => ({ Key, Value }));
+}
+
+function formatTags(tags: readonly Tag[]): string {
+  return `Tags=${tags.map(({ Key = '', Value }) => (Value === undefined ? Key : `${Key}:${Value}`)).join(',')}`;
+}
+
+/** A provider changes nothing that it does not read. */
+function checkLocation({ account, region }: ProviderAction, { accounts, regions }: AwsSettings): void {
+  const [, id] = /^aws:(\d{12})$/.exec(account) ?? [];
+  const isRead = id !== undefined && (typeof accounts !== 'object' || accounts.includes(id));
+  requireThat(isRead, 'account', 'an account that the provider reads, such as aws:123456789012');
+  const rule = `a region that the provider reads, such as ${regions?.[0] ?? 'eu-west-1'}`;
+  requireThat(regions?.includes(region) ?? REGION.test(region), 'region', rule);
+}
+
+function checkCreation(action: CreateSubnet): void {
+  const { parent = '', region, zone, name, tags = {} } = action;
+  requireThat(/^vpc-\w+$/.test(parent), 'parent', 'the id of a VPC, such as vpc-0a1b2c3d');
+  checkSize(action);
+  requireRouter(action, 'AWS');
+  requireThat(zone?.startsWith(region) ?? true, 'zone', `a zone of its region, such as ${region}a`);
+  requireThat(name.length <= MAX_VALUE_LENGTH, 'name', `at most ${MAX_VALUE_LENGTH} characters long`);
+  requireThat((tags.Name ?? name) === name, 'tags', 'without Name, in which AWS keeps the name');
+  // The name and the mark are tags, too.
+  checkTags('tags', tags, MAX_TAGS - 2);
+}
+
+/** https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html */
+function checkSize(action: ProviderAction): void {
+  const { family, prefixLength: length } = prefixOf(action);
+  if (family === 4) requireThat(length >= 16 && length <= 28, 'cidr', `a /16 to a /28 in AWS, not a /${length}`);
+  else {
+    const isValid = length >= 44 && length <= 64 && length % 4 === 0;
+    requireThat(isValid, 'cidr', `a /44, /48, /52, /56, /60, or /64 in AWS, not a /${length}`);
+  }
+}
+
+function checkTags(field: string, tags: Tags, most: number): void {
+  const entries = Object.entries(tags);
+  requireThat(entries.length <= most, field, `at most ${most} in AWS`);
+  for (const [key, value] of entries) {
+    // A condition of IAM ignores the case of a key, so that IPPOOL would pass for the mark there.
+    const isOwn = key.toLowerCase() !== MARK_TAG && !/^aws:/i.test(key);
+    requireThat(isOwn, field, `without ${key}: ${MARK_TAG} and names that begin with aws: are reserved`);
+    const fits = key !== '' && key.length <= MAX_KEY_LENGTH && value.length <= MAX_VALUE_LENGTH;
+    requireThat(fits, field, `names of 1 to ${MAX_KEY_LENGTH} characters with values of up to ${MAX_VALUE_LENGTH}`);
+  }
+}

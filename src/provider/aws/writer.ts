@@ -1,0 +1,105 @@
+import type { NetworkInterface, Subnet } from '@aws-sdk/client-ec2';
+import { type AddRange, type CreateSubnet, MARK_TAG, type RemoveRange, type TagSubnet } from '../../drift/action.ts';
+import { canonicalCidrs } from '../canonical.ts';
+import { formatUsers, prefixOf, recheck, routerOf } from '../cloud-rules.ts';
+import { ProviderError } from '../error.ts';
+import type { Inspection, Writer } from '../writer.ts';
+import { Region } from './region.ts';
+import { callsOf, creationOf, toTags } from './requests.ts';
+import { isAssociated, reservedIn, toSubnet } from './resources.ts';
+import type { Session } from './session.ts';
+import type { AwsSettings } from './settings.ts';
+
+/** Changes subnets of AWS. None of these calls takes an idempotency token, so only the mark tells whether a creation has arrived. */
+export function awsWriter(session: Session, settings: AwsSettings): Writer {
+  return {
+    actions: ['create_subnet', 'delete_subnet', 'tag_subnet', 'add_range', 'remove_range'],
+    callsOf: (action) => callsOf(action, settings),
+    reservedIn: (action) => ({ gateway: routerOf(prefixOf(action)), reserved: reservedIn(prefixOf(action)).sort() }),
+    async inspect(action, signal) {
+      recheck(() => callsOf(action, settings));
+      const region = await Region.open(session, { account: action.account, region: action.region, signal });
+      if (action.kind === 'create_subnet') return inspectCreation(region, action);
+      const [found] = await region.findSubnets('subnet-id', action.subnet);
+      if (!found) return {};
+      // A listing leaves out one that has failed, but it can be deleted all the same.
+      const subnet = toSubnet({ ...found, State: undefined });
+      if (found.State === 'pending') return { subnet, isPending: true };
+      if (action.kind === 'delete_subnet') return { subnet, ...(await inspectDeletion(region, action.subnet)) };
+      if (action.kind === 'tag_subnet') return { subnet, ...inspectTags(region, action, found) };
+      return { subnet, ...(await inspectRange(region, action, found)) };
+    },
+  };
+}
+
+async function inspectCreation(region: Region, action: CreateSubnet): Promise<Inspection> {
+  const all = await region.findSubnets('vpc-id', action.parent ?? '');
+  const ours = all.find((each) => tagOf(each, MARK_TAG) === action.mark);
+  if (!ours) {
+    return {
+      subnet: all.map(toSubnet).find((each) => each?.cidrs.includes(action.cidr)),
+      next: region.change('CreateSubnet', (ec2, options) => ec2.createSubnet(creationOf(action), options)),
+    };
+  }
+  const { SubnetId = '', State = 'available' } = ours;
+  if (State !== 'available' && State !== 'pending') {
+    throw new ProviderError('denied', `AWS has created ${SubnetId}, but its state is ${State}: delete it there`);
+  }
+  return { subnet: toSubnet(ours), ...(State === 'pending' && { isPending: true }) };
+}
+
+async function inspectDeletion(region: Region, SubnetId: string): Promise<Inspection> {
+  return {
+    usedBy: formatInterfaces(await region.findInterfaces(SubnetId)),
+    next: region.change('DeleteSubnet', (ec2, options) => ec2.deleteSubnet({ SubnetId }, options)),
+  };
+}
+
+/** Removes first, which makes room under the limit of tags. */
+function inspectTags(region: Region, { subnet, tags = {}, untags = [] }: TagSubnet, found: Subnet): Inspection {
+  const Resources = [subnet];
+  // Never with an empty list: DeleteTags would remove every tag.
+  if (untags.some((key) => tagOf(found, key) !== undefined)) {
+    const Tags = untags.map((Key) => ({ Key }));
+    return { next: region.change('DeleteTags', (ec2, options) => ec2.deleteTags({ Resources, Tags }, options)) };
+  }
+  if (Object.entries(tags).every(([key, value]) => tagOf(found, key) === value)) return {};
+  const Tags = toTags(tags);
+  return { next: region.change('CreateTags', (ec2, options) => ec2.createTags({ Resources, Tags }, options)) };
+}
+
+async function inspectRange(region: Region, action: AddRange | RemoveRange, found: Subnet): Promise<Inspection> {
+  const { subnet: SubnetId, cidr } = action;
+  const block = found.Ipv6CidrBlockAssociationSet?.find(
+    (each) => isAssociated(each.Ipv6CidrBlockState) && canonicalCidrs([each.Ipv6CidrBlock]).includes(cidr),
+  );
+  const state = block?.Ipv6CidrBlockState?.State;
+  if (state === 'associating' || state === 'disassociating') return { isPending: true };
+  if (action.kind === 'add_range') {
+    if (block) return {};
+    return {
+      next: region.change('AssociateSubnetCidrBlock', (ec2, options) =>
+        ec2.associateSubnetCidrBlock({ SubnetId, Ipv6CidrBlock: cidr }, options),
+      ),
+    };
+  }
+  if (!block) return {};
+  // A subnet has at most one IPv6 block, so every IPv6 address in it is from this one.
+  const hasIpv6 = ({ Ipv6Addresses = [], Ipv6Prefixes = [] }: NetworkInterface) =>
+    Ipv6Addresses.length + Ipv6Prefixes.length > 0;
+  return {
+    usedBy: formatInterfaces((await region.findInterfaces(SubnetId)).filter(hasIpv6)),
+    next: region.change('DisassociateSubnetCidrBlock', (ec2, options) =>
+      ec2.disassociateSubnetCidrBlock({ AssociationId: block.AssociationId }, options),
+    ),
+  };
+}
+
+function tagOf({ Tags = [] }: Subnet, key: string): string | undefined {
+  const tag = Tags.find(({ Key }) => Key === key);
+  return tag && (tag.Value ?? '');
+}
+
+function formatInterfaces({ length }: readonly NetworkInterface[]): string | undefined {
+  return formatUsers([length, 'interface', 'interfaces']);
+}

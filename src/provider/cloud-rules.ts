@@ -1,0 +1,50 @@
+// What the writers of clouds check in an action before it is proposed.
+import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
+import { PoolError } from '../errors.ts';
+import { formatAddress } from '../net/address.ts';
+import { type Cidr, parseCidr } from '../net/cidr.ts';
+import { ProviderError } from './error.ts';
+
+/** @throws PoolError `invalid_request`, which says what the member of the action must be, unless it is valid */
+export function requireThat(isValid: boolean, field: string, rule: string): asserts isValid {
+  if (!isValid) throw new PoolError('invalid_request', `${field} must be ${rule}`, { field });
+}
+
+/** @throws PoolError `invalid_request` */
+export function prefixOf({ cidr }: ProviderAction): Cidr {
+  const prefix = parseCidr(cidr);
+  requireThat(prefix !== undefined, 'cidr', 'a prefix without host bits, such as 10.0.1.0/24');
+  return prefix;
+}
+
+/** The router of a subnet in a cloud has its second address. */
+export function routerOf({ family, base }: Cidr): string {
+  return formatAddress(family, base + 1n);
+}
+
+/** @throws PoolError `invalid_request` if it asks for another gateway than {@link routerOf} */
+export function requireRouter(action: CreateSubnet, cloud: string): void {
+  const router = routerOf(prefixOf(action));
+  requireThat((action.gateway ?? router) === router, 'gateway', `${router}, where ${cloud} has its router`);
+}
+
+/**
+ * Checks an action again before its members become parts of a request.
+ *
+ * @throws ProviderError `denied` in place of the PoolError of `check`
+ */
+export function recheck(check: () => unknown): void {
+  try {
+    check();
+  } catch (error) {
+    throw error instanceof PoolError ? new ProviderError('denied', error.message) : error;
+  }
+}
+
+/** Such as `2 interfaces and 1 static address`; undefined if all are 0. */
+export function formatUsers(
+  ...users: readonly (readonly [count: number, one: string, many: string])[]
+): string | undefined {
+  const words = users.flatMap(([count, one, many]) => (count === 0 ? [] : `${count} ${count === 1 ? one : many}`));
+  return words.join(' and ') || undefined;
+}
