@@ -4,7 +4,8 @@ import type { ProviderContext } from '../provider.ts';
 import type { Credentials } from './credentials.ts';
 
 /** Each of these calls needs the permission of its name, such as `compute.networks.list`. */
-export type Collection = 'regions' | 'networks' | 'subnetworks' | 'addresses' | 'globalAddresses' | 'instances';
+export type Collection =
+  'regions' | 'networks' | 'subnetworks' | 'addresses' | 'globalAddresses' | 'instances' | 'regionOperations';
 
 export interface ListRequest {
   readonly collection: Collection;
@@ -12,6 +13,8 @@ export interface ListRequest {
   readonly path: string;
   /** The members of an item to send. Without this, an instance comes with its metadata, which often has secrets. */
   readonly fields: readonly string[];
+  /** Which items to send, such as `status != DONE`. */
+  readonly filter?: string;
   readonly signal: AbortSignal;
 }
 
@@ -38,14 +41,14 @@ export class Api {
 
   /** One page of up to 500 items, the most that Google sends. */
   list(
-    { collection, path, fields, signal }: ListRequest,
+    { collection, path, fields, filter, signal }: ListRequest,
     token?: string,
   ): Promise<{ items: unknown[]; next?: string }> {
-    const base = this.#base('COMPUTE', 'https://compute.googleapis.com/compute/v1/');
     const query = new URLSearchParams({ fields: `kind,nextPageToken,items(${fields.join(',')})` });
+    if (filter !== undefined) query.set('filter', filter);
     if (token !== undefined) query.set('pageToken', token);
     return this.#context.call(`${collection}.list`, signal, async (attempt) => {
-      const page = await this.#request(`${base}projects/${path}?${query.toString()}`, undefined, attempt);
+      const page = await this.send('GET', `${path}?${query.toString()}`, undefined, attempt);
       const {
         kind,
         items = [],
@@ -69,6 +72,27 @@ export class Api {
     return all;
   }
 
+  /** Undefined if there is none. @param path below `projects/` */
+  async find(collection: Collection, path: string, signal: AbortSignal): Promise<unknown> {
+    try {
+      // An empty response must not pass for none.
+      return (
+        (await this.#context.call(`${collection}.get`, signal, (attempt) =>
+          this.send('GET', path, undefined, attempt),
+        )) ?? {}
+      );
+    } catch (error) {
+      if (error instanceof ProviderError && error.failure === 'gone') return undefined;
+      throw error;
+    }
+  }
+
+  /** One request to Compute Engine, which is not repeated. @param path below `projects/`, with its query */
+  send(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+    const base = this.#base('COMPUTE', 'https://compute.googleapis.com/compute/v1/');
+    return this.#request(method, `${base}projects/${path}`, body, signal);
+  }
+
   /** Calls a method of a subscription. Resolves with undefined if there is no response within 20 seconds. */
   subscription(name: string, method: 'pull' | 'acknowledge', body: object, signal: AbortSignal) {
     const url = `${this.#base('PUBSUB', 'https://pubsub.googleapis.com/')}v1/${name}:${method}`;
@@ -76,7 +100,7 @@ export class Api {
       const waiting = new AbortController();
       const timer = setTimeout(() => waiting.abort(), WAIT_MS);
       try {
-        return await this.#request(url, body, AbortSignal.any([attempt, waiting.signal]));
+        return await this.#request('POST', url, body, AbortSignal.any([attempt, waiting.signal]));
       } catch (error) {
         if (!waiting.signal.aborted) throw error;
         return undefined;
@@ -86,8 +110,8 @@ export class Api {
     });
   }
 
-  async #request(url: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
-    return (await requestJson(url, { headers: await this.#credentials.headers(), body, signal, explain })).body;
+  async #request(method: string, url: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+    return (await requestJson(url, { method, headers: await this.#credentials.headers(), body, signal, explain })).body;
   }
 
   #base(service: 'COMPUTE' | 'PUBSUB', standard: string): string {
@@ -101,6 +125,8 @@ function explain(status: number, body: unknown): Explanation {
   if (typeof message !== 'string') return status === 404 ? { failure: 'denied' } : {};
   // Compute Engine throttles with 403. https://cloud.google.com/compute/api-quota
   if (/^(userR|r)ateLimitExceeded$/.test(errors?.[0]?.reason ?? '')) return { failure: 'throttled', message };
+  // Another change has come first, or is under way. This one has had no effect, and may succeed after reading again.
+  if (status === 412 || errors?.[0]?.reason === 'resourceNotReady') return { failure: 'throttled', message };
   // Only the message names the field.
   if (status === 400 && message.includes('pageToken'))
     return { failure: 'gone', message: 'the page token has expired' };

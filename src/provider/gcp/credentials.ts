@@ -5,7 +5,11 @@ import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpSettings } from './settings.ts';
 
-const SCOPES = ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'] as const;
+/** What a token allows at most, whatever the roles of its account are. One for writing is requested only to send a change. */
+export const SCOPES = {
+  read: ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'],
+  write: ['https://www.googleapis.com/auth/compute'],
+} as const;
 /** Version 11 requires Node 22. */
 const load = () => loadOptional('google-auth-library', 'google-auth-library@10') as typeof Library;
 
@@ -15,15 +19,17 @@ interface TokenError {
   readonly response?: { readonly status?: number };
 }
 
-/** The credentials of one provider. The library keeps and renews their token. */
+/** The credentials of one provider for some scopes. The library keeps and renews their token. */
 export class Credentials {
   readonly #settings: GcpSettings;
   readonly #context: ProviderContext;
+  readonly #scopes: readonly string[];
   #current: { readonly secret: string | undefined; readonly auth: Library.GoogleAuth } | undefined;
 
-  constructor(settings: GcpSettings, context: ProviderContext) {
+  constructor(settings: GcpSettings, context: ProviderContext, scopes: readonly string[]) {
     this.#settings = settings;
     this.#context = context;
+    this.#scopes = scopes;
   }
 
   /** The headers that authorize a request: its token, and the project whose quota it uses. */
@@ -54,7 +60,7 @@ export class Credentials {
     const secret = name === undefined ? undefined : await this.#context.readSecret(name);
     if (this.#current && this.#current.secret === secret) return this.#current.auth;
     // Without a project, the library runs gcloud to find one.
-    const options = { scopes: [...SCOPES], projectId: projects[0] ?? '' };
+    const options = { scopes: [...this.#scopes], projectId: projects[0] ?? '' };
     if (secret === undefined) {
       this.#current = { secret, auth: new GoogleAuth(options) };
     } else {

@@ -8,6 +8,7 @@ import {
   addressesOfInstance,
   FIELDS,
   type Instance,
+  type Interface,
   nameIn,
   type Network,
   projectIn,
@@ -19,7 +20,8 @@ import {
 } from './resources.ts';
 
 /**
- * One region of one project, for the time of one listing. The empty region has what is global: networks, and some addresses.
+ * One region of one project, for the time of one listing or one inspection. The empty region has what is global: networks,
+ * and some addresses.
  *
  * It does not use `aggregatedList`, which mixes all regions in its pages, and leaves out those that it cannot reach.
  */
@@ -59,11 +61,26 @@ export class Project {
       return addresses;
     });
     const ofInstances = (await this.#zones()).map((zone) =>
-      this.#step(zone, this.#request('instances', `zones/${zone}/instances`, FIELDS.instance), (items) =>
+      this.#step(zone, this.#instances(zone), (items) =>
         (items as Instance[]).flatMap((instance) => addressesOfInstance(instance, this.#id)),
       ),
     );
     return [reserved, ...ofInstances];
+  }
+
+  /** All in the region. */
+  listSubnetworks(): Promise<Subnetwork[]> {
+    return this.#api.listAll(this.#subnetworks(this.#id));
+  }
+
+  /** What in this project and region may use a subnetwork: the interfaces of its instances, and its static addresses. */
+  async listUsers(): Promise<{ interfaces: Interface[]; addresses: Address[] }> {
+    const interfaces: Interface[] = [];
+    for (const zone of await this.#zones()) {
+      const instances = await this.#api.listAll<Instance>(this.#instances(zone));
+      interfaces.push(...instances.flatMap(({ networkInterfaces = [] }) => networkInterfaces));
+    }
+    return { interfaces, addresses: await this.#api.listAll(this.#addresses()) };
   }
 
   async #zones(): Promise<string[]> {
@@ -97,6 +114,10 @@ export class Project {
     return region
       ? this.#request('addresses', `regions/${region}/addresses`, FIELDS.address)
       : this.#request('globalAddresses', 'global/addresses', FIELDS.address);
+  }
+
+  #instances(zone: string): ListRequest {
+    return this.#request('instances', `zones/${zone}/instances`, FIELDS.instance);
   }
 
   #subnetworks(project: string): ListRequest {

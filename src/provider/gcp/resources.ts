@@ -1,8 +1,9 @@
 // Translates what Compute Engine describes into resources. Its objects refer to each other by name, and no name can be changed, so
 // the name is the id. https://cloud.google.com/compute/docs/reference/rest/v1
+import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';
-import { enclosingNetwork, lastAddress } from '../../net/cidr.ts';
+import { type Cidr, enclosingNetwork, lastAddress } from '../../net/cidr.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -18,9 +19,12 @@ export interface Network {
 export interface Subnetwork {
   readonly name: string;
   readonly network: string;
+  readonly description?: string;
+  /** Changes with every change; a patch must have the current one. */
+  readonly fingerprint?: string;
   readonly ipCidrRange?: string;
   readonly gatewayAddress?: string;
-  readonly secondaryIpRanges?: readonly { readonly ipCidrRange?: string }[];
+  readonly secondaryIpRanges?: readonly { readonly rangeName?: string; readonly ipCidrRange?: string }[];
   readonly internalIpv6Prefix?: string;
   readonly externalIpv6Prefix?: string;
 }
@@ -47,9 +51,11 @@ export interface Instance {
     readonly networkIP?: string;
     readonly ipv6Address?: string;
     readonly ipv6AccessConfigs?: readonly { readonly externalIpv6?: string }[];
-    readonly aliasIpRanges?: readonly { readonly ipCidrRange?: string }[];
+    readonly aliasIpRanges?: readonly { readonly subnetworkRangeName?: string; readonly ipCidrRange?: string }[];
   }[];
 }
+
+export type Interface = NonNullable<Instance['networkInterfaces']>[number];
 
 /** What is requested of each. */
 export const FIELDS = {
@@ -57,6 +63,7 @@ export const FIELDS = {
   subnetwork: [
     'name',
     'network',
+    'description',
     'ipCidrRange',
     'gatewayAddress',
     'secondaryIpRanges',
@@ -83,24 +90,35 @@ export function toNetwork({ name, IPv4Range, internalIpv6Range, autoCreateSubnet
 /**
  * Google keeps the first two and the last two addresses of the primary range, and none of a secondary one.
  * https://cloud.google.com/vpc/docs/subnets#unusable-ip-addresses-in-every-subnet
- *
- * @returns undefined if it has no range yet
  */
+export function reservedIn(primary: Cidr): string[] {
+  const [first, last] = [primary.base, lastAddress(primary)];
+  return [first, first + 1n, last - 1n, last].map((value) => formatAddress(4, value)).sort();
+}
+
+/** A subnetwork has no labels, so its description has the mark. Nobody can change that after its creation. */
+export const describeMark = (mark: string): string => `${MARK_TAG}=${mark}`;
+
+function tagsIn(description = ''): Labels {
+  const prefix = describeMark('');
+  return description.startsWith(prefix) ? { [MARK_TAG]: description.slice(prefix.length) } : {};
+}
+
+/** Undefined if it has no range yet. */
 export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
   const { name, ipCidrRange, secondaryIpRanges = [], internalIpv6Prefix, externalIpv6Prefix } = subnetwork;
   const secondary = secondaryIpRanges.map((range) => range.ipCidrRange);
   const cidrs = canonicalCidrs([ipCidrRange, ...secondary, internalIpv6Prefix, externalIpv6Prefix]);
   if (cidrs.length === 0) return undefined;
   const primary = enclosingNetwork(ipCidrRange ?? '');
-  const reserved = primary && [primary.base, primary.base + 1n, lastAddress(primary) - 1n, lastAddress(primary)];
   const gateway = canonicalAddress(subnetwork.gatewayAddress);
   return {
     kind: 'subnet',
-    ...named(name, name),
+    ...named(name, name, tagsIn(subnetwork.description)),
     network: nameIn(subnetwork.network),
     cidrs,
     ...(gateway && { gateway }),
-    ...(reserved && { reserved: reserved.map((value) => formatAddress(4, value)).sort() }),
+    ...(primary && { reserved: reservedIn(primary) }),
   };
 }
 

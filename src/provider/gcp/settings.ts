@@ -19,7 +19,7 @@ export interface GcpSettings {
 
 // These become parts of paths. An old project has a domain before its id, as in example.com:shop.
 const PROJECT = /^(?:[a-z0-9][a-z0-9.-]*:)?[a-z][a-z0-9-]{2,28}[a-z0-9]$/;
-const REGION = /^[a-z]+-[a-z]+\d+$/;
+export const REGION = /^[a-z]+-[a-z]+\d+$/;
 const SUBSCRIPTION = /^projects\/[a-z0-9][a-z0-9.:-]*\/subscriptions\/[A-Za-z][\w.~+-]{2,254}$/;
 
 /** @throws PoolError `invalid_request`, which names the setting */

@@ -4,9 +4,10 @@ import type { Listing, Provider, ProviderContext, ProviderType } from '../provid
 import { pagesOf, type Step } from '../steps.ts';
 import { Api } from './api.ts';
 import { pullChanges } from './changes.ts';
-import { Credentials } from './credentials.ts';
+import { Credentials, SCOPES } from './credentials.ts';
 import { Project } from './project.ts';
 import { type GcpSettings, parseSettings, SETTINGS } from './settings.ts';
+import { gcpWriter } from './writer.ts';
 
 /** Google Cloud: the VPC networks of some projects. */
 export const GCP: ProviderType = {
@@ -17,7 +18,7 @@ export const GCP: ProviderType = {
 
 function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider {
   const { projects, subscription } = settings;
-  const credentials = new Credentials(settings, context);
+  const credentials = new Credentials(settings, context, SCOPES.read);
   const api = new Api(credentials, context);
 
   async function* list<R extends Resource>(
@@ -43,6 +44,7 @@ function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider 
     listNetworks: (listing) => list(listing, (project) => project.networks()),
     listSubnets: (listing) => list(listing, (project) => project.subnets()),
     listAddresses: (listing) => list(listing, (project) => project.addresses()),
+    writer: gcpWriter(api, new Api(new Credentials(settings, context, SCOPES.write), context), settings),
     ...(subscription && { waitForChanges: (signal) => pullChanges(api, subscription, signal) }),
   };
 }

@@ -1,6 +1,7 @@
 import { GCP } from '../../../src/provider/gcp/type.ts';
 import { rewriting } from '../site-scenario.ts';
-import { FakeGoogle, LINK } from './fake.ts';
+import { LINK } from './fake-wire.ts';
+import { FakeGoogle } from './fake.ts';
 
 const network = `${LINK}shop/global/networks/main`;
 const REGION = 'shop/regions/europe-west1';

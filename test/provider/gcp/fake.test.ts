@@ -22,6 +22,8 @@ interface Found {
   readonly subnetworks: Subnetwork[];
   readonly addresses: Address[];
   readonly instances: Instance[];
+  /** Only from the library. */
+  readonly changes?: { readonly outcomes: string[]; readonly changed: Subnetwork; readonly left: Subnetwork[] };
 }
 
 async function readWith(client: string): Promise<Found> {
@@ -67,9 +69,19 @@ describe('the fake of Google Cloud', () => {
     console.log('gcloud is missing: only @google-cloud/compute reads the fake of Google Cloud as a second client');
   const skip = missingTools({ unshare: 'util-linux', ip: 'iproute2' });
 
+  const found = new Map<string, Promise<Found>>();
+  const foundBy = (client: string) => found.get(client) ?? found.set(client, readWith(client)).get(client)!;
+
+  it("lets Google's library create, patch, and delete, and shows it the error of an operation", { skip }, async () => {
+    const { outcomes, changed, left } = (await foundBy('library')).changes!;
+    assert.deepEqual([outcomes, left], [['DONE', 'INVALID_USAGE', 'DONE', 'DONE'], []]);
+    const { cidrs, tags } = toSubnet(changed)!;
+    assert.deepEqual({ cidrs, tags }, { cidrs: ['10.1.0.0/24', '10.2.0.0/16'], tags: { ippool: 'mark' } });
+  });
+
   for (const client of hasGcloud ? ['library', 'gcloud'] : ['library']) {
     it(`shows Google's ${client} what it shows the provider`, { skip }, async (t) => {
-      const { networks, subnetworks, addresses, instances } = await readWith(client);
+      const { networks, subnetworks, addresses, instances } = await foundBy(client);
       const { provider } = await providerOfFake(t);
       const ours = async (kind: 'network' | 'subnet' | 'address', project: string, region: string) =>
         resourcesOf(await pagesOf(provider, kind, { account: `gcp:${project}`, region }));

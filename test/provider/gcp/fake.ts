@@ -2,14 +2,14 @@ import { generateKeyPairSync, verify } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { without } from '../environment.ts';
 import type { Reply } from '../fake-server.ts';
+import { FakeSubnetworks } from './fake-subnetworks.ts';
+import { compute, error, json } from './fake-wire.ts';
 import { Protocol, type Route } from './protocol.ts';
 
 export const EMAIL = 'ippool@host-net.iam.gserviceaccount.com';
-/** What the metadata server gives out. */
+/** What the metadata server gives out; with `.write` behind it for a scope that allows changes. */
 export const TOKEN = 'ya29.fake-token';
 export const SUBSCRIPTION = 'projects/host-net/subscriptions/ippool';
-/** Links in responses begin with this, whatever the address of the API is. */
-export const LINK = 'https://www.googleapis.com/compute/v1/projects/';
 
 /** The variables that lead Google's library and gcloud to the fake and nowhere else. */
 export function gcpEnvironment(url: string): Record<string, string | undefined> {
@@ -29,9 +29,14 @@ export interface Call {
   readonly permission: string;
   /** Below `projects/`. */
   readonly path: string;
+  /** Whether the scope of its token allows changes. */
+  readonly canWrite: boolean;
 }
 
-const compute = new Protocol('@google-cloud/compute', 'google.cloud.compute.v1');
+/** Where a permission is not named after its method. https://cloud.google.com/compute/docs/access/iam-permissions */
+const VERBS: Readonly<Record<string, string>> = { Insert: 'create', Patch: 'update', Wait: 'get' };
+const WRITING_SCOPE = /\/auth\/(compute|cloud-platform)(?![.\w-])/;
+
 const pubsub = new Protocol('@google-cloud/pubsub-api', 'google.pubsub.v1');
 const keys = generateKeyPairSync('rsa', { modulusLength: 2048 });
 
@@ -44,8 +49,9 @@ export const KEY_FILE = {
 } as const;
 
 /**
- * A fake of the lists of Compute Engine, of pulling from Pub/Sub, and of the metadata server. It knows only the routes, parameters,
- * and fields in Google's protocol files: for others it responds with an error, and it refuses to store them.
+ * A fake of the lists of Compute Engine, of its changes of subnetworks, of pulling from Pub/Sub, and of the metadata server. It
+ * knows only the routes, parameters, and fields in Google's protocol files: for others it responds with an error, and it refuses
+ * to store them.
  */
 export class FakeGoogle {
   /** Those that exist. */
@@ -58,6 +64,7 @@ export class FakeGoogle {
   intercept: (call: Call) => 'throttled' | 'transient' | 'denied' | 'cut' | 'silent' | Reply | undefined = () =>
     undefined;
   readonly #lists = new Map<string, readonly object[]>();
+  readonly subnetworks = new FakeSubnetworks(this.#lists);
 
   /** Replaces a list. @param path below `projects/`, such as `shop/global/networks` */
   set(path: string, items: readonly object[]): void {
@@ -69,38 +76,56 @@ export class FakeGoogle {
 
   readonly respond = (request: IncomingMessage, body: string): Reply | Promise<Reply> => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://fake');
-    if (pathname.startsWith('/computeMetadata/')) return metadata(pathname);
+    if (pathname.startsWith('/computeMetadata/')) return metadata(pathname, searchParams);
     const api = pathname.startsWith('/compute/') ? compute : pubsub;
     const route = api.findRoute(request.method ?? '', pathname);
     if (!route) return { status: 404, headers: { 'content-type': 'text/html' }, body: 'Not Found' };
-    if (!isAuthorized(request.headers.authorization)) return error(401, 'authError', 'Invalid Credentials');
+    const access = accessOf(request.headers.authorization);
+    if (!access) return error(401, 'authError', 'Invalid Credentials');
 
     const path = pathname.replace(/^.*?\/projects\//, '');
     const permission =
-      api === compute ? `compute.${small(route.service)}.${small(route.method)}` : 'pubsub.subscriptions.consume';
-    const fault = this.intercept({ permission, path });
+      api === compute
+        ? `compute.${small(route.service)}.${VERBS[route.method] ?? small(route.method)}`
+        : 'pubsub.subscriptions.consume';
+    const canWrite = access === 'write';
+    if (!canWrite && ['Insert', 'Patch', 'Delete'].includes(route.method)) {
+      return error(403, 'insufficientPermissions', 'Request had insufficient authentication scopes.');
+    }
+    const fault = this.intercept({ permission, path, canWrite });
     if (typeof fault === 'object') return fault;
     if (fault === 'silent') return new Promise(() => undefined);
     if (fault === 'throttled') return error(403, 'rateLimitExceeded', 'Quota exceeded for quota metric Read requests');
     if (fault === 'transient') return error(503, 'backendError', 'Internal error. Please try again.');
     if (fault === 'denied')
       return error(403, 'forbidden', `Required '${permission}' permission for 'projects/${path}'`);
-    const reply = api === compute ? this.#list(route, path, searchParams) : this.#subscription(route, path, body);
+    const reply =
+      api === compute ? this.#compute(route, path, searchParams, body) : this.#subscription(route, path, body);
     return { ...reply, cut: fault === 'cut' };
   };
 
-  #list({ method, requestType, responseType }: Route, path: string, query: URLSearchParams): Reply {
-    if (method !== 'List') return error(501, 'notImplemented', `The fake has no ${method}`);
+  #compute(route: Route, path: string, query: URLSearchParams, body: string): Reply {
+    const { method, requestType } = route;
     if (!this.projects.includes(path.split('/')[0]!)) return error(404, 'notFound', 'The project was not found');
     // https://cloud.google.com/apis/docs/system-parameters
     const unknown = [...query.keys()].find(
       (name) => !/^\$?(fields|alt)$/.test(name) && !compute.typeOf(requestType, name),
     );
     if (unknown) return error(400, 'invalid', `Unknown parameter ${unknown}`);
+    if (method === 'List') return this.#list(route, path, query);
+    return (
+      this.subnetworks.respond(route, path, query, body) ?? error(501, 'notImplemented', `The fake has no ${method}`)
+    );
+  }
+
+  #list({ service, responseType }: Route, path: string, query: URLSearchParams): Reply {
     const token = query.get('pageToken') ?? `${path}+0`;
     if (!token.startsWith(`${path}+`)) return error(400, 'invalid', `Invalid value for field 'pageToken': '${token}'.`);
 
-    const all = this.#lists.get(path) ?? [];
+    if (service === 'RegionOperations') this.subnetworks.advance();
+    // It knows one form of filters.
+    const [, field = '', excluded] = /^(\w+) != (\w+)$/.exec(query.get('filter') ?? '') ?? [];
+    const all = (this.#lists.get(path) ?? []).filter((item) => !field || Reflect.get(item, field) !== excluded);
     const start = Number(token.slice(path.length + 1));
     const end = start + Math.min(this.pageSize, Number(query.get('maxResults') ?? 500));
     const page = {
@@ -141,25 +166,20 @@ function selected(page: { items?: readonly object[] }, type: string, mask: strin
   return json(200, pick({ ...page, items: page.items?.map((item) => pick(item, inner)) }, outer));
 }
 
-/** With the token of the metadata server, or with one that {@link KEY_FILE} has signed. */
-function isAuthorized(authorization = ''): boolean {
-  if (authorization === `Bearer ${TOKEN}`) return true;
+/** What a token of the metadata server allows, or one that {@link KEY_FILE} has signed. Undefined for any other. */
+function accessOf(authorization = ''): 'read' | 'write' | undefined {
+  if (authorization === `Bearer ${TOKEN}`) return 'read';
+  if (authorization === `Bearer ${TOKEN}.write`) return 'write';
   const [, signed = '', signature = ''] = /^Bearer (.+\..+)\.(.+)$/.exec(authorization) ?? [];
-  return verify('sha256', Buffer.from(signed), keys.publicKey, Buffer.from(signature, 'base64url'));
+  if (!verify('sha256', Buffer.from(signed), keys.publicKey, Buffer.from(signature, 'base64url'))) return undefined;
+  return WRITING_SCOPE.test(Buffer.from(signed.split('.')[1]!, 'base64url').toString()) ? 'write' : 'read';
 }
 
-function metadata(path: string): Reply {
+function metadata(path: string, query: URLSearchParams): Reply {
+  const token = WRITING_SCOPE.test(query.get('scopes') ?? '') ? `${TOKEN}.write` : TOKEN;
   const headers = { 'metadata-flavor': 'Google' };
-  if (path.endsWith('/token')) return { ...json(200, { access_token: TOKEN, expires_in: 3600 }), headers };
+  if (path.endsWith('/token')) return { ...json(200, { access_token: token, expires_in: 3600 }), headers };
   return path.endsWith('/email') ? { status: 200, headers, body: EMAIL } : { status: 404, headers, body: '' };
 }
 
 const small = (name: string) => name.replace(/^./, (letter) => letter.toLowerCase());
-
-function json(status: number, body: object): Reply {
-  return { status, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
-}
-
-function error(code: number, reason: string, message: string): Reply {
-  return json(code, { error: { code, message, errors: [{ message, domain: 'global', reason }] } });
-}

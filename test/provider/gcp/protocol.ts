@@ -5,6 +5,7 @@ import { googleClients } from './clients.ts';
 /** A message, an enum, or a service in protos.json, the form that protobuf.js gives to protocol files. */
 interface Definition {
   readonly nested?: Readonly<Record<string, Definition>>;
+  readonly values?: Readonly<Record<string, number>>;
   readonly fields?: Readonly<
     Record<string, { readonly type: string; readonly rule?: string; readonly keyType?: string }>
   >;
@@ -44,7 +45,7 @@ export class Protocol {
     this.#types = namespace.split('.').reduce((outer, name) => outer.nested![name]!, root).nested!;
     this.#routes = Object.entries(this.#types).flatMap(([service, { methods = {} }]) =>
       Object.entries(methods).flatMap(([method, { requestType, responseType, options = {} }]) =>
-        ['get', 'post'].flatMap((verb) => {
+        ['get', 'post', 'patch', 'delete'].flatMap((verb) => {
           const template = options[`(google.api.http).${verb}`];
           return template ? { service, method, requestType, responseType, pattern: patternOf(verb, template) } : [];
         }),
@@ -62,17 +63,23 @@ export class Protocol {
   }
 
   /** Asserts that JSON is of a type: each member is a field, and has the type of that field. */
-  assertIs(type: string, value: unknown): void {
+  assertIs(type: string, value: unknown, outer = ''): void {
     if (type in SCALARS) {
       assert.equal(typeof value, SCALARS[type], `${JSON.stringify(value)} is no ${type}`);
+      return;
+    }
+    // An enum is declared in the message that has it.
+    const values = this.#types[outer]?.nested?.[type]?.values;
+    if (values) {
+      assert.ok(String(value) in values, `${String(value)} is no ${type}`);
       return;
     }
     for (const [name, member] of Object.entries(value as object)) {
       const field = this.#types[type]?.fields?.[name];
       assert.ok(field, `${type} has no field ${name}`);
       assert.equal(Array.isArray(member), field.rule === 'repeated', `${type}.${name}`);
-      const values = field.rule === 'repeated' || field.keyType ? Object.values(member as object) : [member];
-      for (const each of values) this.assertIs(field.type, each);
+      const items = field.rule === 'repeated' || field.keyType ? Object.values(member as object) : [member];
+      for (const each of items) this.assertIs(field.type, each, type);
     }
   }
 }

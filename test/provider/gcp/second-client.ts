@@ -1,6 +1,8 @@
 // Reads the seeded fake with one of Google's own clients, and prints what it has found as JSON. The argument is `library` or
-// `gcloud`. fake.test.ts runs this in a network namespace, where there is nothing to contact but the fake.
+// `gcloud`; the library then changes the fake, too. fake.test.ts runs this in a network namespace, where there is nothing to
+// contact but the fake.
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +11,33 @@ import { googleClients } from './clients.ts';
 import { TOKEN } from './fake.ts';
 import { openFake, seededFake } from './site.ts';
 
-type Client = new (options: object) => { list(request: object): Promise<[object[]]> };
+type Method<Result> = (request: object) => Promise<[Result]>;
+type Client = new (options: object) => {
+  list: Method<object[]>;
+  get: Method<{ fingerprint: string }>;
+  wait: Method<{ status: string; error?: { errors: { code: string }[] } }>;
+} & Record<'insert' | 'patch' | 'delete', Method<{ latestResponse: { name: string } }>>;
+
+/** Creates a subnetwork, fails to create one within it, adds a range, and deletes it. Tells how each operation has ended. */
+async function change(subnetworks: InstanceType<Client>, operations: InstanceType<Client>) {
+  const region = { project: 'host-net', region: 'us-east1' };
+  const target = { ...region, subnetwork: 'new' };
+  const outcomes: string[] = [];
+  const send = async (method: 'insert' | 'patch' | 'delete', request: object) => {
+    const [{ latestResponse }] = await subnetworks[method]({ ...request, requestId: randomUUID() });
+    const [{ status, error }] = await operations.wait({ ...region, operation: latestResponse.name });
+    outcomes.push(error?.errors[0]?.code ?? status);
+  };
+  const resource = { network: 'projects/host-net/global/networks/main', ipCidrRange: '10.1.0.0/24' };
+  await send('insert', { ...region, subnetworkResource: { ...resource, name: 'new', description: 'ippool=mark' } });
+  await send('insert', { ...region, subnetworkResource: { ...resource, name: 'second' } });
+  const [{ fingerprint }] = await subnetworks.get(target);
+  const secondaryIpRanges = [{ rangeName: 'pods', ipCidrRange: '10.2.0.0/16' }];
+  await send('patch', { ...target, subnetworkResource: { fingerprint, secondaryIpRanges } });
+  const [changed] = await subnetworks.get(target);
+  await send('delete', target);
+  return { outcomes, changed, left: (await subnetworks.list(region))[0] };
+}
 
 async function withLibrary(url: string) {
   const compute = googleClients()('@google-cloud/compute') as Record<string, Client>;
@@ -20,6 +48,7 @@ async function withLibrary(url: string) {
     subnetworks: await list('SubnetworksClient', { project: 'host-net', region: 'europe-west1' }),
     addresses: await list('AddressesClient', { project: 'shop', region: 'europe-west1' }),
     instances: await list('InstancesClient', { project: 'shop', zone: 'europe-west1-c' }),
+    changes: await change(new compute.SubnetworksClient!(options), new compute.RegionOperationsClient!(options)),
   };
 }
 

@@ -5,7 +5,8 @@ import type { ProviderSettings } from '../../../src/provider/provider.ts';
 import { testContext, type TestContextOptions } from '../context.ts';
 import { setEnvironment } from '../environment.ts';
 import { serve } from '../fake-server.ts';
-import { type Call, FakeGoogle, gcpEnvironment, LINK, SUBSCRIPTION } from './fake.ts';
+import { LINK } from './fake-wire.ts';
+import { type Call, FakeGoogle, gcpEnvironment, SUBSCRIPTION } from './fake.ts';
 
 /** Turns on everything that the provider can do. `shop` uses the network of `host-net`. */
 export const EVERYTHING = { projects: 'host-net,shop', subscription: SUBSCRIPTION } as const;

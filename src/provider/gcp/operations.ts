@@ -1,0 +1,87 @@
+// Compute Engine responds to a change with an operation, which is PENDING, then RUNNING, and then DONE, with or without an error.
+// https://cloud.google.com/compute/docs/api/how-tos/api-requests-responses
+import { sleep } from '../calls.ts';
+import { ProviderError } from '../error.ts';
+import type { Call } from '../writer.ts';
+import type { Api } from './api.ts';
+
+interface Operation {
+  readonly name: string;
+  readonly status: string;
+  readonly targetLink?: string;
+  readonly httpErrorStatusCode?: number;
+  readonly error?: { readonly errors?: readonly { readonly code?: string; readonly message?: string }[] };
+}
+
+/** A request that changes a subnetwork. */
+export interface Change {
+  readonly operation: 'subnetworks.insert' | 'subnetworks.delete' | 'subnetworks.patch';
+  /** Such as `shop/regions/europe-west1`. */
+  readonly region: string;
+  /** Absent for an insertion. */
+  readonly subnetwork?: string;
+  readonly body?: object;
+}
+
+const METHODS = { 'subnetworks.insert': 'POST', 'subnetworks.delete': 'DELETE', 'subnetworks.patch': 'PATCH' } as const;
+/** A wait lasts up to two minutes, but Google may end it at once when it is overloaded. */
+const PAUSE_MS = 1000;
+const MAX_MESSAGE_LENGTH = 300;
+
+/**
+ * The call sends the change once, and then waits for its operation, as only that has the error. If the wait is cut short, Google
+ * responds to the same token with the same operation.
+ */
+export function callOf(api: Api, { operation, region, subnetwork, body }: Change): Call {
+  const path = `${region}/subnetworks${subnetwork === undefined ? '' : `/${subnetwork}`}`;
+  return {
+    operation,
+    async send(token, signal) {
+      const begun = toOperation(await api.send(METHODS[operation], `${path}?requestId=${token}`, body, signal));
+      const { name, error, httpErrorStatusCode: status = 400 } = await waitFor(api, region, begun, signal);
+      if (!error) return { requestId: name };
+      const reasons = (error.errors ?? []).map(({ code = 'UNKNOWN', message = '' }) => `${code}: ${message}`);
+      const message = `${operation} in ${region} failed: ${reasons.join('; ').slice(0, MAX_MESSAGE_LENGTH)}`;
+      // Never `throttled`, whatever the code is: another attempt has the same token, and would get this operation again.
+      throw new ProviderError(status >= 500 ? 'transient' : 'denied', message, undefined, name);
+    },
+  };
+}
+
+/** Whether an operation on a subnetwork is under way, whoever has begun it. */
+export async function isChanging(api: Api, region: string, subnetwork: string, signal: AbortSignal): Promise<boolean> {
+  const operations = await api.listAll<Operation>({
+    collection: 'regionOperations',
+    path: `${region}/operations`,
+    fields: ['targetLink'],
+    filter: 'status != DONE',
+    signal,
+  });
+  return operations.some(({ targetLink }) => targetLink?.endsWith(`/subnetworks/${subnetwork}`));
+}
+
+async function waitFor(api: Api, region: string, begun: Operation, signal: AbortSignal): Promise<Operation> {
+  let operation = begun;
+  try {
+    for (let pauseMs = 0; operation.status !== 'DONE'; pauseMs = PAUSE_MS) {
+      await sleep(pauseMs, signal);
+      operation = toOperation(await api.send('POST', `${region}/operations/${begun.name}/wait`, undefined, signal));
+    }
+    return operation;
+  } catch (error) {
+    if (!(error instanceof ProviderError)) throw error;
+    // Google has accepted the change, so no refusal of this request means that it has had no effect.
+    throw new ProviderError(
+      'transient',
+      `The end of ${begun.name} is unknown: ${error.message}`,
+      undefined,
+      begun.name,
+    );
+  }
+}
+
+function toOperation(response: unknown): Operation {
+  const { name, status } = (response ?? {}) as Partial<Operation>;
+  if (typeof name === 'string' && /^[\w-]+$/.test(name) && status !== undefined) return response as Operation;
+  throw new ProviderError('transient', 'The response to a change is no operation of Compute Engine');
+}
