@@ -28,14 +28,14 @@ const LOOK_MS = 5000;
 const JOB_MS = 10_000;
 /** How often a node checks whether a renumbering can advance, or a network can follow its subnet; milliseconds. */
 const RENUMBER_MS = 1000;
-/** How often a node checks whether a sync is due, or was begun or cancelled on another node; milliseconds. */
+/** How often a node checks whether a sync is due, or was begun or cancelled on another node, or a proposal can advance; milliseconds. */
 const SYNC_MS = 1000;
 /** How often a node checks whether a sync has ended, whose drift is to be announced; milliseconds. */
 const DRIFT_MS = 2000;
 
 /** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
 export function telling({ cases, site, store, cluster, config, log, now }: TellingOptions) {
-  const { webhooks, events, changes, jobs, renumberingJob, follower, syncs } = cases;
+  const { webhooks, events, changes, jobs, renumberingJob, follower, syncs, executor } = cases;
   const clusterLog = cluster && new ClusterLog({ site, cluster, changes, node: config.nodeId });
   const targets = new Targets(config.webhookAllow);
   const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
@@ -55,6 +55,10 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
   };
   // A command that works on a data folder starts no timer, but may request a sync.
   syncs.start({ isTurn, log });
+  const reachProviders = () => {
+    void syncs.look();
+    executor.look();
+  };
   let syncTimer: NodeJS.Timeout | undefined;
   const announce = () => {
     void cases.announcer.run(isTurn).catch((err: unknown) => log.debug({ err }, 'drift will be announced later'));
@@ -71,7 +75,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       work();
       jobTimer = setInterval(work, JOB_MS).unref();
       renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
-      syncTimer = setInterval(() => void syncs.look(), SYNC_MS).unref();
+      executor.start({ isTurn, log });
+      syncTimer = setInterval(reachProviders, SYNC_MS).unref();
       driftTimer = setInterval(announce, DRIFT_MS).unref();
       if (!clusterLog) return;
       look();
@@ -85,7 +90,7 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
       cases.announcer.close();
       clearInterval(renumberTimer);
       clearInterval(syncTimer);
-      await syncs.close();
+      await Promise.all([syncs.close(), executor.close()]);
       await renumberingJob.close();
       await follower.close();
       await deliveries.close();

@@ -56,6 +56,11 @@ export class Clock {
     return this.#last;
   }
 
+  /** Milliseconds since some moment of this process. It never jumps, and so measures waits that no wall clock may shorten. */
+  elapsed(): number {
+    return this.#elapsed();
+  }
+
   /**
    * Milliseconds by which this clock is ahead of the wall clock; 0 if it is not. A large value at a start means that the
    * wall clock is wrong now, or was wrong when the last event was recorded.

@@ -27,6 +27,7 @@ import {
   type ProviderAccess,
 } from './discovery/use-cases.ts';
 import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
+import { type ExecutionUpkeep, executionUseCases } from './execution/use-cases.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
 import type { Feed } from './feed.ts';
@@ -102,7 +103,7 @@ export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseC
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, RealizationUpkeep {
+export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, ExecutionUpkeep, RealizationUpkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;
@@ -209,6 +210,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     reclaim,
     ...discovering,
     ...proposing,
+    ...executionUseCases({ ...discovering, ...proposing, ...realizing, table, observed, changes, clock, random }),
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
     imports: new Imports({ pool, transactions, visibility, random, atOnce }),
     exports: new Exports({ families, transactions, visibility }),

@@ -78,7 +78,7 @@ export interface LogLine {
   readonly message: string;
 }
 
-export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer'> {
+export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */
@@ -176,7 +176,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     warn: (facts: object, message: string) => log.push({ level: 'warn', facts: { ...facts }, message }),
     error: (facts: object, message: string) => log.push({ level: 'error', facts: { ...facts }, message }),
   };
-  cases.syncs.start({ isTurn: () => true, log: logger });
+  for (const part of [cases.syncs, cases.executor]) part.start({ isTurn: () => true, log: logger });
   const requests = new Requests();
   const deliveries = new Deliveries({
     webhooks: cases.webhooks,

@@ -38,7 +38,8 @@ export function textOf(value: object): string {
   );
 }
 
-function isOverlap(first: Action, second: Action): boolean {
+/** Whether the CIDRs of two actions have an address in common. */
+export function isOverlap(first: Action, second: Action): boolean {
   const [a, b] = [parseCidr(first.cidr), parseCidr(second.cidr)];
   return a !== undefined && b !== undefined && overlaps(a, b);
 }

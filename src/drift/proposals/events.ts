@@ -1,4 +1,5 @@
 import type { ProviderAction } from '../action.ts';
+import type { ControlEvent } from '../execution/control-events.ts';
 import type { Severity } from '../kind.ts';
 import type { ProviderSpec } from '../observed/events.ts';
 import type { RealizationEvent } from '../realizations/events.ts';
@@ -65,12 +66,14 @@ export interface CallBegun extends OfProposal {
   readonly call: number;
   readonly provider: string;
   readonly operation: string;
+  /** The provider's id of the subnet that it deletes again, because its creation cannot be completed. */
+  readonly undoes?: string;
 }
 
 export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provider' | 'operation'> {
   readonly type: 'call_ended';
-  /** `throttled` and `refused` had no effect; `unknown` may have had one. */
-  readonly outcome: 'ok' | 'throttled' | 'refused' | 'unknown';
+  /** `throttled`, `refused`, and `unsent` (its node was fenced) had no effect; `unknown` may have had one. */
+  readonly outcome: 'ok' | 'throttled' | 'refused' | 'unsent' | 'unknown';
   /** The provider's id of the request. */
   readonly provider_request_id?: string;
   readonly reason?: string;
@@ -78,6 +81,7 @@ export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provide
 
 /** Every type of this family that was ever written stays readable. */
 export type ProposalEvent =
+  | ControlEvent
   | PolicyEvent
   | ProposalMade
   | ProposalApproved

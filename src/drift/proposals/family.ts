@@ -4,6 +4,9 @@ import { ProposalTable } from './table.ts';
 
 /** The kind under which a summary counts an event of a snapshot. */
 const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
+  freeze_set: undefined,
+  freeze_lifted: undefined,
+  provider_limits_set: undefined,
   policy_set: 'policies',
   policy_removed: undefined,
   proposals_tightened: undefined,

@@ -1,5 +1,5 @@
 import { parseCidr, sizeOf } from '../../net/cidr.ts';
-import type { DeleteSubnet } from '../action.ts';
+import type { DeleteSubnet, RemoveRange } from '../action.ts';
 import { SEVERITIES, type Severity } from '../kind.ts';
 import type { Action } from './events.ts';
 import { APPROVALS, type Policy, type Terms } from './policy-events.ts';
@@ -29,8 +29,8 @@ export function termsOf(policies: readonly Policy[], { action, severity }: Polic
   return { ...bySeverity.map(approvalsOf).reduce(stricter), expires_at: at + seconds * 1000 };
 }
 
-/** The first policy that lets a subnet be deleted although it lacks our mark or is not empty; undefined: there is none. */
-export function findPermit(policies: readonly Policy[], action: DeleteSubnet): Policy | undefined {
+/** The first policy that lets a subnet be deleted, or lose a range, although it lacks our mark or is not empty; undefined: there is none. */
+export function findPermit(policies: readonly Policy[], action: DeleteSubnet | RemoveRange): Policy | undefined {
   return policies.find((policy) => policy.may_delete?.includes(action.subnet) && matches(policy, action));
 }
 

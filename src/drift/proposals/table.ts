@@ -1,3 +1,4 @@
+import { Controls } from '../execution/controls.ts';
 import { isRealizationEvent, RealizationTable } from '../realizations/table.ts';
 import type { ProposalEvent } from './events.ts';
 import type { PolicySet, Terms } from './policy-events.ts';
@@ -10,6 +11,7 @@ export class ProposalTable {
   /** Those of them that have not ended. */
   readonly open = new Map<string, Proposal>();
   readonly realizations = new RealizationTable();
+  readonly controls = new Controls();
   #policies: readonly PolicySet[] = [];
 
   /** By name. */
@@ -20,6 +22,10 @@ export class ProposalTable {
   apply(event: ProposalEvent): void {
     if (isRealizationEvent(event)) return this.realizations.apply(event);
     switch (event.type) {
+      case 'freeze_set':
+      case 'freeze_lifted':
+      case 'provider_limits_set':
+        return this.controls.apply(event);
       case 'policy_set':
       case 'policy_removed': {
         const others = this.#policies.filter(({ name }) => name !== event.name);
@@ -43,7 +49,7 @@ export class ProposalTable {
 
   snapshot(): ProposalEvent[] {
     const proposals = [...this.all.values()].flatMap(({ made, events }) => [made, ...events]);
-    return [...this.#policies, ...proposals, ...this.realizations.snapshot()];
+    return [...this.controls.snapshot(), ...this.#policies, ...proposals, ...this.realizations.snapshot()];
   }
 
   #tighten(id: string, terms: Terms): void {

@@ -63,6 +63,16 @@ export class Connections {
     return provider;
   }
 
+  /** Sends a request that must not be repeated: with a timeout, measured and traced. @throws as `Calls.call` */
+  callOnce<T>(
+    spec: ProviderSpec,
+    operation: string,
+    signal: AbortSignal,
+    send: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    return this.#callsOf(spec.provider, { attempts: 1 }).call(operation, signal, send);
+  }
+
   #load(name: string): Promise<ProviderType> {
     const load = Object.hasOwn(this.#types, name) ? this.#types[name] : undefined;
     if (load) return load();
@@ -70,13 +80,19 @@ export class Connections {
     throw new PoolError('invalid_request', `type is invalid: ${name} is none of ${names}`, { field: 'type' });
   }
 
-  #contextOf(name: string): ProviderContext {
-    const { secrets, environment = {}, limits, observe } = this.#access;
-    const calls = new Calls({
+  #callsOf(name: string, stricter?: Partial<CallLimits>): Calls {
+    const { limits, observe } = this.#access;
+    return new Calls({
       ...limits,
+      ...stricter,
       random: this.#random,
       observe: observe && ((operation) => observe(name, operation)),
     });
+  }
+
+  #contextOf(name: string): ProviderContext {
+    const { secrets, environment = {} } = this.#access;
+    const calls = this.#callsOf(name);
     return {
       name,
       environment,

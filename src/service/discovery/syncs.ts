@@ -84,6 +84,12 @@ export class Syncs {
     }
   }
 
+  /** Has an account synced soon, because it has changed, unless its provider is synced on request only. */
+  notice({ provider, account }: { readonly provider: string; readonly account: string }): void {
+    const spec = this.#options.observed.sources.get(provider)?.spec;
+    if (spec) this.#watches.get(spec)?.accounts.add(account);
+  }
+
   /** Resolves when this node works on no sync. */
   async idle(): Promise<void> {
     while (this.#runs.size > 0) await Promise.all([...this.#runs.values()].map(({ ended }) => ended));

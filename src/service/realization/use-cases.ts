@@ -1,8 +1,10 @@
+import type { Proposal } from '../../drift/proposals/proposal.ts';
 import type { Drifts } from '../drift/drifts.ts';
 import { DriftProposals } from './drift-proposals.ts';
 import { RealizationFollower } from './follower.ts';
 import type { RealizationOptions } from './options.ts';
 import { Realizations } from './realizations.ts';
+import { findVeto } from './veto.ts';
 
 /** The use cases that proposals come from. */
 export interface RealizationUseCases {
@@ -12,6 +14,7 @@ export interface RealizationUseCases {
 
 export interface RealizationUpkeep {
   readonly follower: RealizationFollower;
+  readonly veto: (proposal: Proposal) => string | undefined;
 }
 
 /** Wires them to the drift, and to the proposals. */
@@ -24,5 +27,6 @@ export function realizationUseCases(
     realizations,
     driftProposals: new DriftProposals(options, drifts, realizations),
     follower: new RealizationFollower(options),
+    veto: (proposal) => findVeto(options, proposal),
   };
 }

@@ -1,0 +1,45 @@
+import { isOverlap } from '../proposals/conflict.ts';
+import type { Action } from '../proposals/events.ts';
+import { endOf, type Proposal, statusOf } from '../proposals/proposal.ts';
+import type { ProposalTable } from '../proposals/table.ts';
+import { mayHaveChanged } from './attempts.ts';
+import type { Situation } from './step.ts';
+import { LAG_MS, UNKNOWN_MS } from './timing.ts';
+
+/** The proposal that must end before one begins: one for the same subnet that is running, or approved and older. */
+export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Proposal | undefined {
+  let isOlder = true;
+  for (const other of open.values()) {
+    if (other.made.proposal === made.proposal) isOlder = false;
+    else if (isSameSubnet(made.action, other.made.action)) {
+      if (mayHaveChanged(other) || (isOlder && statusOf(other) !== 'pending')) return other;
+    }
+  }
+  return undefined;
+}
+
+/** What the proposals that have changed the same subnet mean for a read of it. @param now milliseconds since 1970 */
+export function aftermathOf(
+  { all }: ProposalTable,
+  action: Action,
+  now: number,
+): Pick<Situation, 'isInDoubt' | 'isSequel'> {
+  let [isInDoubt, isSequel] = [false, false];
+  for (const other of all.values()) {
+    const end = isSameSubnet(action, other.made.action) ? endOf(other) : undefined;
+    if (!end || !mayHaveChanged(other)) continue;
+    const isHalfDone = end.status === 'half_done';
+    isInDoubt ||= now - end.at < (isHalfDone ? UNKNOWN_MS : LAG_MS);
+    isSequel ||= isHalfDone;
+  }
+  return { isInDoubt, isSequel };
+}
+
+/** A subnet has no id until it is created. Two providers may reach the same account. */
+function isSameSubnet(first: Action, second: Action): boolean {
+  if (first.account !== second.account || first.region !== second.region) return false;
+  if (first.kind !== 'create_subnet' && second.kind !== 'create_subnet') return first.subnet === second.subnet;
+  if (first.mark === second.mark) return true;
+  const isApart = first.kind === 'create_subnet' && second.kind === 'create_subnet' && first.parent !== second.parent;
+  return !isApart && (first.kind === second.kind ? first.cidr === second.cidr : isOverlap(first, second));
+}
