@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
-import { submit, tablePage } from './pages.ts';
+import { allocationPage } from './pages/allocation.ts';
+import { allocationsPage } from './pages/allocations.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the allocations in the console', () => {
@@ -15,13 +16,13 @@ describe('the allocations in the console', () => {
     const other = await site.open('#/allocations?within=10.7.0.0%2F24');
     await other.page.getByText('Nothing matches these filters').waitFor();
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');
-    await page.getByRole('button', { name: 'Allocate', exact: true }).click();
-    await page.getByLabel('Network').fill('hosts');
-    await page.getByLabel('VMs, one per line').fill('vm-1\nvm-2');
-    await page.getByText('2 new addresses').waitFor();
+    const { form, press, shows } = allocationsPage(page);
+    await press('Allocate');
+    await form.fill({ Network: 'hosts', VMs: 'vm-1\nvm-2' });
+    await shows('2 new addresses');
     assert.deepEqual((await site.client.search('10.7.0.1')).allocations, []);
     await assertAccessible(page);
-    await submit(page, 'Allocate', { 'Lease in hours': '2' });
+    await form.submit('Allocate', { 'Lease in hours': '2' });
     for (const each of [page, other.page]) await each.getByRole('link', { name: '10.7.0.2' }).waitFor();
     assert.deepEqual(problems, []);
   });
@@ -29,28 +30,25 @@ describe('the allocations in the console', () => {
   it('are edited, given to another VM, renewed, and released, which their timeline shows', async () => {
     const { id } = await site.client.allocations.create({ network: 'hosts', ip: '10.7.0.9', vm_id: 'old', ttl: 600 });
     const { page, problems } = await site.open('#/allocations?text=10.7.0.9');
-    await page.locator('td').getByRole('link', { name: '10.7.0.9' }).click();
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await submit(page, 'Save', { 'Host name': MARKUP, Description: MARKUP, Tags: 'a' });
-    await page.getByRole('heading', { name: 'What old had' }).waitFor();
-    await page.getByRole('button', { name: 'Give to a VM' }).click();
-    await page.getByLabel('Take it from old').check();
-    await submit(page, 'Give', { VM: 'new' });
-    await page.getByRole('heading', { name: 'What new had' }).waitFor();
-    await page.getByRole('button', { name: 'Renew' }).click();
-    await submit(page, 'Renew', { 'Hours from now': '48' });
-    await page.getByRole('button', { name: 'Release' }).click();
-    await page.getByText('free for others in 60 min').waitFor();
-    await submit(page, 'Release');
-    await page.getByRole('heading', { name: 'released' }).waitFor();
-    await page.locator('.timeline li', { hasText: 'another VM got it' }).waitFor();
+    await allocationsPage(page).openAllocation('10.7.0.9');
+    const { form, press, act, give, period, heading, visit, countImages } = allocationPage(page);
+    await act('Edit', 'Save', { 'Host name': MARKUP, Description: MARKUP, Tags: 'a' });
+    await heading('What old had').waitFor();
+    await give('old', 'new');
+    await heading('What new had').waitFor();
+    await act('Renew', 'Renew', { 'Hours from now': '48' });
+    await press('Release');
+    await form.says('free for others in 60 min');
+    await form.submit('Release');
+    await heading('released').waitFor();
+    await period('another VM got it').waitFor();
     const { expires_at: end, allocated_at: start } = await site.client.allocations.get(id);
     assert.ok(Date.parse(end ?? '') - Date.parse(start) > 47 * 3_600_000);
     await assertAccessible(page);
     // It has no address any more, but the question who had it still has an answer.
-    await page.goto(`${site.server.url}/#/allocations?text=10.7.0.9`);
-    await page.getByRole('heading', { name: 'Who had 10.7.0.9' }).waitFor();
-    assert.equal(await page.locator('img').count(), 0);
+    await visit('#/allocations?text=10.7.0.9');
+    await heading('Who had 10.7.0.9').waitFor();
+    assert.equal(await countImages(), 0);
     assert.deepEqual(problems, []);
   });
 
@@ -60,9 +58,9 @@ describe('the allocations in the console', () => {
       await site.client.allocations.create({ network, vm_id: `placed-${region}` });
     }
     for (const query of ['region=north', 'region=north&text=placed']) {
-      const { row } = tablePage((await site.open(`#/allocations?${query}`)).page);
+      const { row, rows } = allocationsPage((await site.open(`#/allocations?${query}`)).page);
       await row('placed-north').waitFor();
-      assert.equal(await row('').count(), 1, query);
+      assert.equal(await rows.count(), 1, query);
     }
   });
 
@@ -70,19 +68,20 @@ describe('the allocations in the console', () => {
     const requests = ['find-1', 'find-2', 'other-1'].map((vm_id) => ({ network: 'hosts', vm_id }));
     await site.client.allocations.bulk({ requests });
     const { page, problems } = await site.open('#/allocations?within=10.7.0.0%2F24');
-    await page.getByRole('link', { name: '10.7.0' }).first().waitFor();
+    const { form, link, shows, selection } = allocationsPage(page);
+    await link('10.7.0').first().waitFor();
     await page.getByLabel('Search').focus();
     await page.keyboard.type('FIND-');
     await page.getByText('other-1').waitFor({ state: 'detached' });
     await page.getByLabel('Select all rows on this page').focus();
     await page.keyboard.press('Space');
-    await page.getByText('2 selected').waitFor();
-    await page.getByRole('group', { name: 'Selected rows' }).getByRole('button', { name: 'Release' }).focus();
+    await shows('2 selected');
+    await selection('Release').focus();
     await page.keyboard.press('Enter');
-    await page.getByRole('dialog').getByText('find-2').waitFor();
+    await form.says('find-2');
     await assertAccessible(page);
-    await submit(page, 'Release');
-    await page.getByText('Nothing matches these filters').waitFor();
+    await form.submit('Release');
+    await shows('Nothing matches these filters');
     assert.deepEqual((await site.client.search('other-1')).allocations.length, 1);
     assert.deepEqual(problems, []);
   });

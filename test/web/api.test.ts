@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
+import { apiPage } from './pages/api.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of the API', () => {
   it('finds an operation, and shows its fields and an example as a command', async () => {
     const { open } = await consoleSite();
     const { page, problems } = await open('#/api');
-    await page.getByLabel('Search the API').fill('post split');
-    await page.getByText('Split a network into smaller ones').click();
-    await page.getByText('the prefix length of each part').waitFor();
-    await page.getByText('As a command').first().click();
-    await page.getByText(`-d '{"prefix_length":25,"gateway":"first"}'`).waitFor();
+    const { shows, search, expand } = apiPage(page);
+    await search('post split');
+    await expand('Split a network into smaller ones');
+    await shows('the prefix length of each part');
+    await expand('As a command');
+    await shows(`-d '{"prefix_length":25,"gateway":"first"}'`);
     await assertAccessible(page);
     assert.deepEqual(problems, []);
   });

@@ -2,47 +2,43 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startServer } from '../support/server.ts';
 import { assertAccessible } from '../support/chromium.ts';
+import { networkPage } from './pages/network.ts';
+import { networksPage } from './pages/networks.ts';
 import { consoleSite, MARKUP } from './site.ts';
 
 describe('the console', () => {
   it('adds, edits, and reserves, and shows markup in each field as text', async () => {
-    const { server, open } = await consoleSite();
+    const { open } = await consoleSite();
     const { page, problems } = await open('#/networks?add=1');
-    await page.getByLabel('CIDR', { exact: true }).fill('10.9.0.0/24');
-    await page.getByRole('button', { name: 'Add', exact: true }).click();
-    await page.getByRole('link', { name: '10.9.0.0/24' }).click();
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await page.getByLabel('Description').fill(MARKUP);
-    await page.getByRole('button', { name: 'Save' }).click();
-    await page.getByText(MARKUP).waitFor();
-    await page.getByRole('button', { name: 'Reserve', exact: true }).click();
-    await page.getByLabel('Addresses', { exact: true }).fill('10.9.0.8/29');
-    await page.getByLabel('Reason').fill(MARKUP);
-    await page.getByRole('dialog').getByRole('button', { name: 'Reserve' }).click();
-    await page.locator('li', { hasText: MARKUP }).first().waitFor();
+    const { form, act, link, shows, visit, countImages, reservation } = networkPage(page);
+    await form.submit('Add', { CIDR: '10.9.0.0/24' });
+    await link('10.9.0.0/24').click();
+    await act('Edit', 'Save', { Description: MARKUP });
+    await shows(MARKUP);
+    await act('Reserve', 'Reserve', { Addresses: '10.9.0.8/29', Reason: MARKUP });
+    await reservation(MARKUP).waitFor();
     await assertAccessible(page);
     for (const [hash, text] of [
       ['#/', 'Fullest networks'],
       ['#/networks', 'Add a network'],
     ] as const) {
-      await page.goto(`${server.url}/${hash}`);
-      await page.getByText(text).waitFor();
-      await page.getByRole('link', { name: '10.9.0.0/24' }).first().waitFor();
+      await visit(hash);
+      await shows(text);
+      await link('10.9.0.0/24').first().waitFor();
       await assertAccessible(page);
     }
-    assert.equal(await page.locator('img').count(), 0);
+    assert.equal(await countImages(), 0);
     assert.deepEqual(problems, []);
   });
 
   it('shows what others change, and an error in the words of the API', async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks');
+    const { form, press, shows } = networksPage(page);
     await client.networks.add({ cidr: '10.10.0.0/24', name: 'elsewhere' });
-    await page.getByText('elsewhere').waitFor();
-    await page.getByRole('button', { name: 'Add a network' }).click();
-    await page.getByLabel('CIDR', { exact: true }).fill('10.10.0.0/25');
-    await page.getByRole('button', { name: 'Add', exact: true }).click();
-    assert.match((await page.getByRole('alert').textContent()) ?? '', /overlaps.*request \w+/);
+    await shows('elsewhere');
+    await press('Add a network');
+    assert.match(await form.refusal('Add', { CIDR: '10.10.0.0/25' }), /overlaps.*request \w+/s);
   });
 
   it('is a page for clients that ask for HTML, and nothing for others or with --no-console', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
-import { submit, tablePage } from './pages.ts';
+import { discoveryPage } from './pages/discovery.ts';
 import { push } from './sample-discovery.ts';
 import { discoverySite, MARKUP, sampleSite } from './site.ts';
 
@@ -9,27 +9,23 @@ describe('the pages of discovery', () => {
   it('add, test, sync, edit, and remove a provider, and list its jobs', async () => {
     const { client, open } = await discoverySite();
     const { page, problems } = await open('#/discovery');
-    const { row, press } = tablePage(page);
-    await page.getByRole('button', { name: 'Add a provider' }).click();
-    await page.getByRole('dialog').getByLabel('Type').selectOption('fake');
+    const { form, link, shows, row, pressIn, actOn, newProvider } = discoveryPage(page);
+    await newProvider('fake');
     await assertAccessible(page);
-    await submit(page, 'Add', { Name: 'tried', 'subnets in each region': '2' });
+    await form.submit('Add', { Name: 'tried', subnets: '2' });
     await row('tried').getByText('succeeded').waitFor();
     await row('tried').getByRole('link', { name: '3', exact: true }).waitFor();
-    await press('tried', 'Test');
-    await page.getByText(/It works.*networks, subnets/).waitFor();
-    await submit(page, 'Done');
-    await press('tried', 'Sync');
-    await submit(page, 'Sync');
+    await pressIn('tried', 'Test');
+    await shows(/It works.*networks, subnets/);
+    await form.submit('Done');
+    await actOn('tried', 'Sync');
     await row('tried').getByRole('link', { name: 'tried' }).click();
     await row('3 new').waitFor();
     await row('no changes').getByText('succeeded').waitFor();
-    await page.getByRole('link', { name: 'Providers' }).click();
-    await press('tried', 'Edit');
-    await submit(page, 'Save', { 'regions of each account': '2' });
+    await link('Providers').click();
+    await actOn('tried', 'Edit', 'Save', { regions: '2' });
     assert.deepEqual((await client.providers.get('tried')).settings, { subnets: '2', regions: '2' });
-    await press('tried', 'Remove');
-    await submit(page, 'Remove');
+    await actOn('tried', 'Remove');
     await row('tried').waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
   });
@@ -41,12 +37,11 @@ describe('the pages of discovery', () => {
     await client.providers.set({ name: 'endless', type: 'fake', settings });
     t.after(() => client.providers.remove('endless'));
     const { page, problems } = await open('#/discovery?text=endless');
-    const { row, press } = tablePage(page);
+    const { row, actOn, progress } = discoveryPage(page);
     await row('endless').getByText('of 2,000 listings').waitFor();
-    assert.equal(await page.getByRole('progressbar').getAttribute('max'), '2000');
+    assert.equal(await progress.getAttribute('max'), '2000');
     await assertAccessible(page);
-    await press('endless', 'Cancel sync');
-    await submit(page, 'End the sync');
+    await actOn('endless', 'Cancel sync', 'End the sync');
     await row('endless').getByText('cancelled').waitFor();
     assert.deepEqual(problems, []);
   });
@@ -54,32 +49,27 @@ describe('the pages of discovery', () => {
   it('say why a provider fails, and replace none by a new one of its name', async () => {
     const { client, open } = await sampleSite();
     const { page } = await open('#/discovery');
-    const { row, press } = tablePage(page);
+    const { form, row, pressIn, newProvider } = discoveryPage(page);
     assert.match(await row('proxmox').innerText(), /failed.*secret/s);
-    await press('proxmox', 'Test');
+    await pressIn('proxmox', 'Test');
     assert.match(await page.getByRole('alert').innerText(), /secret.*denied/s);
-    await submit(page, 'Done');
-    await page.getByRole('button', { name: 'Add a provider' }).click();
-    await page.getByRole('dialog').getByLabel('Type').selectOption('fake');
-    await page.getByLabel('Name', { exact: true }).fill('lab');
-    await page.getByRole('button', { name: 'Add', exact: true }).click();
-    await page.getByText('There is a provider lab already').waitFor();
+    await form.submit('Done');
+    await newProvider('fake');
+    assert.match(await form.refusal('Add', { Name: 'lab' }), /There is a provider lab already/);
     assert.equal((await client.providers.get('lab')).settings.regions, '2');
   });
 
   it('add, edit, and forget an account', async () => {
     const { client, open } = await discoverySite();
     const { page, problems } = await open('#/discovery/accounts?text=gcp:typed');
-    const { row, press } = tablePage(page);
-    await page.getByRole('button', { name: 'Add an account' }).click();
-    await submit(page, 'Save', { Key: 'gcp:typed', Regions: 'eu, us' });
-    await press('gcp:typed', 'Edit');
+    const { form, act, row, pressIn, actOn } = discoveryPage(page);
+    await act('Add an account', 'Save', { Key: 'gcp:typed', Regions: 'eu, us' });
+    await pressIn('gcp:typed', 'Edit');
     await assertAccessible(page);
-    await submit(page, 'Save', { Name: MARKUP });
+    await form.submit('Save', { Name: MARKUP });
     await row(MARKUP).waitFor();
     assert.deepEqual((await client.accounts.get('gcp:typed')).regions, ['eu', 'us']);
-    await press('gcp:typed', 'Forget');
-    await submit(page, 'Forget');
+    await actOn('gcp:typed', 'Forget');
     await row('gcp:typed').waitFor({ state: 'detached' });
     assert.deepEqual(problems, []);
   });
@@ -94,9 +84,9 @@ describe('the pages of discovery', () => {
     });
     await push(client, 'listed', [{ kind: 'network', id: 'br0', cidrs: [] }, subnet(11), subnet(12)]);
     const { page, problems } = await open('#/discovery/resources?provider=listed&kind=subnet');
-    const { row, csv } = tablePage(page);
+    const { rows, row, csv } = discoveryPage(page);
     await row('rack-12').waitFor();
-    assert.equal(await row('').count(), 2);
+    assert.equal(await rows.count(), 2);
     await push(client, 'listed', [subnet(11)]);
     await row('rack-12').getByText('stale').waitFor();
     await page.getByRole('searchbox').fill('rack-11');
@@ -106,7 +96,7 @@ describe('the pages of discovery', () => {
   });
 
   it('show markup in every field that a provider can set as text, as the page of drift does', async () => {
-    const { client, server, open } = await discoverySite();
+    const { client, open } = await discoverySite();
     await client.networks.add({ cidr: '192.168.21.0/24' });
     const named = { id: MARKUP, name: MARKUP, tags: { [MARKUP]: MARKUP } };
     const inside = { ...named, network: MARKUP };
@@ -116,6 +106,7 @@ describe('the pages of discovery', () => {
       { ...inside, kind: 'address', ip: '192.168.21.9', source: 'lease', subnet: MARKUP, vm: MARKUP, hostname: MARKUP },
     ]);
     const { page, problems } = await open('#/api');
+    const { press, visit, countImages } = discoveryPage(page);
     // Fake responses: a push cannot set the errors of a cloud, or who ippool is there.
     const real = await client.providers.get('marked');
     const problem = { failure: MARKUP, message: MARKUP, account: MARKUP, region: MARKUP };
@@ -130,16 +121,16 @@ describe('the pages of discovery', () => {
       ['#/drift?provider=marked', '.drift', 3, 'Remedy all'],
       ['#/discovery', '.sync', 1, 'Test'],
     ] as const) {
-      await page.goto(`${server.url}/${hash}`);
+      await visit(hash);
       await page
         .locator(selector, { hasText: MARKUP })
         .nth(count - 1)
         .waitFor();
       if (button !== undefined) {
-        await page.getByRole('button', { name: button }).click();
+        await press(button);
         await page.locator('dialog .outcome').waitFor();
       }
-      assert.equal(await page.locator('img').count(), 0, hash);
+      assert.equal(await countImages(), 0, hash);
     }
     assert.deepEqual(problems, []);
   });

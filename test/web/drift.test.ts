@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Resource } from '../../src/client/client.ts';
 import { assertAccessible } from '../support/chromium.ts';
-import { driftPage, submit } from './pages.ts';
+import { driftPage } from './pages/drift.ts';
 import { push } from './sample-discovery.ts';
 import { discoverySite, MARKUP } from './site.ts';
 
@@ -22,14 +22,14 @@ async function start(provider: string, subnets: readonly Resource[]) {
 
 describe('the page of drift', () => {
   it('imports after a dry run, shows both sides of a later change, and corrects the plan', async () => {
-    const { client, page, problems, report, card, press, says } = await start('one', [
+    const { client, page, problems, report, card, pressIn, form } = await start('one', [
       subnet('grows', '192.168.30.0/24'),
     ]);
-    await press('192.168.30.0/24', 'Import');
-    await says('Add network 192.168.30.0/24');
+    await pressIn('192.168.30.0/24', 'Import');
+    await form.says('Add network 192.168.30.0/24');
     await assert.rejects(client.networks.get('grows'), { code: 'network_not_found' });
     await assertAccessible(page);
-    await submit(page, 'Apply');
+    await form.submit('Apply');
     await card('192.168.30.0/24').waitFor({ state: 'detached' });
 
     await report([subnet('grows', '192.168.30.0/23')]);
@@ -38,23 +38,23 @@ describe('the page of drift', () => {
       '192.168.30.0/24',
       '192.168.30.0/23',
     ]);
-    await press('192.168.30.0/23', 'Correct the plan');
-    await submit(page, 'Apply');
+    await pressIn('192.168.30.0/23', 'Correct the plan');
+    await form.submit('Apply');
     assert.equal((await client.networks.get('grows')).cidr, '192.168.30.0/23');
     assert.deepEqual(problems, []);
   });
 
   it('ignores several for a reason until a date, counts them, and shows one again', async () => {
     const cidrs = ['192.168.40.0/24', '192.168.41.0/24'] as const;
-    const { client, page, problems, card, press, select, severity } = await start(
+    const { client, page, problems, card, pressIn, select, selection, severity, form } = await start(
       'quiet',
       cidrs.map((cidr) => subnet(cidr, cidr)),
     );
     await severity('warning 2').waitFor();
     for (const cidr of cidrs) await select(cidr);
-    await page.getByRole('group', { name: 'Selected rows' }).getByRole('button', { name: 'Ignore' }).click();
+    await selection('Ignore').click();
     const year = new Date().getFullYear() + 1;
-    await submit(page, 'Ignore', { Reason: MARKUP, Until: `${year}-06-15` });
+    await form.submit('Ignore', { Reason: MARKUP, Until: `${year}-06-15` });
     await severity('ignored 2').click();
     await card(cidrs[0]).getByText(MARKUP).waitFor();
     const { rows } = await client.drift.page({ provider: 'quiet', status: 'ignored' });
@@ -63,8 +63,8 @@ describe('the page of drift', () => {
       cidrs.map(() => new Date(year, 5, 15).toISOString()),
     );
     await assertAccessible(page);
-    await press(cidrs[0], 'Stop ignoring');
-    await submit(page, 'Stop ignoring');
+    await pressIn(cidrs[0], 'Stop ignoring');
+    await form.submit('Stop ignoring');
     await severity('warning 1').click();
     await card(cidrs[1]).waitFor({ state: 'detached' });
     await card(cidrs[0]).waitFor();
@@ -73,22 +73,22 @@ describe('the page of drift', () => {
 
   it('remedies the selected ones, or all that the filters select and no others', async () => {
     const subnets = [50, 51, 52, 53].map((n) => subnet(`bulk-${n}`, `192.168.${n}.0/24`));
-    const { client, page, report, select, severity, says } = await start('bulk', subnets);
+    const { client, report, press, select, selection, severity, form } = await start('bulk', subnets);
     await push(client, 'apart', [subnet('apart', '192.168.59.0/24')]);
     for (const n of [50, 51]) await select(`192.168.${n}.0/24`);
-    await page.getByRole('group', { name: 'Selected rows' }).getByRole('button', { name: 'Import' }).click();
-    await says('2 changes to the plan');
-    await submit(page, 'Apply');
+    await selection('Import').click();
+    await form.says('2 changes to the plan');
+    await form.submit('Apply');
     await severity('warning 2').waitFor();
     await report([...subnets, subnet('bulk-54', '192.168.54.0/24')]);
-    await page.getByRole('button', { name: 'Remedy all' }).click();
-    const remedy = page.getByRole('dialog').getByRole('combobox');
+    await press('Remedy all');
+    const remedy = form.dialog.getByRole('combobox');
     await remedy.selectOption('release');
-    await says('nothing would change');
-    assert.equal(await page.getByRole('button', { name: 'Apply' }).isDisabled(), true);
+    await form.says('nothing would change');
+    assert.equal(await form.button('Apply').isDisabled(), true);
     await remedy.selectOption('import');
-    await says('3 changes to the plan');
-    await submit(page, 'Apply');
+    await form.says('3 changes to the plan');
+    await form.submit('Apply');
     const { rows } = await client.networks.page({ within: '192.168.48.0/20' });
     assert.deepEqual(
       rows.map(({ name }) => name),
@@ -97,14 +97,14 @@ describe('the page of drift', () => {
   });
 
   it('stays open and says why if a remedy is refused after its dry run', async () => {
-    const { client, page, report, press, says } = await start('late', [subnet('goes', '192.168.70.0/24')]);
+    const { client, report, pressIn, form } = await start('late', [subnet('goes', '192.168.70.0/24')]);
     await client.drift.remedy({ remedy: 'import', dry_run: false }, { provider: 'late' });
     await report([]);
-    await press('192.168.70.0/24', 'Correct the plan');
-    await says('1 change to the plan');
+    await pressIn('192.168.70.0/24', 'Correct the plan');
+    await form.says('1 change to the plan');
     await client.allocations.create({ network: 'goes', vm_id: 'just-in-time' });
-    await page.getByRole('button', { name: 'Apply' }).click();
-    await says(/0 applied, 1 refused.*allocation/);
-    await says('1 would be refused');
+    await form.send('Apply');
+    await form.says(/0 applied, 1 refused.*allocation/);
+    await form.says('1 would be refused');
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { submit, tablePage } from './pages.ts';
+import { healthPage } from './pages/health.ts';
 import { consoleSite, MARKUP, sampleSite } from './site.ts';
 
 describe('the page of health', () => {
@@ -8,15 +8,16 @@ describe('the page of health', () => {
     const { client, open } = await consoleSite();
     const { id: network } = await client.networks.add({ cidr: '10.72.0.0/28' });
     const { page, problems } = await open('#/health?text=10.72.0.2');
-    await page.getByText('Nothing matches these filters').waitFor();
+    const { heading, shows, countImages, row, checkAgain } = healthPage(page);
+    await shows('Nothing matches these filters');
     for (const vm_id of ['twin-1', 'twin-2'])
       await client.allocations.create({ network, vm_id, hostname: `twin${MARKUP}` });
-    await page.getByRole('button', { name: 'Check again' }).click();
-    const finding = tablePage(page).row(MARKUP);
+    await checkAgain();
+    const finding = row(MARKUP);
     await finding.waitFor();
-    assert.equal(await page.locator('img').count(), 0);
+    assert.equal(await countImages(), 0);
     await finding.getByRole('link', { name: '10.72.0.2' }).click();
-    await page.getByRole('heading', { name: 'What twin-2 had' }).waitFor();
+    await heading('What twin-2 had').waitFor();
     assert.deepEqual(problems, []);
   });
 
@@ -31,7 +32,7 @@ describe('the page of health', () => {
     }
     for (const query of ['platform=checked', 'within=10.143.0.0/28', 'containing=10.143.0.2']) {
       const { page } = await open(`#/health?${query}`);
-      const { row } = tablePage(page);
+      const { row } = healthPage(page);
       await row('on-checked').waitFor();
       assert.equal(await row('on-other').count(), 0, query);
     }
@@ -40,9 +41,8 @@ describe('the page of health', () => {
   it('dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');
-    const { row, press } = tablePage(page);
-    await press('10.40.0.0/26', 'Dismiss');
-    await submit(page, 'Dismiss', { Reason: 'the office is closing' });
+    const { row, dismiss } = healthPage(page);
+    await dismiss('10.40.0.0/26', 'the office is closing');
     await row('10.40.0.0/26').waitFor({ state: 'detached' });
     const { rows } = await client.auditPage({ action: 'recommendation_dismissed' });
     assert.equal(rows[0]?.details.reason, 'the office is closing');

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { submit, tablePage } from './pages.ts';
+import { networkPage } from './pages/network.ts';
+import { networksPage } from './pages/networks.ts';
+import { tablePage } from './pages/table.ts';
 import { consoleSite } from './site.ts';
 
 describe('the forms for networks', () => {
@@ -8,11 +10,12 @@ describe('the forms for networks', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.0.0/24', name: 'edited' });
     const { page } = await open(`#/networks/${id}`);
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await page.getByLabel('Description').fill('mine');
+    const { form, press, shows } = networkPage(page);
+    await press('Edit');
+    await form.fill({ Description: 'mine' });
     await client.networks.update(id, { tags: ['theirs'] });
-    await page.getByText('theirs').first().waitFor();
-    await submit(page, 'Save');
+    await shows('theirs');
+    await form.submit('Save');
     const { description, tags } = await client.networks.get(id);
     assert.deepEqual({ description, tags }, { description: 'mine', tags: ['theirs'] });
   });
@@ -21,9 +24,9 @@ describe('the forms for networks', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.141.0.0/24', labels: { note: 'a, b', old: '1' } });
     const { page } = await open(`#/networks/${id}`);
+    const { form, press, act, shows } = networkPage(page);
     const edit = async (fields: Readonly<Record<string, string>>) => {
-      await page.getByRole('button', { name: 'Edit' }).click();
-      await submit(page, 'Save', fields);
+      await act('Edit', 'Save', fields);
       const { vlan, labels, dns_servers } = await client.networks.get(id);
       return [vlan, labels, dns_servers];
     };
@@ -31,12 +34,10 @@ describe('the forms for networks', () => {
       await edit({ VLAN: '100', Labels: 'note=a, b\nquery = x=1', 'DNS servers': '10.0.0.53, 10.0.1.53' }),
       [100, { note: 'a, b', query: 'x=1' }, ['10.0.0.53', '10.0.1.53']],
     );
-    await page.getByText('query=x=1').waitFor();
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await page.getByLabel('VLAN').fill('ten');
-    await page.getByRole('button', { name: 'Save' }).click();
-    assert.match(await page.getByRole('alert').innerText(), /vlan .*1 to 4094/);
-    await page.getByRole('button', { name: 'Cancel' }).click();
+    await shows('query=x=1');
+    await press('Edit');
+    assert.match(await form.refusal('Save', { VLAN: 'ten' }), /vlan .*1 to 4094/);
+    await press('Cancel');
     assert.deepEqual(await edit({ VLAN: '', Labels: '', 'DNS servers': '' }), [undefined, undefined, undefined]);
   });
 
@@ -48,8 +49,8 @@ describe('the forms for networks', () => {
     ];
     const { id } = await client.networks.add({ cidr: '10.141.1.0/24', pools });
     const { page } = await open(`#/networks/${id}`);
-    await page.getByRole('button', { name: 'Edit' }).click();
-    await submit(page, 'Save', { Pools: 'dhcp=10.141.1.10-10.141.1.29\nvip=10.141.1.200-10.141.1.209' });
+    const { act } = networkPage(page);
+    await act('Edit', 'Save', { Pools: 'dhcp=10.141.1.10-10.141.1.29\nvip=10.141.1.200-10.141.1.209' });
     assert.deepEqual((await client.networks.get(id)).pools, [
       { name: 'dhcp', range: '10.141.1.10-10.141.1.29', ttl: 600 },
       { name: 'vip', range: '10.141.1.200-10.141.1.209' },
@@ -60,8 +61,9 @@ describe('the forms for networks', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.1.0/24', status: 'blocked' });
     const { page } = await open(`#/networks/${id}`);
-    await page.getByText('blocked: it gives no new addresses').waitFor();
-    await page.getByRole('button', { name: 'Make active' }).click();
+    const { press, shows } = networkPage(page);
+    await shows('blocked: it gives no new addresses');
+    await press('Make active');
     await page.getByRole('button', { name: 'Drain' }).waitFor();
   });
 
@@ -70,13 +72,13 @@ describe('the forms for networks', () => {
     for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await client.networks.add({ cidr });
     const { id } = await client.allocations.create({ network: '10.173.1.0/24', vm_id: 'stays' });
     const { page } = await open('#/networks?within=10.173.0.0/16');
-    for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await page.getByLabel(`Select ${cidr}`).click();
-    await page.getByRole('button', { name: 'Delete' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
-    assert.match(await page.getByRole('alert').innerText(), /^10\.173\.1\.0\/24: .*request \w+/s);
+    const { form, press, shows, select } = networksPage(page);
+    for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await select(cidr);
+    await press('Delete');
+    assert.match(await form.refusal('Delete'), /^10\.173\.1\.0\/24: .*request \w+/s);
     await client.allocations.release(id);
-    await submit(page, 'Delete');
-    await page.getByText('No network matches').waitFor();
+    await form.submit('Delete');
+    await shows('No network matches');
   });
 });
 

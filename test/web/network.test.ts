@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
-import { networkPage } from './pages.ts';
+import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 
 describe('the page of a network', () => {
@@ -9,18 +9,18 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
     const { page, problems } = await open(`#/networks/${id}`);
-    const { drag, point, says, choose, confirm } = networkPage(page);
+    const { form, shows, point, drag, says, choose } = networkPage(page);
     await drag(4, 6);
     await says('10.11.0.4-10.11.0.6');
     await choose('Reserve');
-    await page.getByText('These 3 addresses will be allocated to nobody').waitFor();
-    await confirm('Reserve', { Reason: 'routers' });
+    await shows('These 3 addresses will be allocated to nobody');
+    await form.submit('Reserve', { Reason: 'routers' });
     await drag(32, 33);
     await choose('Exclude');
-    await confirm('Exclude', {});
+    await form.submit('Exclude');
     await drag(8, 9);
     await choose('Allocate');
-    await confirm('Allocate', { VM: 'vm-mapped' });
+    await form.submit('Allocate', { VM: 'vm-mapped' });
     await point(9);
     await says('in use: vm-mapped');
     await point(5);
@@ -41,26 +41,24 @@ describe('the page of a network', () => {
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });
     await client.allocations.create({ network: id, vm_id: 'vm-far', ip: '11.0.0.1', labels: { team: 'web' } });
     const { page, problems } = await open(`#/networks/${id}`);
-    const { map, says } = networkPage(page);
+    const { heading, map, says, colorBy } = networkPage(page);
     await says('11.0.0.0/20');
     await map.hover({ position: { x: 3, y: 3 } });
     await says('in use: vm-far');
     await page.mouse.wheel(0, -120);
-    await page.getByRole('heading', { name: '11.0.0.0/12' }).waitFor();
+    await heading('11.0.0.0/12').waitFor();
     await map.focus();
     for (const next of ['11.0.0.0/16', '11.0.0.0/20', '11.0.0.0/24']) {
       await page.keyboard.press('+');
-      await page.getByRole('heading', { name: next }).waitFor();
+      await heading(next).waitFor();
     }
     await page.mouse.move(0, 0);
     await page.keyboard.press('ArrowRight');
     await says(/^11\.0\.0\.1\s*in use: vm-far/);
     await page.keyboard.press('Shift+ArrowDown');
     await says('11.0.0.1-11.0.0.33');
-    await page.getByLabel('Color by').selectOption('label team');
-    await page.locator('.legend', { hasText: 'web' }).waitFor();
-    await page.getByLabel('Color by').selectOption('Last change');
-    await page.locator('.legend', { hasText: /last (minute|hour)/ }).waitFor();
+    await colorBy('label team', 'web');
+    await colorBy('Last change', /last (minute|hour)/);
     assert.match(page.url(), /at=11\.0\.0\.0%2F24&by=change/);
     await assertAccessible(page);
     assert.deepEqual(problems, []);
@@ -81,15 +79,16 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.0.0/28', name: 'before' });
     const { page, problems } = await open(`#/networks/${id}`);
-    await page.locator('.chart canvas').waitFor();
-    await page.getByText('There is no forecast yet').waitFor();
+    const { press, shows, chart } = networkPage(page);
+    await chart.waitFor();
+    await shows('There is no forecast yet');
     await client.networks.update(id, { name: 'after', excluded: ['10.12.0.9'] });
     await page.getByText('Changes of the settings').click();
-    await page.getByText('name: before → after').waitFor();
-    await page.getByText('excluded: none → 10.12.0.9').waitFor();
+    await shows('name: before → after');
+    await shows('excluded: none → 10.12.0.9');
     await client.networks.reserve(id, { range: '10.12.0.4', reason: 'a printer' });
-    await page.getByRole('button', { name: 'End the reservation of 10.12.0.4' }).click();
-    await page.getByText('Removed the reservation of 10.12.0.4').waitFor();
+    await press('End the reservation of 10.12.0.4');
+    await shows('Removed the reservation of 10.12.0.4');
     assert.deepEqual(await client.networks.reservations(id), []);
     await assertAccessible(page);
     assert.deepEqual(problems, []);

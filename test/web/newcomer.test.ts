@@ -1,31 +1,34 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
-import { submit, tablePage } from './pages.ts';
+import { allocationsPage } from './pages/allocations.ts';
+import { networkPage } from './pages/network.ts';
+import { overviewPage } from './pages/overview.ts';
+import { palette } from './pages/palette.ts';
 import { REUSED } from './sample.ts';
 import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer who does not begin on the overview', () => {
   it('is led to the forecast from the lists that only say what is full, and by the search', async () => {
     const { page, problems } = await (await sampleSite()).open('#/networks');
+    const { link, visit, filling } = overviewPage(page);
     for (const hash of ['#/networks', '#/reports/utilization']) {
-      await page.goto(new URL(hash, page.url()).href);
-      await page.getByRole('link', { name: 'Which fills up first?' }).click();
-      await page.locator('.filling li').first().waitFor();
+      await visit(hash);
+      await link('Which fills up first?').click();
+      await filling.first().waitFor();
     }
-    await page.getByRole('button', { name: 'Search an address' }).click();
-    await page.getByRole('dialog').getByRole('combobox').fill('full');
-    await page.getByRole('option', { name: 'Which network fills up first' }).waitFor();
+    await palette(page).search('full');
+    await palette(page).option('Which network fills up first').waitFor();
     assert.deepEqual(problems, []);
   });
 
   it('chooses last Tuesday by its name', async () => {
     const { page } = await (await sampleSite()).open('#/api');
+    const { press, visit, owners } = allocationsPage(page);
     await page.clock.setFixedTime(SAMPLE_TIME); // midnight may have passed since
-    await page.goto(new URL(`#/allocations?text=${REUSED.ip}`, page.url()).href);
-    const owners = page.locator('.timeline li a');
+    await visit(`#/allocations?text=${REUSED.ip}`);
     await owners.nth(2).waitFor();
-    await page.getByRole('button', { name: 'Tuesday' }).click();
+    await press('Tuesday');
     await owners.nth(2).waitFor({ state: 'detached' });
     assert.deepEqual(await owners.allInnerTexts(), [REUSED.onTuesday]);
     await assertAccessible(page);
@@ -33,13 +36,15 @@ describe('a newcomer who does not begin on the overview', () => {
 
   it('reads that nobody has an address now, and on which day its last owner released it', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.8.36');
-    await page.getByText('Nobody has 10.20.8.36 now').waitFor();
-    assert.match(await page.locator('.timeline time').last().innerText(), /^\p{L}/u, 'it begins with the weekday');
+    const { shows, timeline } = allocationsPage(page);
+    await shows('Nobody has 10.20.8.36 now');
+    assert.match(await timeline().locator('time').last().innerText(), /^\p{L}/u, 'it begins with the weekday');
   });
 
   it('tells the same address in two VRFs apart', async () => {
     const { page } = await (await sampleSite()).open('#/allocations?text=10.20.0.5');
-    await tablePage(page).row('lab-4').getByText('blue').waitFor();
+    const { row } = allocationsPage(page);
+    await row('lab-4').getByText('blue').waitFor();
   });
 
   it('sees what is free before reserving, and may shorten the end of a range', async () => {
@@ -47,15 +52,17 @@ describe('a newcomer who does not begin on the overview', () => {
     const { id } = await client.networks.add({ cidr: '10.171.0.0/24' });
     await client.allocations.create({ network: id, ip: '10.171.0.99', vm_id: 'in-the-way' });
     const { page } = await open('#/networks?reserve=1');
-    await page.getByLabel('Addresses', { exact: true }).fill('10.171.0.90-110');
-    await page.getByText(/Free: .*-10\.171\.0\.98, 10\.171\.0\.100-/).waitFor();
-    await submit(page, 'Reserve', { Addresses: '10.171.0.100-120', Reason: 'printers' });
-    await page.locator('.reservations li', { hasText: '10.171.0.100-10.171.0.120' }).waitFor();
+    const { form, shows, reservation } = networkPage(page);
+    await form.fill({ Addresses: '10.171.0.90-110' });
+    await shows(/Free: .*-10\.171\.0\.98, 10\.171\.0\.100-/);
+    await form.submit('Reserve', { Addresses: '10.171.0.100-120', Reason: 'printers' });
+    await reservation('10.171.0.100-10.171.0.120').waitFor();
   });
 
   it('types into the first field that still needs a value', async () => {
     const { page } = await (await sampleSite()).open('#/networks/net_management');
-    await page.locator('.map-actions').getByRole('button', { name: 'Reserve' }).click();
+    const { choose } = networkPage(page);
+    await choose('Reserve');
     await page.locator('label:has(:focus)', { hasText: 'Reason' }).waitFor();
   });
 });

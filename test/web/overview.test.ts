@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
+import { allocationsPage } from './pages/allocations.ts';
+import { consolePage } from './pages/console.ts';
+import { overviewPage } from './pages/overview.ts';
+import { palette } from './pages/palette.ts';
 import { consoleSite, sampleSite } from './site.ts';
 
 describe('the overview', () => {
@@ -12,15 +16,16 @@ describe('the overview', () => {
     const requests = Array.from({ length: 6 }, (_, index) => ({ network: 'tiny', vm_id: `tiny-${index}` }));
     await client.allocations.bulk({ requests });
     const { page, problems } = await open('');
-    await page.getByText('Needs attention').waitFor();
-    await page.getByRole('link', { name: '1 network is full' }).waitFor();
+    const { link, shows, fullest, choose } = overviewPage(page);
+    await shows('Needs attention');
+    await link('1 network is full').waitFor();
     await assertAccessible(page);
-    await page.getByRole('group', { name: 'Account' }).getByRole('button', { name: 'onprem:second' }).click();
-    await page.getByText('All is well').waitFor();
-    await page.getByText('of 1 network').waitFor();
+    await choose('Account', 'onprem:second');
+    await shows('All is well');
+    await shows('of 1 network');
     assert.match(page.url(), /#\/\?account=onprem%3Asecond$/);
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
-    await page.getByRole('row', { name: '10.60.1.0/24 roomy' }).getByText('0.4 %').waitFor();
+    await fullest.filter({ hasText: 'roomy' }).getByText('0.4 %').waitFor();
     assert.deepEqual(problems, []);
   });
 
@@ -35,15 +40,17 @@ describe('the overview', () => {
     ] as const)
       await client.allocations.create({ network, vm_id, ttl });
     await client.reconcile({ network, live: ['soon', 'later', 'stays'], force: true });
-    for (const [link, vm] of [
+    for (const [count, vm] of [
       ['Expire today', 'soon'],
       ['Leak suspects', 'gone'],
     ] as const) {
       const { page } = await open('#/?account=onprem:leaky');
-      await page.getByRole('link', { name: link }).click();
+      const { link } = overviewPage(page);
+      await link(count).click();
+      const list = allocationsPage(page);
       await page.getByRole('cell', { name: vm, exact: true }).waitFor();
-      await page.getByRole('button', { name: 'Account: onprem:leaky' }).waitFor();
-      assert.equal(await page.locator('tbody tr').count(), 1);
+      await list.activeFilter('Account: onprem:leaky').waitFor();
+      assert.equal(await list.rows.count(), 1);
     }
   });
 
@@ -51,21 +58,22 @@ describe('the overview', () => {
     const { client, open } = await sampleSite();
     const summary = { ...(await client.summary()), cluster_mode: true };
     const { page, problems } = await open('#/access/roles');
-    const members = [
+    const { link, shows, members } = overviewPage(page);
+    const fake = [
       { node_id: 1, role: 'leader', responds: true, healthy: true, lag: 0 },
       { node_id: 2, role: 'follower', responds: true, healthy: true, lag: 1200 },
       { node_id: 3, role: 'follower', responds: false, healthy: false, lag: null },
     ];
-    const cluster = { has_leader: true, members, clients: [{}, {}] };
+    const cluster = { has_leader: true, members: fake, clients: [{}, {}] };
     await page.route('**/summary?include=cluster', (route) => route.fulfill({ json: { ...summary, cluster } }));
-    await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByText('2 serve the API').waitFor();
-    assert.deepEqual(await page.locator('.nodes li').allTextContents(), [
+    await link('Overview').click();
+    await shows('2 serve the API');
+    assert.deepEqual(await members.allTextContents(), [
       '1 leaderup to date',
       '2 follower1,200 behind',
       '3 does not respond',
     ]);
-    await page.getByText('Member 3 is not healthy').waitFor();
+    await shows('Member 3 is not healthy');
     assert.deepEqual(problems, []);
   });
 });
@@ -75,19 +83,18 @@ describe('the palette', () => {
     const { client, open } = await consoleSite();
     await client.networks.add({ cidr: '10.61.0.0/24', name: 'by-keyboard' });
     const { page, problems } = await open('');
+    const { shows } = consolePage(page);
     const go = async (text: string, option: string) => {
-      await page.keyboard.press('Control+k');
-      await page.locator('dialog input:focus').waitFor();
-      await page.keyboard.type(text);
-      await page.getByRole('option', { name: option, selected: true }).waitFor();
+      await palette(page).type(text);
+      await palette(page).selected(option).waitFor();
       await assertAccessible(page);
       await page.keyboard.press('Enter');
     };
-    await page.getByText('Fullest networks').waitFor(); // until then, nobody listens to keys
+    await shows('Fullest networks'); // until then, nobody listens to keys
     await go('by-keyb', 'by-keyboard');
     await page.getByRole('heading', { level: 1, name: '10.61.0.0/24' }).waitFor();
     await go('overv', 'Overview');
-    await page.getByText('Fullest networks').waitFor();
+    await shows('Fullest networks');
     await go('add a net', 'Add a network');
     await page.getByLabel('CIDR', { exact: true }).waitFor();
     assert.deepEqual(problems, []);

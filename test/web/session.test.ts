@@ -8,6 +8,7 @@ import { assertAccessible, openPage } from '../support/chromium.ts';
 import { freePorts } from '../support/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { loginPage } from './pages/login.ts';
 import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
@@ -30,19 +31,18 @@ describe('a session with a token', () => {
 
   it('keeps the token where no script can read it, changes nothing without the CSRF token, and ends', async () => {
     const { page } = await openPage((await consoleSite()).browser, local);
-    await page.getByLabel('Token').fill(`${SECRET}wrong`);
-    await page.getByRole('button', { name: 'Sign in with the token' }).click();
+    const { press, shows, token, signIn } = loginPage(page);
+    await signIn(`${SECRET}wrong`);
     await page.getByRole('alert').waitFor();
     await assertAccessible(page);
-    await page.getByLabel('Token').fill(SECRET);
-    await page.getByRole('button', { name: 'Sign in with the token' }).click();
-    await page.getByText('Fullest networks').waitFor();
+    await signIn(SECRET);
+    await shows('Fullest networks');
     const readable = 'document.cookie + JSON.stringify([localStorage, sessionStorage]) + document.body.innerHTML';
     assert.ok(!String(await page.evaluate(readable)).includes(SECRET));
     const change = `fetch('/api/v1/networks', { method: 'POST', body: '{"cidr":"10.8.0.0/24"}', headers: { 'Content-Type': 'application/json' } }).then(({ status }) => status)`;
     assert.equal(await page.evaluate(change), 403);
-    await page.getByRole('button', { name: 'Sign out' }).click();
-    await page.getByLabel('Token').waitFor();
+    await press('Sign out');
+    await token.waitFor();
     assert.equal(await page.evaluate(change), 401);
   });
 
@@ -50,11 +50,11 @@ describe('a session with a token', () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'guest', role: 'auditor' });
     const { page } = await openPage((await consoleSite()).browser, local);
-    await page.getByLabel('Token').fill(secret);
-    await page.getByRole('button', { name: 'Sign in with the token' }).click();
-    await page.getByRole('heading', { name: 'Audit' }).waitFor();
+    const { heading, token, signIn } = loginPage(page);
+    await signIn(secret);
+    await heading('Audit').waitFor();
     await admin.tokens.revoke('guest');
-    await page.getByLabel('Token').waitFor();
+    await token.waitFor();
   });
 
   it('offers a viewer no action that its role does not permit', async () => {
@@ -64,9 +64,9 @@ describe('a session with a token', () => {
     await push(admin, 'hv-7', [{ kind: 'network', id: 'br0', cidrs: ['192.168.0.0/16'] }]);
     const { id } = await admin.allocations.create({ network: 'default', vm_id: 'seen' });
     const { page } = await openPage((await consoleSite()).browser, local);
-    await page.getByLabel('Token').fill(secret);
-    await page.getByRole('button', { name: 'Sign in with the token' }).click();
-    await page.getByText('Fullest networks').waitFor();
+    const { shows, visit, signIn } = loginPage(page);
+    await signIn(secret);
+    await shows('Fullest networks');
     for (const [hash, selector] of [
       ['#/networks', '.tree'],
       ['#/networks/default', '.legend'],
@@ -75,7 +75,7 @@ describe('a session with a token', () => {
       ['#/discovery', '.links'],
       [`#/allocations/${id}`, '.facts'],
     ] as const) {
-      await page.goto(`${local}/${hash}`);
+      await visit(hash);
       await page.locator(selector).first().waitFor();
       const actions = page.getByRole('button', {
         name: /^(?:Add|Allocate|Carve|Delete|Edit|Ignore|Release|Remedy|Reserve)/,
@@ -103,8 +103,9 @@ describe('a session with a token', () => {
     const address = addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
     assert.ok(address !== undefined);
     const { page } = await openPage((await consoleSite()).browser, `http://${address}:${new URL(server.url).port}`);
-    await page.getByText('plain HTTP').waitFor();
-    assert.equal(await page.getByLabel('Token').count(), 0);
+    const { shows, token } = loginPage(page);
+    await shows('plain HTTP');
+    assert.equal(await token.count(), 0);
   });
 });
 
@@ -128,17 +129,13 @@ describe('a session with the provider of the site', () => {
     const server = await startServer({ port, args: ['--memory', ...args], env });
     try {
       const { page } = await openPage((await consoleSite()).browser, url);
-      await page.getByRole('link', { name: 'Sign in' }).click();
-      await page.locator('input[name=login]').fill('alice');
-      await page.locator('input[name=password]').fill('any');
-      await page.getByRole('button', { name: 'Sign-in' }).click();
-      await page.getByRole('button', { name: 'Continue' }).click();
-      await page.getByText('oidc:alice').waitFor();
+      const { press, token, signInAs } = loginPage(page);
+      await signInAs('alice');
       await page.getByTitle('role operator').waitFor();
-      await page.getByRole('button', { name: 'Sign out' }).click();
+      await press('Sign out');
       await page.waitForURL((at) => at.href.startsWith(provider.issuer));
-      await page.getByRole('button', { name: 'Yes, sign me out' }).click();
-      await page.getByLabel('Token').waitFor();
+      await press('Yes, sign me out');
+      await token.waitFor();
     } finally {
       await server.stop();
       provider.stop();

@@ -1,0 +1,14 @@
+import type { Page } from 'playwright-core';
+import { tablePage } from './table.ts';
+
+/** Tokens, roles, tenants, and webhooks. */
+export function accessPage(page: Page) {
+  const base = tablePage(page);
+  return {
+    ...base,
+    /** The token that the open form shows. */
+    secret: () => base.form.dialog.locator('.secret code').innerText(),
+    /** For each role, whether it may do something. */
+    rights: (name: string) => page.getByRole('row', { name }).getByRole('cell').allTextContents(),
+  };
+}

@@ -1,0 +1,18 @@
+import type { Page } from 'playwright-core';
+import { consolePage } from './console.ts';
+
+/** The page of one allocation. */
+export function allocationPage(page: Page) {
+  const base = consolePage(page);
+  return {
+    ...base,
+    /** Takes it from one VM, and gives it to another. */
+    give: async (from: string, to: string) => {
+      await base.press('Give to a VM');
+      await page.getByLabel(`Take it from ${from}`).check();
+      await base.form.submit('Give', { VM: to });
+    },
+    /** An entry of its timelines. */
+    period: (text: string) => page.locator('.timeline li', { hasText: text }),
+  };
+}

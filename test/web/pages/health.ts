@@ -1,0 +1,13 @@
+import type { Page } from 'playwright-core';
+import { tablePage } from './table.ts';
+
+/** Findings and recommendations. */
+export function healthPage(page: Page) {
+  const base = tablePage(page);
+  return {
+    ...base,
+    checkAgain: () => base.press('Check again'),
+    dismiss: (recommendation: string, reason: string) =>
+      base.actOn(recommendation, 'Dismiss', 'Dismiss', { Reason: reason }),
+  };
+}

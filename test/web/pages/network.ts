@@ -1,0 +1,35 @@
+import type { Page } from 'playwright-core';
+import { consolePage } from './console.ts';
+
+/** The page of one network. */
+export function networkPage(page: Page) {
+  const map = page.locator('.map');
+  /** The middle of a cell, in a map of rows. */
+  const placeOf = async (index: number) => {
+    const side = Number(await map.getAttribute('data-side'));
+    return { x: ((index % 32) + 0.5) * side, y: (Math.floor(index / 32) + 0.5) * side };
+  };
+  return {
+    ...consolePage(page),
+    map,
+    chart: page.locator('.chart canvas'),
+    point: async (index: number) => map.hover({ position: await placeOf(index) }),
+    /** Selects cells as with a mouse that is held. */
+    drag: async (from: number, to: number) => {
+      await map.hover({ position: await placeOf(from) });
+      await page.mouse.down();
+      await map.hover({ position: await placeOf(to) });
+      await page.mouse.up();
+    },
+    /** Waits until the page says this about what is selected, or under the mouse. */
+    says: (text: string | RegExp) => page.locator('#selected', { hasText: text }).waitFor(),
+    /** Presses a button for the selected addresses. */
+    choose: (action: string) => page.locator('.map-actions').getByRole('button', { name: action }).click(),
+    /** Chooses the colors of the map, and waits until its legend has this entry. */
+    colorBy: async (option: string, entry: string | RegExp) => {
+      await page.getByLabel('Color by').selectOption(option);
+      await page.locator('.legend', { hasText: entry }).waitFor();
+    },
+    reservation: (text: string) => page.locator('.reservations li', { hasText: text }),
+  };
+}

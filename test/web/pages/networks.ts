@@ -1,0 +1,28 @@
+import type { Page } from 'playwright-core';
+import { tablePage } from './table.ts';
+
+/** The networks, as a tree or as a table. */
+export function networksPage(page: Page) {
+  const base = tablePage(page);
+  const { dialog } = base.form;
+  return {
+    ...base,
+    /** A block in the form for carving, such as `10.0.2.0/24 free`. */
+    block: (name: string) => dialog.getByRole('button', { name }),
+    hideUsedBlocks: async () => {
+      await dialog.getByLabel('Hide used blocks').check();
+      await dialog.locator('.blocks .used').waitFor({ state: 'detached' });
+    },
+    showTable: () => page.getByRole('link', { name: 'Table', exact: true }).click(),
+    toggleColumn: async (name: string) => {
+      await page.getByText('Columns').click();
+      await page.getByRole('checkbox', { name }).click();
+      await page.getByText('Columns').click();
+    },
+    /** Presses the title of a column, and waits for this order. */
+    sortBy: async (title: string, order: 'ascending' | 'descending') => {
+      await page.locator('thead').getByRole('button', { name: title }).click();
+      await page.locator(`th[aria-sort=${order}]`, { hasText: title }).waitFor();
+    },
+  };
+}
