@@ -189,6 +189,13 @@ export const NetworkAllocation = Type.Object({
 export type NetworkAllocation = Static<typeof NetworkAllocation>;
 export const NetworkAllocationList = Type.Array(NetworkAllocation);
 
+export const ReleasePreview = Type.Object({
+  dry_run: Type.Literal(true),
+  allocation: NetworkAllocation,
+  cooldown_seconds: Type.Integer({ description: 'for how long no other owner would get its addresses' }),
+});
+export type ReleasePreview = Static<typeof ReleasePreview>;
+
 export const BulkResponse = Type.Object({
   created: Type.Integer(),
   existing: Type.Integer(),

@@ -4,6 +4,7 @@ import type {
   BulkResponse,
   BulkRequest,
   NetworkAllocation,
+  ReleasePreview,
   RenewRequest,
 } from '../api/allocations.ts';
 import type { Page, Query, Transport } from './transport.ts';
@@ -11,6 +12,7 @@ import type { Page, Query, Transport } from './transport.ts';
 const PATH = '/api/v1/allocations';
 /** Default number of allocations in a page; the server allows 10,000. */
 const PAGE = 1000;
+const DRY_RUN = { dry_run: true } as const;
 
 /** Selects allocations that match all members. */
 export interface AllocationFilter {
@@ -119,6 +121,21 @@ export class AllocationsClient {
   /** Renews a lease from now on, for the previous duration unless the request has another. */
   renew(id: string, request?: RenewRequest): Promise<NetworkAllocation> {
     return this.#transport.json('POST', `${pathOf(id)}/renew`, request === undefined ? {} : { body: request });
+  }
+
+  /** The allocation as {@link update} would leave it. */
+  previewUpdate(id: string, change: AllocationChange): Promise<NetworkAllocation> {
+    return this.#transport.json('PATCH', pathOf(id), { query: DRY_RUN, body: change });
+  }
+
+  /** What {@link release} would do. */
+  previewRelease(id: string): Promise<ReleasePreview> {
+    return this.#transport.json('POST', `${pathOf(id)}/release`, { query: DRY_RUN });
+  }
+
+  /** The allocation as {@link renew} would leave it. */
+  previewRenew(id: string, request: RenewRequest = {}): Promise<NetworkAllocation> {
+    return this.#transport.json('POST', `${pathOf(id)}/renew`, { query: DRY_RUN, body: request });
   }
 
   /** Allocates for up to 10,000 requests, each with its own result. With `atomic`, all succeed or none. */

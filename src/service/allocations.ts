@@ -38,15 +38,17 @@ export interface AllocationsOptions {
   readonly random: () => number;
 }
 
+type Committing = Omit<AllocationsOptions, 'transactions'> & { readonly transactions: Pick<Transactions, 'commit'> };
+
 /** The use cases that change allocations. */
 export class Allocations {
   readonly #pool: Pool;
-  readonly #transactions: Transactions;
+  readonly #transactions: Committing['transactions'];
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, forwarding, random }: AllocationsOptions) {
+  constructor({ pool, transactions, visibility, forwarding, random }: Committing) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#transactions = transactions;

@@ -8,7 +8,7 @@ import type { Families } from '../store/families.ts';
 import type { Store } from '../store/store.ts';
 import { Accounts } from './accounts.ts';
 import { AddressCounts } from './address-counts.ts';
-import type { Allocations } from './allocations.ts';
+import { Allocations } from './allocations.ts';
 import { Backups } from './backups.ts';
 import { Bulk } from './bulk.ts';
 import { HistoryService } from './history.ts';
@@ -28,6 +28,7 @@ import {
 } from './discovery/use-cases.ts';
 import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
 import { type ExecutionUpkeep, executionUseCases } from './execution/use-cases.ts';
+import { withoutCommit } from './dry-run.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
 import type { Feed } from './feed.ts';
@@ -68,6 +69,8 @@ export { RuleSwitches } from '../plan/check/switches.ts';
 /** All use cases of the service, for HTTP and other protocols. */
 export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseCases, RealizationUseCases {
   readonly allocations: Allocations;
+  /** Says what these changes would do, and does nothing. */
+  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
   readonly vms: VmAddresses;
   readonly networks: Networks;
@@ -181,6 +184,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   );
   return {
     allocations,
+    dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
     finding: new Finding({ pool, transactions, visibility }),
     vms: new VmAddresses({ transactions, visibility }),

@@ -265,11 +265,13 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/allocations/{id}': (targets) => ['', '?names=dotmac'].flatMap((query) => ofAllocations(query)(targets)),
   'PATCH /api/v1/allocations/{id}': (targets) => [
     ...ofAllocations('', { description: 'changed' })(targets),
+    ...ofAllocations('?dry_run=true', { description: 'changed' })(targets),
     ...ofAllocations('', { vm_id: 'adopter' })(targets),
     ...ofAllocations('', { vm_id: 'adopter', force: true })(targets),
   ],
   'POST /api/v1/allocations/{id}/renew': ofAllocations('/renew', { ttl: 60 }),
-  'POST /api/v1/allocations/{id}/release': ofAllocations('/release', {}),
+  'POST /api/v1/allocations/{id}/release': (targets) =>
+    ['/release?dry_run=true', '/release'].flatMap((end) => ofAllocations(end, {})(targets)),
 
   'GET /api/v1/audit': ({ networks, addresses, records }) =>
     lists('/audit', {

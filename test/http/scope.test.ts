@@ -64,7 +64,8 @@ function methodsOf(useCase: object): string[] {
   return [...names];
 }
 
-function useCasesOf(cases: UseCases): UseCases {
+/** Dry runs have the code of `allocations`. */
+function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
   const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
   const { backups, tokens, addressCounts, events, webhooks, containers, carving, finding, accounts } = cases;
   const { selection, usage, waiting, deleted, plans, reshaping, summaries, filling } = cases;

@@ -52,6 +52,36 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('are tagged, renewed, and released together after a dry run of the service', async () => {
+    const pools = [{ name: 'short', range: '10.76.0.10-10.76.0.19', max_ttl: 600, cooldown_seconds: 90 }];
+    const { id: network } = await site.client.networks.add({ cidr: '10.76.0.0/24', cooldown_seconds: 0, pools });
+    await site.client.allocations.create({ network, vm_id: 'free', ip: '10.76.0.5', ttl: 3600 });
+    const { id } = await site.client.allocations.create({ network, vm_id: 'limited', pool: 'short', tags: ['old'] });
+    const { page } = await site.open('#/allocations?within=10.76.0.0/24');
+    const { form, select, selection, effects, shows } = allocationsPage(page);
+    await select('all rows on this page');
+    await selection('Tag').click();
+    await form.fill({ Tag: 'x'.repeat(300) });
+    await form.says(/tags.* is invalid/);
+    await form.fill({ Tag: 'new' });
+    await form.says('old, new');
+    assert.deepEqual((await site.client.allocations.get(id)).tags, ['old']);
+    await form.submit('Add');
+    assert.deepEqual((await site.client.allocations.get(id)).tags, ['old', 'new']);
+    await selection('Renew').click();
+    await form.fill({ Hours: '48' });
+    await form.says('its pool permits 10 min');
+    await form.submit('Renew');
+    await selection('Release').click();
+    await form.says('free for others');
+    assert.deepEqual(await effects.locator('small').allInnerTexts(), [
+      'free for others at once',
+      'free for others in 90 s',
+    ]);
+    await form.submit('Release');
+    await shows('Nothing matches these filters');
+  });
+
   it('are filtered by the region of their network, with and without a search', async () => {
     for (const [index, region] of ['north', 'south'].entries()) {
       const { id: network } = await site.client.networks.add({ cidr: `10.75.${index}.0/24`, region });

@@ -6,6 +6,7 @@ import {
   BulkRequest,
   NetworkAllocation,
   NetworkAllocationList,
+  ReleasePreview,
   RenewRequest,
 } from '../allocations.ts';
 import {
@@ -40,6 +41,7 @@ const key = header(
   'Idempotency-Key',
   'for requests without a vm_id: a repeated request with the same key returns the same allocation',
 );
+const dryRun = query('dry_run', 'report the result without changing anything', FLAG);
 const allocated = { anyOf: [NetworkAllocation, NetworkAllocationList] } as const;
 
 /** Allocations in any network. */
@@ -107,7 +109,7 @@ export const ALLOCATION_OPERATIONS = {
     },
     patch: {
       summary: 'Change attributes; null clears an attribute',
-      parameters: [id, ACTOR],
+      parameters: [id, dryRun, ACTOR],
       body: AllocationChange,
       responses: { 200: NetworkAllocation },
       errors: [400, 404, 413, 415, ...CHANGE],
@@ -115,16 +117,16 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/{id}/release': {
     post: {
-      summary: 'Release an allocation',
-      parameters: [id, HOST_QUERY, ACTOR],
-      responses: { 204: null },
+      summary: 'Release an allocation; only a dry run has a response',
+      parameters: [id, HOST_QUERY, dryRun, ACTOR],
+      responses: { 200: ReleasePreview, 204: null },
       errors: [400, 404, 409, ...CHANGE],
     },
   },
   '/api/v1/allocations/{id}/renew': {
     post: {
       summary: 'Renew a lease',
-      parameters: [id, ACTOR],
+      parameters: [id, dryRun, ACTOR],
       body: RenewRequest,
       isBodyOptional: true,
       responses: { 200: NetworkAllocation },

@@ -4,6 +4,7 @@ import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts'
 import { PoolError } from '../../errors.ts';
 import type { AllocationRequest, AllocationResult, Outcome } from '../../service/allocations.ts';
 import { limitedTtl } from '../../service/allocation-request.ts';
+import { cooldownOf } from '../../service/dry-run.ts';
 import { withIndex } from '../../service/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/list-position.ts';
 import type { ListFilter } from '../../service/listing.ts';
@@ -29,8 +30,10 @@ export function allocationHandlers(
   log: Log,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
-  const { allocations, bulk, listing, history, selection, waiting } = useCases;
+  const { allocations, dryAllocations, bulk, listing, history, selection, waiting } = useCases;
   const view = new Views();
+  const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
+    dry_run ? dryAllocations : allocations;
 
   /** Current allocations by address, followed by past ones, newest first. */
   async function* entries(
@@ -115,7 +118,7 @@ export function allocationHandlers(
       }
     },
 
-    'PATCH /api/v1/allocations/{id}': async (ctx, { params, body }) => {
+    'PATCH /api/v1/allocations/{id}': async (ctx, { params, query, body }) => {
       const { mac, hostname, description, tags, vm_id, nic, force } = body;
       const attributes = {
         tags: tagsAndLabels(tags).tags,
@@ -127,20 +130,26 @@ export function allocationHandlers(
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
       const changed = isAdopted
-        ? await allocations.adopt(scopeOf(ctx), params.id, adoption)
-        : await allocations.update(scopeOf(ctx), params.id, attributes);
-      new SameMacs(log).add([changed]).report(ctx);
+        ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
+        : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
+      if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },
 
     'POST /api/v1/allocations/{id}/release': async (ctx, { params, query }) => {
-      await allocations.releaseById(scopeOf(ctx), params.id, query.host);
-      respondEmpty(ctx);
+      const released = await allocationsFor(query).releaseById(scopeOf(ctx), params.id, query.host);
+      if (!query.dry_run) respondEmpty(ctx);
+      else
+        respondJson(ctx, 200, {
+          dry_run: true,
+          allocation: view.allocation(released),
+          cooldown_seconds: cooldownOf(released),
+        });
     },
 
-    'POST /api/v1/allocations/{id}/renew': async (ctx, { params, body }) => {
+    'POST /api/v1/allocations/{id}/renew': async (ctx, { params, query, body }) => {
       const ttl = body && ttlOf(body);
-      const renewed = await allocations.renew(scopeOf(ctx), params.id, ttl);
+      const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl);
       const limited = limitedTtl({ ttl }, renewed.allocation);
       respondJson(ctx, 200, view.allocation({ ...renewed, limitedTtl: limited }));
     },

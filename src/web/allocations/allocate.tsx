@@ -1,10 +1,9 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { BulkItem, Client } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem } from '../parts.tsx';
+import { useSettled } from './dry-run.tsx';
 
-/** How long nobody types before the service is asked what would happen; milliseconds. */
-const PAUSE_MS = 300;
 /** Networks that are suggested. */
 const SUGGESTIONS = 10;
 
@@ -90,12 +89,7 @@ function NetworkField(props: {
 
 /** What the service would do: a dry run, once nobody types any more. */
 function Outcome({ client, requests }: { readonly client: Client; readonly requests: readonly BulkItem[] }) {
-  const text = JSON.stringify(requests);
-  const [asked, setAsked] = useState('[]');
-  useEffect(() => {
-    const timer = setTimeout(() => setAsked(text), PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
+  const asked = useSettled(JSON.stringify(requests), '[]');
   const allocations = JSON.parse(asked) as readonly BulkItem[];
   const load = async () => (allocations.length === 0 ? undefined : client.import({ allocations }, { dryRun: true }));
   const { value, error } = useLoaded(undefined, load, [client, asked]);

@@ -1,17 +1,14 @@
-import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { ApiError, type Client, type Network, type NetworkAllocation } from '../../client/client.ts';
-import { useLoaded } from '../live.ts';
+import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
 import { addressesOf } from './addresses.ts';
+import { DryRun, isGone } from './dry-run.tsx';
 
 interface FormProps {
   readonly client: Client;
   readonly allocations: readonly NetworkAllocation[];
   readonly onClose: () => void;
 }
-
-const HOUR_MS = 3_600_000;
 
 /** Changes one after the other. Those that are gone are done: so it can be repeated after an error. */
 async function each(
@@ -22,7 +19,7 @@ async function each(
     try {
       await change(allocation);
     } catch (error) {
-      if (!(error instanceof ApiError && error.code === 'allocation_not_found')) throw error;
+      if (!isGone(error)) throw error;
     }
   }
 }
@@ -30,33 +27,7 @@ async function each(
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
   others.length === 0 ? `${verb} ${first ? addressesOf(first) : ''}` : `${verb} ${others.length + 1} allocations`;
 
-/** What a change does to each allocation. */
-function Effects({
-  of,
-  effect,
-}: {
-  readonly of: FormProps['allocations'];
-  readonly effect: (one: NetworkAllocation) => ComponentChildren;
-}) {
-  return (
-    <ul class="effects">
-      {of.map((allocation) => (
-        <li key={allocation.id}>
-          <span class="address">{addressesOf(allocation)}</span>
-          <span class="text">{allocation.vm_id ?? allocation.hostname}</span>
-          <small>{effect(allocation)}</small>
-        </li>
-      ))}
-    </ul>
-  );
-}
-
 export function Release({ client, allocations, onClose }: FormProps) {
-  const ids = [...new Set(allocations.map(({ network_id }) => network_id))];
-  const { value: networks = [] } = useLoaded(undefined, () => Promise.all(ids.map((id) => client.networks.get(id))), [
-    client,
-    ids.join(' '),
-  ]);
   const [first] = allocations;
   return (
     <Dialog
@@ -66,23 +37,16 @@ export function Release({ client, allocations, onClose }: FormProps) {
       onClose={onClose}
       onSubmit={() => each(allocations, ({ id }) => client.allocations.release(id))}
     >
-      <Effects
+      <DryRun
         of={allocations}
-        effect={(allocation) => {
-          const seconds = coolDownOf(networks, allocation);
+        effect={async ({ id }) => {
+          const { cooldown_seconds: seconds } = await client.allocations.previewRelease(id);
           return seconds > 0 ? `free for others in ${durationOf(seconds)}` : 'free for others at once';
         }}
       />
       <Command method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/release`} />
     </Dialog>
   );
-}
-
-/** Seconds: that of its pool, or else of its network. */
-function coolDownOf(networks: readonly Network[], { network_id, pool }: NetworkAllocation): number {
-  const network = networks.find(({ id }) => id === network_id);
-  const own = network?.pools?.find(({ name }) => name === pool)?.cooldown_seconds;
-  return own ?? network?.cooldown_seconds ?? 0;
 }
 
 function durationOf(seconds: number): string {
@@ -103,18 +67,24 @@ export function Renew({ client, allocations, onClose }: FormProps) {
       onSubmit={() => each(allocations, ({ id }) => client.allocations.renew(id, body))}
     >
       <Field label="Hours from now" value={hours} onInput={setHours} placeholder="as long as before" />
-      <Effects
+      <DryRun
         of={allocations}
-        effect={({ expires_at }) => (
-          <>
-            ends {expires_at !== null && <Time at={expires_at} />}
-            {body && Number.isFinite(body.ttl_hours) && (
-              <>
-                → <Time at={new Date(new Date().getTime() + body.ttl_hours * HOUR_MS).toISOString()} />
-              </>
-            )}
-          </>
-        )}
+        input={hours}
+        effect={async ({ id }) => {
+          const { expires_at, limited_ttl } = await client.allocations.previewRenew(id, body);
+          return (
+            <>
+              {expires_at === null ? (
+                'never ends'
+              ) : (
+                <>
+                  ends <Time at={expires_at} hasDay />
+                </>
+              )}
+              {limited_ttl !== undefined && `: its pool permits ${durationOf(limited_ttl)}`}
+            </>
+          );
+        }}
       />
       <Command method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/renew`} {...(body && { body })} />
     </Dialog>
@@ -135,7 +105,11 @@ export function AddTag({ client, allocations, onClose }: FormProps) {
       onSubmit={() => each(allocations, (one) => client.allocations.update(one.id, { tags: tagsOf(one) }))}
     >
       <Field label="Tag" value={text} onInput={setText} placeholder="rack-7" isRequired />
-      <Effects of={allocations} effect={(one) => tagsOf(one).join(', ')} />
+      <DryRun
+        of={allocations}
+        input={tag}
+        effect={async (one) => (await client.allocations.previewUpdate(one.id, { tags: tagsOf(one) })).tags.join(', ')}
+      />
       <Command
         method="PATCH"
         path={`/api/v1/allocations/${first?.id ?? ''}`}

@@ -1,0 +1,62 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, type NetworkAllocation } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { Pending } from '../parts.tsx';
+import { addressesOf } from './addresses.ts';
+
+/** How long nobody types before the service is asked what would happen; milliseconds. */
+const PAUSE_MS = 300;
+
+/** A text, once nobody has changed it for a moment. */
+export function useSettled(text: string, first = text): string {
+  const [settled, settle] = useState(first);
+  useEffect(() => {
+    const timer = setTimeout(() => settle(text), PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}
+
+interface DryRunProps {
+  readonly of: readonly NetworkAllocation[];
+  /** What has been typed: the dry run is repeated when it changes. */
+  readonly input?: string;
+  /** Asks the service what would happen to one, and says that. */
+  readonly effect: (allocation: NetworkAllocation) => Promise<ComponentChildren>;
+}
+
+/** What a change would do to each allocation, or why the service would refuse it. */
+export function DryRun({ of, input = '', effect }: DryRunProps) {
+  const settled = useSettled(input);
+  const load = async () => {
+    const effects: ComponentChildren[] = [];
+    // One at a time: 200 at once would queue before the requests of hooks.
+    for (const allocation of of) effects.push(await effect(allocation).catch(refusalOf));
+    return { input, effects };
+  };
+  const { value, error } = useLoaded(undefined, load, [settled]);
+  if (value?.input !== input) return <Pending error={error} />;
+  return (
+    <ul class="effects">
+      {of.map((allocation, index) => (
+        <li key={allocation.id}>
+          <span class="address">{addressesOf(allocation)}</span>
+          <span class="text">{allocation.vm_id ?? allocation.hostname}</span>
+          <small>{value.effects[index]}</small>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** Whether an error says that the allocation has ended meanwhile. */
+export function isGone(error: unknown): boolean {
+  return error instanceof ApiError && error.code === 'allocation_not_found';
+}
+
+function refusalOf(error: unknown): ComponentChildren {
+  if (isGone(error)) return 'has ended already';
+  if (error instanceof ApiError) return <strong class="refused">{error.message}</strong>;
+  throw error;
+}
