@@ -55,6 +55,9 @@ export const Summary = Type.Object({
   ),
   expiring: Type.Integer({ description: 'allocations that expire within 24 hours; 1000: at least so many' }),
   missing: Addresses('addresses of VMs that the last list of live VMs did not have'),
+  critical_drift: Type.Integer({
+    description: 'that is not ignored, as of the last comparison; by VRF and account only',
+  }),
   groups: Type.Object(
     { vrf: Groups('by VRF'), tenant: Groups('by tenant'), account: Groups('by account'), label: Groups('by label') },
     { description: 'of all networks, whatever the request selects' },

@@ -8,7 +8,12 @@ const RESOURCES = '/api/v1/discovery/resources';
 export interface ResourceFilter {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
+  /** Any of these, separated by commas. */
   readonly region?: string | undefined;
+  /** The key of a tag, or its key and value, such as `team=web`. */
+  readonly label?: string | undefined;
+  readonly within?: string | undefined;
+  readonly containing?: string | undefined;
   readonly kind?: Resource['kind'] | undefined;
   readonly status?: DiscoveredResource['status'] | undefined;
   /** The provider's id of a network: that network, and what is in it. */

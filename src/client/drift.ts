@@ -16,9 +16,17 @@ import type { Page, Transport } from './transport.ts';
 
 const PATH = '/api/v1/drift';
 
-/** `kind` and `severity` are lists, separated by commas. */
+/** What the list of networks is filtered by, too. */
+type OfNetworks = 'account' | 'platform' | 'environment' | 'tier' | 'region' | 'role' | 'purpose' | 'label';
+
+/** `kind`, `severity`, and `region` are lists, separated by commas. */
 export type DriftFilter = Partial<
-  Readonly<Record<'kind' | 'severity' | 'provider' | 'account' | 'region' | 'vrf' | 'network', string | undefined>>
+  Readonly<
+    Record<
+      'kind' | 'severity' | 'provider' | 'vrf' | 'network' | 'within' | 'containing' | OfNetworks,
+      string | undefined
+    >
+  >
 >;
 
 /** How the real network differs from the plan, and what is done about it. */

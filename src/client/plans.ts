@@ -1,5 +1,5 @@
 import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/plans.ts';
-import type { Transport } from './transport.ts';
+import type { Query, Transport } from './transport.ts';
 
 const PATH = '/api/v1/plans';
 
@@ -21,8 +21,9 @@ export class PlansClient {
     return this.#transport.json('POST', PATH, { query: { save: true }, body: request });
   }
 
-  list(): Promise<ListedPlan[]> {
-    return this.#transport.json('GET', PATH);
+  /** @param filter only those that add such a network, by the filters of the list of networks, such as `region` and `within` */
+  list(filter: Query = {}): Promise<ListedPlan[]> {
+    return this.#transport.json('GET', PATH, { query: filter });
   }
 
   get(id: string): Promise<SavedPlan> {

@@ -1,5 +1,5 @@
 import { lastAddress, type Cidr, sizeOf } from './cidr.ts';
-import type { Range } from './range.ts';
+import { parseRange, type Range } from './range.ts';
 
 /** Which entries a list has, by the addresses of each. */
 export interface Placement {
@@ -12,6 +12,12 @@ export interface Placement {
 /** Whether a list has the entry with these addresses. */
 export function isPlaced(range: Range, { within, containing }: Placement): boolean {
   return (!within || includes(within, range)) && (!containing || includes(range, containing));
+}
+
+/** As {@link isPlaced}, for an entry with any number of addresses, ranges, or CIDRs as text. One of them is enough. */
+export function isAnyPlaced(texts: readonly string[], placement: Placement): boolean {
+  if (!placement.within && !placement.containing) return true;
+  return texts.map(parseRange).some((range) => range && isPlaced(range, placement));
 }
 
 /**

@@ -2,12 +2,14 @@ import { Mutex } from 'async-mutex';
 import { type SavedPlan, MOST_PLANS, type PlanTable } from '../plan/plan-table.ts';
 import { decideApply } from '../plan/apply.ts';
 import { PoolError } from '../errors.ts';
+import { isAnyPlaced, type Placement } from '../net/placement.ts';
 import type { PlanApplied, Planned } from '../plan/events.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import { changeMetadata, type MetadataChange } from '../pool/metadata.ts';
 import type { CarvingOptions } from './carving.ts';
 import type { Decision } from './decision.ts';
 import { newId } from './id.ts';
+import { type MetadataFilter, metadataMatcherOf } from './network-filter.ts';
 import { draftPlan, type PlanSpec } from './plan-draft.ts';
 import type { RealizationRequest, Realizations, Realized, Terms } from './realization/realizations.ts';
 import type { Scope } from './scope.ts';
@@ -56,8 +58,13 @@ export class Plans {
   }
 
   /** Plans that the caller may apply, oldest first. */
-  list(scope: Scope): SavedPlan[] {
-    return [...this.#options.plans.all.values()].filter((plan) => this.#canSee(scope, plan));
+  list(scope: Scope, filter: MetadataFilter & Placement = {}): SavedPlan[] {
+    const visible = [...this.#options.plans.all.values()].filter((plan) => this.#canSee(scope, plan));
+    if (Object.values(filter).every((value) => value === undefined)) return visible;
+    const hasMetadata = metadataMatcherOf(filter);
+    return visible.filter(({ set }) =>
+      set.blocks.some(({ added }) => hasMetadata(added.meta) && isAnyPlaced([added.cidr], filter)),
+    );
   }
 
   /** @throws PoolError `plan_not_found` */

@@ -180,3 +180,28 @@ describe('a plan that is kept', () => {
     assert.equal((await networks()).length, 1000);
   });
 });
+
+describe('the list of plans', () => {
+  it('has those that add a network which passes all filters', async () => {
+    const { keep, get } = await start();
+    const [eu, us] = [
+      { purpose: 'vms', cidr: '10.0.1.0/24', region: 'eu', tier: 'prd' },
+      { purpose: 'storage', cidr: '10.0.2.0/24', region: 'us' },
+    ];
+    await keep([eu, us], { name: 'both' });
+    await keep([us], { name: 'one' });
+    for (const [query, names] of Object.entries({
+      'region=eu,asia': ['both'],
+      'containing=10.0.2.9': ['both', 'one'],
+      'within=10.0.0.0/23&tier=prd': ['both'],
+      'region=us&tier=prd': [],
+    })) {
+      const { body } = await get<ListedPlan[]>(`/plans?${query}`);
+      assert.deepEqual(
+        body.map(({ name }) => name),
+        names,
+        query,
+      );
+    }
+  });
+});

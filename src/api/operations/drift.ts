@@ -17,7 +17,15 @@ import {
   RemedyRequest,
 } from '../drift.ts';
 import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
-import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import {
+  ACTOR,
+  CHANGE,
+  METADATA_QUERY,
+  NETWORK_METADATA_QUERY,
+  type Operations,
+  PAGE,
+  PLACEMENT,
+} from './operation.ts';
 import { NAME, oneOf, type ParameterType, path, query, TEXT, VRF } from './parameter.ts';
 
 /** Some of the values, separated by commas. */
@@ -30,8 +38,9 @@ const FILTERS = [
   query('kind', `only these, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),
   query('severity', `only these, separated by commas: ${DRIFT_SEVERITIES.join(', ')}`, someOf(DRIFT_SEVERITIES)),
   query('provider', 'only of the provider with this name', NAME),
-  query('account', 'only of the account with this key', NAME),
-  query('region', 'only in this region', NAME),
+  ...NETWORK_METADATA_QUERY,
+  ...METADATA_QUERY,
+  ...PLACEMENT,
   query('vrf', 'only in this VRF', VRF),
   query('network', 'only of this network or container: its id, name, or CIDR', NAME),
 ] as const;

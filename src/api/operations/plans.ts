@@ -1,7 +1,7 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { PLAN_FORMATS } from '../plan-text.ts';
 import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../plans.ts';
-import { ACTOR, CHANGE, type Operations } from './operation.ts';
+import { ACTOR, CHANGE, METADATA_QUERY, NETWORK_METADATA_QUERY, type Operations, PLACEMENT } from './operation.ts';
 import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
 
 const FORMAT = query(
@@ -16,7 +16,8 @@ const TEXTS = ['text/plain', 'text/csv'] as const;
 export const PLAN_OPERATIONS = {
   '/api/v1/plans': {
     get: {
-      summary: 'List the plans that are kept',
+      summary: 'List the plans that are kept; with filters, those that add such a network or container',
+      parameters: [...PLACEMENT, ...METADATA_QUERY, ...NETWORK_METADATA_QUERY],
       responses: { 200: PlanList },
       lines: ListedPlan,
       errors: [400, 503],

@@ -13,7 +13,7 @@ import {
   Sync,
   SyncList,
 } from '../providers.ts';
-import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 const provider = path('provider', 'the name of the provider', TEXT);
@@ -105,7 +105,9 @@ export const PROVIDER_OPERATIONS = {
       parameters: [
         query('provider', 'only of this provider', NAME),
         query('account', 'only in the account with this key', NAME),
-        query('region', 'only in this region', NAME),
+        query('region', 'only in one of these regions, separated by commas', NAME),
+        query('label', 'only with this tag: its key, or its key and value, such as team=web', NAME),
+        ...PLACEMENT,
         query('kind', 'only of this kind', oneOf(...RESOURCE_KINDS)),
         query('status', 'only those that are there, or that a complete listing has missed', oneOf('active', 'stale')),
         query('network', 'only the network with this id of its provider, and what is in it', NAME),

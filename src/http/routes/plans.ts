@@ -17,8 +17,8 @@ export function planHandlers({ plans }: UseCases, templates: Templates): Handler
   const read = (request: object) => ({ ...planSpecOf(request, templates), request });
 
   return {
-    'GET /api/v1/plans': async (ctx) => {
-      await respondAll(ctx, plans.list(scopeOf(ctx)).map(listed));
+    'GET /api/v1/plans': async (ctx, { query }) => {
+      await respondAll(ctx, plans.list(scopeOf(ctx), query).map(listed));
     },
 
     'POST /api/v1/plans': async (ctx, { query: { save = false, format }, body }) => {

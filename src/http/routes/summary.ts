@@ -25,7 +25,7 @@ export function summaryHandlers(
   health: Health,
   cluster: Cluster | undefined,
 ): Handlers<typeof SUMMARY_OPERATIONS> {
-  const { summaries, filling, reservations, finding } = useCases;
+  const { summaries, filling, reservations, finding, drifts } = useCases;
   const view = new Views();
   // The summary says what is wrong with the store, so it must not fail together with the cluster.
   const clusterFor = (scope: Scope) =>
@@ -70,6 +70,7 @@ export function summaryHandlers(
         cluster_mode: health.isCluster,
         ...included,
         ...counts,
+        critical_drift: await drifts.countLastCritical(scope, { vrf: selection.vrf, account: selection.account }),
         addresses: [...counts.addresses],
         levels: [...counts.levels],
         fullest: fullest.map((stats) => ({ ...nameOf(stats.network), stats: viewStats(stats) })),

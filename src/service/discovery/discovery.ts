@@ -7,6 +7,9 @@ import { listingKey } from '../../drift/observed/key.ts';
 import { Reading } from '../../drift/observed/reading.ts';
 import type { Observation, Resource, ResourceKind } from '../../drift/resource.ts';
 import { PoolError } from '../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../net/placement.ts';
+import { hasMetadata } from '../../pool/metadata.ts';
+import { regionMatcherOf } from '../network-filter.ts';
 import { requireWholeSite, type Scope } from '../scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
@@ -20,10 +23,13 @@ export interface PushedListing extends ListingId {
 }
 
 /** A resource must match all members that are set. */
-export interface ResourceFilter {
+export interface ResourceFilter extends Placement {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
+  /** Any of these, separated by commas. */
   readonly region?: string | undefined;
+  /** The key of a tag, or its key and value, such as `team=web`. */
+  readonly label?: string | undefined;
   readonly kind?: ResourceKind | undefined;
   readonly status?: 'active' | 'stale' | undefined;
   /** The provider's id of a network: that network, its subnets, and its addresses. */
@@ -37,7 +43,7 @@ export interface Discovered extends Observation {
   readonly last_seen: number;
 }
 
-const PLACE = ['account', 'region', 'kind'] as const;
+const PLACE = ['account', 'kind'] as const;
 /** Resources that are looked at, or compared, in one turn of the event loop. */
 const SLICE = 500;
 /** The same for sorting, which takes less for each. */
@@ -126,11 +132,13 @@ export class Discovery {
 
   async *#slices(filter: ResourceFilter, after: string): AsyncGenerator<Discovered[]> {
     const matches = matcherOf(filter);
+    const isInRegion = regionMatcherOf(filter.region);
     let visited = 0;
     for (const { spec, listings } of inOrder(this.#options.observed.sources)) {
       if (filter.provider !== undefined && filter.provider !== spec.provider) continue;
       for (const listing of inOrder(listings)) {
         if (PLACE.some((name) => filter[name] !== undefined && filter[name] !== listing[name])) continue;
+        if (!isInRegion(listing.region)) continue;
         const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
         if (prefix < after && !after.startsWith(prefix)) continue;
         const all = await sortById([...listing.sightings.values()]);
@@ -168,17 +176,30 @@ async function sortById(observations: readonly Observation[]): Promise<Observati
   }
 }
 
-function matcherOf({ status, network, text }: ResourceFilter): (observation: Observation) => boolean {
+function matcherOf({
+  status,
+  network,
+  text,
+  label,
+  ...placement
+}: ResourceFilter): (observation: Observation) => boolean {
   const part = text?.toLowerCase();
   return ({ resource, stale_since }) =>
     (status === undefined || (status === 'stale') === (stale_since !== undefined)) &&
     (network === undefined || networkOf(resource) === network) &&
+    (label === undefined || hasMetadata({ labels: resource.tags ?? {} }, { label })) &&
+    isAnyPlaced(addressesOf(resource), placement) &&
     (part === undefined || textsOf(resource).some((each) => each?.toLowerCase().includes(part)));
 }
 
 function networkOf(resource: Resource): string | undefined {
   if (resource.kind === 'vm') return undefined;
   return resource.kind === 'network' ? resource.id : resource.network;
+}
+
+function addressesOf(resource: Resource): readonly string[] {
+  if (resource.kind === 'address') return [resource.ip];
+  return 'cidrs' in resource ? resource.cidrs : [];
 }
 
 function textsOf(resource: Resource): (string | undefined)[] {

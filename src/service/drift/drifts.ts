@@ -3,6 +3,8 @@ import { DRIFT_KINDS, type DriftKind, SEVERITIES, type Severity } from '../../dr
 import type { DriftIgnored } from '../../drift/records/events.ts';
 import type { Observation } from '../../drift/resource.ts';
 import { PoolError } from '../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../net/placement.ts';
+import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../network-filter.ts';
 import { isLimited, type Scope } from '../scope.ts';
 import type { DriftOptions } from './options.ts';
 import type { Listed } from './reports.ts';
@@ -10,13 +12,11 @@ import type { Listed } from './reports.ts';
 export { problemOf } from '../../drift/diff/problem.ts';
 export type { Drift, Observation };
 
-/** Undefined: any. */
-export interface DriftFilter {
+/** Undefined: any. The account and region are where it was observed; other metadata are those of its network in the plan. */
+export interface DriftFilter extends MetadataFilter, Placement {
   readonly kind?: readonly DriftKind[] | undefined;
   readonly severity?: readonly Severity[] | undefined;
   readonly provider?: string | undefined;
-  readonly account?: string | undefined;
-  readonly region?: string | undefined;
   readonly vrf?: string | undefined;
   /** Id, name, or CIDR of a network or container. */
   readonly network?: string | undefined;
@@ -66,6 +66,11 @@ export class Drifts {
   async countLast(): Promise<DriftCounts | undefined> {
     const { last } = this.#options.reports;
     return last && this.#count(last.drifts, () => true);
+  }
+
+  /** How many critical ones are open, from the last diff, so that a look at the summary causes none. */
+  async countLastCritical(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<number> {
+    return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
   }
 
   /** @throws PoolError `drift_not_found` */
@@ -118,7 +123,8 @@ export class Drifts {
   }
 
   #selector(scope: Scope, filter: DriftFilter): (drift: Drift) => boolean {
-    const { kind, severity, provider, account, region, vrf, network, status = 'open' } = filter;
+    const { kind, severity, provider, account, region, vrf, network, status = 'open', ...others } = filter;
+    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
     const id = network === undefined ? undefined : this.#options.visibility.resolveBlock(scope, network, vrf).id;
     return (drift) => {
       const source = drift.observation ?? drift.link;
@@ -128,7 +134,9 @@ export class Drifts {
         (severity?.includes(drift.severity) ?? true) &&
         (provider === undefined || provider === (source ?? drift.declined)?.provider) &&
         (account === undefined || account === place?.account) &&
-        (region === undefined || region === place?.region) &&
+        isInRegion(place?.region) &&
+        hasMetadata(drift.block?.settings.meta) &&
+        isAnyPlaced([drift.subject], filter) &&
         (vrf === undefined || vrf === drift.vrf) &&
         (id === undefined || id === drift.block?.id) &&
         (status === 'all' || (status === 'ignored') === (this.findIgnored(drift) !== undefined)) &&

@@ -25,6 +25,7 @@ interface Report extends Diff {
   readonly number: number;
   /** Milliseconds since 1970. */
   readonly at: number;
+  critical?: readonly Drift[];
   listed?: Promise<readonly Listed[]>;
 }
 
@@ -51,6 +52,12 @@ export class DriftReports {
   /** The last one that was computed; undefined: none yet. */
   get last(): Diff | undefined {
     return this.#last;
+  }
+
+  /** The critical drifts of the last one, which are usually a few among many. */
+  get lastCritical(): readonly Drift[] {
+    const last = this.#last;
+    return last ? (last.critical ??= last.drifts.filter(({ severity }) => severity === 'critical')) : [];
   }
 
   /** One that has everything that was committed before the call. Callers that wait together share it. */

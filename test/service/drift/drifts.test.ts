@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Drift, DriftSummary, Mapping } from '../../../src/api/drift.ts';
+import type { Summary } from '../../../src/api/summary.ts';
 import { assertError } from '../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet, vpc } from './site.ts';
 
@@ -24,12 +25,18 @@ describe('the list of drift', () => {
   it('has the most severe first, then the order of addresses, and filters', async () => {
     const site = await start();
     assert.deepEqual(await site.lines(), ALL);
+    await site.patch('/networks/default', { labels: { team: 'web' } });
     for (const [query, count] of Object.entries({
       'severity=critical,info': 2,
       'kind=unmanaged': 3,
       'provider=arp': 2,
       'account=aws:1&region=north': 3,
       'region=south': 0,
+      'region=south,north': 3,
+      'within=10.0.8.0/22': 2,
+      'containing=10.0.9.1': 2,
+      'label=team%3Dweb': 2,
+      'platform=kvm': 0,
       'vrf=blue': 0,
       'network=default': 2,
     }))
@@ -80,6 +87,18 @@ describe('the list of drift', () => {
     await ignore('2027-01-01');
     await site.remove(`/drift/items/${id}/ignore`).expect(204);
     assert.deepEqual(await site.lines(), ALL);
+  });
+});
+
+describe('the summary of the site', () => {
+  it('counts the open critical drift of the last comparison, and starts none', async () => {
+    const site = await start();
+    const count = async (query = '') => (await site.get<Summary>(`/summary${query}`)).body.critical_drift;
+    assert.equal(await count(), 0);
+    const [{ id } = assert.fail()] = await site.list();
+    assert.deepEqual([await count(), await count('?account=aws:1'), await count('?vrf=blue')], [1, 0, 0]);
+    await site.post(`/drift/items/${id}/ignore`, { reason: 'a printer', until: '2027-01-01' });
+    assert.equal(await count(), 0);
   });
 });
 

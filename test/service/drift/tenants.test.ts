@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import type { Summary } from '../../../src/api/summary.ts';
 import type { Scope } from '../../../src/service/scope.ts';
 import { assertError } from '../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';
@@ -24,6 +25,7 @@ it('shows a limited scope only the drift between its networks and what is linked
     ['10.0.0.0/23', '10.0.1.9'],
   );
   assert.equal((await site.get<{ total: number }>('/drift/summary')).body.total, 2);
+  assert.equal((await site.get<Summary>('/summary')).body.critical_drift, 2);
   assert.equal((await site.get<unknown[]>('/drift/links')).body.length, 1);
   const ids = all.map(({ id }) => id).filter((id) => !visible.some((each) => each.id === id));
   for (const id of ids) {
