@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
 import { allocationsPage } from './pages/allocations.ts';
 import { consolePage } from './pages/console.ts';
+import { driftPage } from './pages/drift.ts';
 import { overviewPage } from './pages/overview.ts';
 import { palette } from './pages/palette.ts';
 import { consoleSite, sampleSite } from './site.ts';
@@ -27,6 +28,14 @@ describe('the overview', () => {
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
     await fullest.filter({ hasText: 'roomy' }).getByText('0.4 %').waitFor();
     assert.deepEqual(problems, []);
+  });
+
+  it('leads to critical drift', async () => {
+    const { client, open } = await sampleSite();
+    await client.drift.summary({}); // the service compares only some seconds after a sync
+    const { page } = await open('#/?account=aws:123456789012');
+    await overviewPage(page).link('2 critical drifts').click();
+    await driftPage(page).card('10.20.0.244').waitFor();
   });
 
   it('leads to the leases that expire today, and to the leak suspects', async () => {

@@ -1,6 +1,7 @@
 import type { ClusterStatus, Summary } from '../../client/client.ts';
-import { amount } from '../parts.tsx';
+import { amount, counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import type { Selection } from './facets.tsx';
 
 interface Concern {
   readonly text: string;
@@ -8,9 +9,15 @@ interface Concern {
   readonly isUrgent: boolean;
 }
 
+interface AttentionProps {
+  readonly summary: Summary;
+  readonly selection: Selection;
+  readonly cluster?: ClusterStatus;
+}
+
 /** The answer to "is all well?": yes, or what is not. */
-export function Attention({ summary, cluster }: { readonly summary: Summary; readonly cluster?: ClusterStatus }) {
-  const concerns = [...concernsOf(summary), ...(cluster ? concernsOfCluster(cluster) : [])];
+export function Attention({ summary, selection, cluster }: AttentionProps) {
+  const concerns = [...concernsOf(summary, selection), ...(cluster ? concernsOfCluster(cluster) : [])];
   const isUrgent = concerns.some((concern) => concern.isUrgent);
   if (concerns.length === 0) {
     return (
@@ -27,12 +34,19 @@ export function Attention({ summary, cluster }: { readonly summary: Summary; rea
   );
 }
 
-function concernsOf({ status, reason, levels, missing }: Summary): Concern[] {
+function concernsOf(
+  { status, reason, levels, missing, critical_drift }: Summary,
+  { vrf = '', account = '' }: Selection,
+): Concern[] {
   const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
   const fullest = linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent' });
   const found: Concern[] = [];
   if (status !== 'healthy') found.push({ text: `${status}: ${reason ?? 'see the log'}`, isUrgent: true });
   if (full > 0) found.push({ text: `${networks(full)} full`, href: fullest, isUrgent: true });
+  if (critical_drift > 0) {
+    const href = linkTo('drift', undefined, { severity: 'critical', vrf, account });
+    found.push({ text: counted(critical_drift, 'critical drift'), href, isUrgent: true });
+  }
   if (nearly > full) found.push({ text: `${networks(nearly - full)} nearly full`, href: fullest, isUrgent: false });
   if (missing > 0) found.push({ text: `${amount(missing)} addresses of VMs that are gone`, isUrgent: false });
   return found;

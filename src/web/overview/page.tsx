@@ -7,6 +7,7 @@ import { Columns } from './charts.tsx';
 import { Facets, type Selection, selectionIn } from './facets.tsx';
 import { Accounts, Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
+import { useSummary } from './summary.ts';
 import { amount, Command, counted, percent, Problem } from '../parts.tsx';
 import { linkTo, setQuery } from '../route.ts';
 
@@ -14,8 +15,7 @@ import { linkTo, setQuery } from '../route.ts';
 export function OverviewPage({ client, live, route, can }: PageProps) {
   const selection = selectionIn(route.query);
   const key = JSON.stringify(selection);
-  const load = () => client.summary({ ...selection, include: 'cluster' });
-  const { value: summary, error } = useLoaded(live, load, [client, key]);
+  const { value: summary, error } = useSummary({ client, live }, selection);
   // It is about days, so no event concerns it.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
@@ -27,7 +27,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
       <h1 class="hidden">Overview</h1>
       <Problem error={error} />
       <div class="top">
-        <Attention summary={summary} {...(cluster && { cluster })} />
+        <Attention summary={summary} selection={selection} {...(cluster && { cluster })} />
         <span class="hint store">
           {summary.cluster_mode ? 'Cluster' : 'Single node'}, store {summary.status}
         </span>

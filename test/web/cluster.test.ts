@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { openPage } from '../support/chromium.ts';
+import { OwnMembers, until } from '../support/own-members.ts';
+import { overviewPage } from './pages/overview.ts';
+import { consoleSite } from './site.ts';
+
+describe('the overview of a cluster', () => {
+  it('shows its three members, and the one that has stopped', async (t) => {
+    const { browser } = await consoleSite();
+    const cluster = await OwnMembers.prepare(3);
+    t.after(() => cluster.remove());
+    await cluster.startAll();
+    const untilHealthy = (count: number) =>
+      until(`${count} members are healthy, and one of them leads`, async () => {
+        const { has_leader, members } = await cluster.status(1);
+        return has_leader && members.filter(({ healthy }) => healthy).length === count;
+      });
+    await untilHealthy(3);
+    const { page } = await openPage(browser, cluster.node(1).url);
+    const { members, shows } = overviewPage(page);
+    await shows('Cluster, store');
+    await members.filter({ hasText: 'leader' }).waitFor();
+    assert.equal(await members.count(), 3);
+    await cluster.node(3).stop();
+    await shows('Member 3 is not healthy');
+    await members.filter({ hasText: '3 does not respond' }).waitFor();
+  });
+});
