@@ -2,11 +2,12 @@ import { useState } from 'preact/hooks';
 import type { Tenant } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Dialog, Field } from '../parts.tsx';
-import { TEXT_FILTER } from '../table/filter.ts';
+import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 import type { Column } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { LimitFields, type Limits, listOf, quotasOf } from './limits.tsx';
+import { tenantsMatching } from './reach.ts';
 
 /** Tenants: what belongs to each, and how much each may have. */
 export function Tenants({ client, live, route }: PageProps) {
@@ -37,11 +38,15 @@ export function Tenants({ client, live, route }: PageProps) {
         route={route}
         live={live}
         columns={columns}
-        filters={[TEXT_FILTER]}
-        load={async (request) => pageOf(await client.tokens.tenants(), columns, request)}
+        filters={[TEXT_FILTER, ...NETWORK_FILTERS]}
+        load={async (request) => {
+          const { ofNetworks, filters } = splitFilters(request.filters);
+          return pageOf(await tenantsMatching(client, ofNetworks), columns, { ...request, filters });
+        }}
         keyOf={({ name }) => name}
         concerns={({ type }) => type.startsWith('tenant')}
         path="/api/v1/tenants"
+        version={client}
         empty="There is no tenant yet. Each sees only its own VRFs and networks."
       >
         <button type="button" class="primary" onClick={() => setEdited(newTenant())}>

@@ -5,11 +5,12 @@ import type { PageProps } from '../page.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
 import { setQuery } from '../route.ts';
 import { signIn } from '../session.ts';
-import { TEXT_FILTER } from '../table/filter.ts';
+import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 import type { Column } from '../table/column.ts';
 import { pageOf } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { LimitFields, listOf, NO_LIMITS, quotasOf } from './limits.tsx';
+import { tokensMatching } from './reach.ts';
 import { newSecret, Secret } from './secret.tsx';
 
 const MAY: Readonly<Record<(typeof ROLES)[number], string>> = {
@@ -74,11 +75,15 @@ export function Tokens({ client, live, route }: PageProps) {
         route={route}
         live={live}
         columns={columns}
-        filters={[TEXT_FILTER]}
-        load={async (request) => pageOf(await client.tokens.list(), columns, request)}
+        filters={[TEXT_FILTER, ...NETWORK_FILTERS]}
+        load={async (request) => {
+          const { ofNetworks, filters } = splitFilters(request.filters);
+          return pageOf(await tokensMatching(client, ofNetworks), columns, { ...request, filters });
+        }}
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('token')}
         path="/api/v1/tokens"
+        version={client}
         empty="There is no token yet, so everybody who reaches this service may do everything. The first token is an admin."
       >
         <button type="button" class="primary" onClick={() => void create()}>

@@ -3,15 +3,16 @@ import type { PageProps } from '../page.ts';
 import { formatLabels, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn } from '../table/filter.ts';
+import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { LOCATION_FILTERS } from './filters.ts';
+import { PROVIDER_FILTER } from './filters.ts';
 
 type Row = DiscoveredResource;
 
 const FILTERS: readonly Filter[] = [
   { name: 'text', title: 'Search', example: 'Name, id, address, MAC, or tag' },
-  ...LOCATION_FILTERS,
+  PROVIDER_FILTER,
+  ...NETWORK_FILTERS.filter(({ name }) => ['account', 'region', 'label', 'within', 'containing'].includes(name)),
   { name: 'kind', title: 'Kind', options: ['network', 'subnet', 'address', 'vm'] },
   { name: 'status', title: 'Status', options: ['active', 'stale'] },
   { name: 'network', title: 'In the network', example: 'vpc-0a1b2c3d' },

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import { DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
 import type { Drift } from '../../client/client.ts';
-import { LOCATION_FILTERS } from '../discovery/filters.ts';
+import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn } from '../table/filter.ts';
+import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { Card } from './card.tsx';
 import { Ignore, StopIgnoring } from './ignore.tsx';
@@ -15,7 +15,8 @@ import { Severities } from './severities.tsx';
 const FILTERS: readonly Filter[] = [
   { name: 'severity', title: 'Severity', options: DRIFT_SEVERITIES },
   { name: 'kind', title: 'Kind', options: DRIFT_KINDS },
-  ...LOCATION_FILTERS,
+  PROVIDER_FILTER,
+  ...NETWORK_FILTERS,
   { name: 'vrf', title: 'VRF', example: 'default' },
   { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
   { name: 'status', title: 'Only ignored', on: 'ignored' },

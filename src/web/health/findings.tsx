@@ -4,10 +4,8 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { pageOf, type RowsRequest } from '../table/rows.ts';
-import { Table } from '../table/table.tsx';
-import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
-import { findingsMatching } from './matching.ts';
+import { TEXT_FILTER } from '../table/filter.ts';
+import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
 const COLUMNS: readonly Column<Finding>[] = [
@@ -41,7 +39,6 @@ const FILTERS = [
   TEXT_FILTER,
   { name: 'severity', title: 'Severity', options: ['error', 'warning', 'info'] },
   { name: 'rule', title: 'Rule', example: 'duplicate_mac' },
-  ...NETWORK_FILTERS,
 ] as const;
 
 /** What the health rules find, the most severe first. */
@@ -61,17 +58,13 @@ export function Findings({ client, route }: PageProps) {
       </p>
     </>
   );
-  const load = async ({ filters: { text, severity, rule, ...ofNetworks }, ...request }: RowsRequest) => {
-    const filters = { ...(text && { text }), ...(severity && { severity }), ...(rule && { rule }) };
-    return pageOf(await findingsMatching(client, findings, ofNetworks), COLUMNS, { ...request, filters });
-  };
   return (
-    <Table
+    <SubjectTable
       title="Findings"
       route={route}
-      live={undefined}
-      version={findings}
-      load={load}
+      client={client}
+      rows={findings}
+      subjectsOf={({ objects }) => objects}
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ id }) => id}
@@ -82,6 +75,6 @@ export function Findings({ client, route }: PageProps) {
       <button type="button" onClick={() => setRun(run + 1)}>
         Check again
       </button>
-    </Table>
+    </SubjectTable>
   );
 }

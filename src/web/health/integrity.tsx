@@ -4,7 +4,7 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { LocalTable } from '../table/table.tsx';
+import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
 const COLUMNS: readonly Column<Conflict>[] = [
@@ -47,10 +47,12 @@ export function Integrity({ client, route }: PageProps) {
     </>
   );
   return (
-    <LocalTable
+    <SubjectTable
       title="Integrity"
       route={route}
+      client={client}
       rows={conflicts}
+      subjectsOf={({ object }) => (object ? [object] : [])}
       columns={COLUMNS}
       keyOf={({ object, problem }) => `${object?.id ?? ''} ${problem}`}
       note={note}
@@ -60,6 +62,6 @@ export function Integrity({ client, route }: PageProps) {
       <button type="button" onClick={() => setRun(run + 1)}>
         Verify again
       </button>
-    </LocalTable>
+    </SubjectTable>
   );
 }

@@ -4,20 +4,21 @@ import { parseRange, type Range } from '../../net/range.ts';
 import { networksMatching } from '../networks/matching.ts';
 
 type Filters = Readonly<Record<string, string>>;
-type Subject = Finding['objects'][number];
+export type Subject = Pick<Finding['objects'][number], 'id' | 'vrf' | 'at'>;
 
-/** The findings with an object that passes the filters of networks: by its own addresses, and by the metadata of its network. */
-export async function findingsMatching(
+/** The rows with a subject that passes the filters of networks: by its own addresses, and by the metadata of its network. */
+export async function rowsMatching<Row>(
   client: Client,
-  findings: readonly Finding[],
+  rows: readonly Row[],
+  subjectsOf: (row: Row) => readonly Subject[],
   filters: Filters,
-): Promise<readonly Finding[]> {
-  if (Object.keys(filters).length === 0) return findings;
+): Promise<readonly Row[]> {
+  if (Object.keys(filters).length === 0) return rows;
   const { within, containing, ...metadata } = filters;
   const place = { within: placeOf('within', within), containing: placeOf('containing', containing) };
   const isInNetwork = Object.keys(metadata).length === 0 ? () => true : await networkTest(client, metadata);
-  return findings.filter(({ objects }) =>
-    objects.some((object) => {
+  return rows.filter((row) =>
+    subjectsOf(row).some((object) => {
       const range = parseRange(object.at);
       return range !== undefined && isPlaced(range, place) && isInNetwork(object, range);
     }),

@@ -4,8 +4,8 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Dialog, Field, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { LocalTable } from '../table/table.tsx';
 import { TEXT_FILTER } from '../table/filter.ts';
+import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
 const COLUMNS: readonly Column<Recommendation>[] = [
@@ -52,10 +52,12 @@ export function Recommendations({ client, route, can }: PageProps) {
   };
   return (
     <>
-      <LocalTable
+      <SubjectTable
         title="Recommendations"
         route={route}
+        client={client}
         rows={value}
+        subjectsOf={({ objects }) => objects}
         columns={can('POST /api/v1/recommendations/{recommendation}/dismiss') ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={({ id }) => id}
@@ -66,7 +68,7 @@ export function Recommendations({ client, route, can }: PageProps) {
         <button type="button" onClick={() => setRun(run + 1)}>
           Check again
         </button>
-      </LocalTable>
+      </SubjectTable>
       {dismissed !== undefined && (
         <Dismiss
           client={client}

@@ -1,10 +1,10 @@
 import type { ListedPlan } from '../../client/client.ts';
-import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Pending, Problem, Time } from '../parts.tsx';
+import { Time } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { LocalTable } from '../table/table.tsx';
-import { TEXT_FILTER } from '../table/filter.ts';
+import { Table } from '../table/table.tsx';
+import { filtersIn, NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
+import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { linkTo } from '../route.ts';
 import { NewPlan } from './new-plan.tsx';
 import { SavedPlan } from './saved-plan.tsx';
@@ -42,7 +42,11 @@ const COLUMNS: readonly Column<ListedPlan>[] = [
     cell: ({ updated_at }) => <Time at={updated_at} />,
   },
 ];
-const FILTERS = [TEXT_FILTER, { name: 'status', title: 'Status', options: ['open', 'applied'] }] as const;
+const FILTERS = [
+  TEXT_FILTER,
+  { name: 'status', title: 'Status', options: ['open', 'applied'] },
+  ...NETWORK_FILTERS,
+] as const;
 
 /** Plans: the list, one of them, or the form for a new one. */
 export function PlansPage(props: PageProps) {
@@ -52,23 +56,22 @@ export function PlansPage(props: PageProps) {
 }
 
 function PlanList({ client, live, route, can }: PageProps) {
-  const { value, error } = useLoaded(
-    live,
-    () => client.plans.list(),
-    [client],
-    ({ type }) => type.startsWith('plan_'),
-  );
-  if (!value) return <Pending error={error} />;
+  const load = async (request: RowsRequest) => {
+    const { ofNetworks, filters } = splitFilters(request.filters);
+    return pageOf(await client.plans.list(ofNetworks), COLUMNS, { ...request, filters });
+  };
+  const search = new URLSearchParams(filtersIn(route.query, NETWORK_FILTERS)).toString();
   return (
-    <LocalTable
+    <Table
       title="Plans"
       route={route}
-      rows={value}
+      live={live}
+      load={load}
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ id }) => id}
-      note={<Problem error={error} />}
-      path="/api/v1/plans"
+      concerns={({ type }) => type.startsWith('plan_')}
+      path={`/api/v1/plans${route.query.size === 0 ? '' : `?${search}`}`}
       empty="There is no plan yet. In a new plan, you say how many hosts each network needs, and ippool finds room for them."
     >
       {can('POST /api/v1/plans') && (
@@ -76,6 +79,6 @@ function PlanList({ client, live, route, can }: PageProps) {
           New plan
         </a>
       )}
-    </LocalTable>
+    </Table>
   );
 }

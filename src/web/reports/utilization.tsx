@@ -8,7 +8,7 @@ import type { Column } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
-import { NETWORK_FILTERS, TEXT_FILTER } from '../table/filter.ts';
+import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 
 /** The report rounds to hundredths of a percent, and a network with an allocation must not look empty. */
 const ROUNDED_AWAY = 0.001;
@@ -63,10 +63,10 @@ const FILTERS = [
 export function Utilization({ client, route }: PageProps) {
   const { value, error } = useLoaded(undefined, () => client.jobs.report(), [client]);
   if (!value) return <Pending error={error} />;
-  const load = async ({ filters: { text, vrf, tenant, ...ofNetworks }, ...request }: RowsRequest) => {
+  const load = async (request: RowsRequest) => {
+    const { ofNetworks, filters } = splitFilters(request.filters);
     const ids = Object.keys(ofNetworks).length === 0 ? undefined : await idsMatching(client, ofNetworks);
     const rows = value.filter(({ network_id }) => ids?.has(network_id) ?? true);
-    const filters = { ...(text && { text }), ...(vrf && { vrf }), ...(tenant && { tenant }) };
     return pageOf(rows, COLUMNS, { ...request, filters });
   };
   return (

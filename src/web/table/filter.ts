@@ -28,6 +28,16 @@ export const NETWORK_FILTERS: readonly Filter[] = [
   { name: 'containing', title: 'Containing an address', example: '10.1.2.3' },
 ];
 
+/** The values of {@link NETWORK_FILTERS}, and of all other filters. */
+export function splitFilters(values: Readonly<Record<string, string>>) {
+  const isOfNetworks = ([key]: readonly [string, string]) => NETWORK_FILTERS.some(({ name }) => name === key);
+  const entries = Object.entries(values);
+  return {
+    ofNetworks: Object.fromEntries(entries.filter(isOfNetworks)),
+    filters: Object.fromEntries(entries.filter((entry) => !isOfNetworks(entry))),
+  };
+}
+
 /** The values of the filters that a URL sets, by name. */
 export function filtersIn(query: URLSearchParams, filters: readonly Filter[]): Record<string, string> {
   return Object.fromEntries([...query].filter(([key]) => filters.some(({ name }) => name === key)));

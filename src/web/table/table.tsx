@@ -141,11 +141,12 @@ export function Table<Row>(props: TableProps<Row>) {
   );
 }
 
+export interface LocalTableProps<Row> extends Omit<TableProps<Row>, 'load' | 'live' | 'version' | 'concerns'> {
+  readonly rows: readonly Row[];
+}
+
 /** A table of rows that the page has already, because the service returns them as a whole. */
-export function LocalTable<Row extends object>({
-  rows,
-  ...props
-}: Omit<TableProps<Row>, 'load' | 'live' | 'version' | 'concerns'> & { readonly rows: readonly Row[] }) {
+export function LocalTable<Row extends object>({ rows, ...props }: LocalTableProps<Row>) {
   return (
     <Table
       {...props}
