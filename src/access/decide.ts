@@ -2,7 +2,7 @@ import { PoolError } from '../errors.ts';
 import { requireTenant } from './decide-tenant.ts';
 import type { AccessEvent, Origin, TokenAdded, TokenRevoked, TokenRotated } from './events.ts';
 import { type CallerQuota, isSameQuota, quotaOf } from './quota.ts';
-import { parseRole, type Role, ROLES } from './roles.ts';
+import { parseRole, type Role, TOKEN_ROLES } from './roles.ts';
 import type { Token, TokenTable } from './token-table.ts';
 
 export interface TokenSpec extends CallerQuota {
@@ -18,6 +18,8 @@ export interface TokenSpec extends CallerQuota {
   readonly expires_at?: number | undefined;
   /** A new one; see {@link TokenAdded}. */
   readonly id_key?: string | undefined;
+  /** See {@link TokenAdded}. */
+  readonly people?: readonly string[] | undefined;
 }
 
 /**
@@ -26,7 +28,7 @@ export interface TokenSpec extends CallerQuota {
  * @throws PoolError `invalid_request`, `token_exists`, `last_admin`
  */
 export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, origin: Origin): TokenAdded[] {
-  const { name, digest, networks, tenant, own, expires_at, id_key } = spec;
+  const { name, digest, networks, tenant, own, expires_at, id_key, people } = spec;
   const hasOwnIds = tenant === undefined && (networks !== undefined || own === true);
   const role = roleOf(spec.role);
   if (role === 'admin' && networks) {
@@ -66,6 +68,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
     ...quotaOf(spec),
     ...(expires_at !== undefined && { expires_at }),
     ...(hasOwnIds && id_key !== undefined && { id_key }),
+    ...(people && { people }),
     ...origin,
   };
   return [checked(tokens, added)];
@@ -75,6 +78,7 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
  * Decides to give a token a new secret.
  *
  * @param graceMs for how long the old one is still accepted
+ * @param people those who get the new one
  * @throws PoolError `token_not_found`
  */
 export function decideRotateToken(
@@ -83,11 +87,13 @@ export function decideRotateToken(
   digest: string,
   graceMs: number,
   origin: Origin,
+  people?: readonly string[],
 ): TokenRotated[] {
   const { id: token, name } = resolveToken(tokens, text);
   const old = tokens.digestOf(token);
   const previous = old !== undefined && graceMs > 0 ? { digest: old, until: origin.at + graceMs } : undefined;
-  return [checked(tokens, { type: 'token_rotated', token, name, digest, ...(previous && { previous }), ...origin })];
+  const more = { ...(previous && { previous }), ...(people && { people }) };
+  return [checked(tokens, { type: 'token_rotated', token, name, digest, ...more, ...origin })];
 }
 
 /**
@@ -147,7 +153,8 @@ function isSame(known: Token, role: Role, spec: TokenSpec): boolean {
 
 function roleOf(text: string): Role {
   const role = parseRole(text);
-  if (role === undefined) throw refused('role', `it must be one of ${ROLES.join(', ')}`);
+  if (role === undefined) throw refused('role', `it must be one of ${TOKEN_ROLES.join(', ')}`);
+  if (role === 'approver') throw refused('role', 'only people approve: give it to a group with --oidc-roles');
   return role;
 }
 

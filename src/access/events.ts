@@ -33,6 +33,11 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
    * everything, or belong to a tenant with a key.
    */
   readonly id_key?: string;
+  /**
+   * Issuer and subject of the people who have got its secret, themselves or through other tokens: they do not approve what it
+   * proposes. Absent: none are known.
+   */
+  readonly people?: readonly string[];
   /** Only in snapshots: see {@link TokenRotated}. */
   readonly previous?: PreviousDigest;
 }
@@ -43,6 +48,8 @@ export interface TokenRotated extends Origin, OfToken {
   readonly digest: string;
   /** The secret until then, while it is still accepted; absent: it no longer is. */
   readonly previous?: PreviousDigest;
+  /** They are added to those of the token. */
+  readonly people?: readonly string[];
 }
 
 export interface PreviousDigest {

@@ -1,6 +1,8 @@
 /** From the one that may do least. What each may do is in {@link ./rules.ts}. */
-export const ROLES = ['viewer', 'auditor', 'allocator', 'operator', 'admin'] as const;
+export const ROLES = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'] as const;
 export type Role = (typeof ROLES)[number];
+/** Only people approve. */
+export const TOKEN_ROLES = ROLES.filter((role) => role !== 'approver');
 
 /** Names of other products for three of them. */
 const ALIASES: Readonly<Record<string, Role>> = { read: 'viewer', write: 'operator' };

@@ -1,6 +1,6 @@
 import type { Role } from './roles.ts';
 
-const READ = ['viewer', 'allocator', 'operator', 'admin'] as const;
+const READ = ['viewer', 'approver', 'allocator', 'operator', 'admin'] as const;
 const ALLOCATE = ['allocator', 'operator', 'admin'] as const;
 const OPERATE = ['operator', 'admin'] as const;
 const WATCH = ['viewer', 'auditor', 'allocator', 'operator', 'admin'] as const;
@@ -183,11 +183,15 @@ export function isOpen(operation: OperationId): boolean {
 
 interface Caller {
   readonly role: Role;
+  /** A person who has the role `approver` besides that one. */
+  readonly isApprover?: boolean | undefined;
   /** The one whose allocations it sees; undefined: it sees all. */
   readonly host?: string | undefined;
 }
 
-export function isPermitted({ role, host }: Caller, operation: OperationId): boolean {
+export function isPermitted({ role, isApprover, host }: Caller, operation: OperationId): boolean {
   const rule: Rule = RULES[operation];
-  return rule === EVERYBODY || (rule.includes(role) && (host === undefined || OF_ONE_HOST.has(operation)));
+  if (rule === EVERYBODY) return true;
+  const hasRole = rule.includes(role) || (isApprover === true && rule.includes('approver'));
+  return hasRole && (host === undefined || OF_ONE_HOST.has(operation));
 }

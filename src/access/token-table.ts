@@ -1,5 +1,5 @@
 import { SignOuts } from './sign-outs.ts';
-import type { AccessEvent, PreviousDigest, SignedOut, TenantSet, TokenAdded, TokenEvent } from './events.ts';
+import type { AccessEvent, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
 import { type CallerQuota, hasQuota, quotaOf } from './quota.ts';
 import type { Role } from './roles.ts';
 import { TenantTable } from './tenant-table.ts';
@@ -18,6 +18,8 @@ export interface Token extends CallerQuota {
   readonly expires_at: number | undefined;
   readonly created_at: number;
   readonly created_by: string;
+  /** See {@link TokenAdded}. */
+  readonly people?: readonly string[];
 }
 
 interface Entry {
@@ -130,7 +132,10 @@ export class TokenTable {
     if (event.type === 'token_revoked') {
       this.#byId.delete(event.token);
       this.#limited.delete(added.name);
-    } else this.#put(rotated(added, event.digest, event.previous), entry.token);
+      return;
+    }
+    const now = rotated(added, event);
+    this.#put(now, event.people && now.people ? { ...entry.token, people: now.people } : entry.token);
   }
 
   /** The events that lead to this state. */
@@ -149,8 +154,9 @@ export class TokenTable {
 function tokenOf(added: TokenAdded): Token {
   const { token: id, name, role, networks, tenant, own = false, expires_at } = added;
   const limit = networks && new Set(networks);
-  const { at: created_at, actor: created_by } = added;
-  return { id, name, role, networks: limit, tenant, own, expires_at, created_at, created_by, ...quotaOf(added) };
+  const { at: created_at, actor: created_by, people } = added;
+  const creation = { created_at, created_by, ...(people && { people }) };
+  return { id, name, role, networks: limit, tenant, own, expires_at, ...creation, ...quotaOf(added) };
 }
 
 function isOfToken(event: AccessEvent): event is TokenEvent {
@@ -161,6 +167,7 @@ function digestsOf({ digest, previous }: TokenAdded): string[] {
   return previous ? [digest, previous.digest] : [digest];
 }
 
-function rotated({ previous: _, ...added }: TokenAdded, digest: string, previous?: PreviousDigest): TokenAdded {
-  return { ...added, digest, ...(previous && { previous }) };
+function rotated({ previous: _, ...added }: TokenAdded, { digest, previous, people }: TokenRotated): TokenAdded {
+  const all = people && [...new Set([...(added.people ?? []), ...people])];
+  return { ...added, digest, ...(previous && { previous }), ...(all && { people: all }) };
 }

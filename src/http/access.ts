@@ -64,8 +64,9 @@ export function byToken({ tokens, now, people, store }: TokenOptions): Identify 
     if (tokens.isEmpty && !people) return anonymous(request, requestId);
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
-      const { actor, role, networks, tenant, host } = caller;
-      if (isPermitted(caller, operation)) return { actor, requestId, role, networks, tenant, host };
+      const { actor, person, behind, role, isApprover, networks, tenant, host } = caller;
+      if (isPermitted(caller, operation))
+        return { actor, requestId, person, behind, role, isApprover, networks, tenant, host };
       throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
     };
     const secret = sent ?? sessionOf(request);
@@ -77,8 +78,8 @@ export function byToken({ tokens, now, people, store }: TokenOptions): Identify 
     const digest = digestOf(secret);
     const ofToken = (token: Token | undefined) => {
       if (!token) throw unauthorized('The token is unknown, expired, or revoked');
-      const { name: actor, role, networks, tenant, own } = token;
-      return permitted({ actor, role, networks, tenant, host: own ? actor : undefined });
+      const { name: actor, role, networks, tenant, own, people: behind } = token;
+      return permitted({ actor, behind, role, networks, tenant, host: own ? actor : undefined });
     };
     const token = tokens.find(digest, now());
     return token || !store ? ofToken(token) : store.barrier().then(() => ofToken(tokens.find(digest, now())));

@@ -14,7 +14,11 @@ export interface ClaimNames {
 export interface Person {
   /** For the history. No token can have such a name. */
   readonly actor: string;
+  /** Issuer and subject, which alone identify somebody (OpenID Connect Core 1.0, section 5.7). Absent: it is a program. */
+  readonly person?: string;
   readonly role: Role;
+  /** It has the role `approver` besides that one. */
+  readonly isApprover?: true;
   /** Whose networks it may see; undefined: those of all. An admin belongs to no tenant. */
   readonly tenant?: string;
 }
@@ -22,7 +26,8 @@ export interface Person {
 type Claims = Readonly<Record<string, unknown>>;
 
 /**
- * Who a person is, and what it may do, according to the claims of its token. Of several roles, the one that may do most counts.
+ * Who a person is, and what it may do, according to the claims of its token. Of several roles, the one that may do most counts,
+ * and `approver` is added to it.
  *
  * @throws PoolError `forbidden` when the claims have no role, or not the tenant that they should
  */
@@ -35,11 +40,20 @@ export function personOf(claims: Claims, names: ClaimNames): Person {
     const found = values.length === 0 ? 'is missing' : `names none of them: ${values.join(', ').slice(0, 200)}`;
     throw new PoolError('forbidden', `${actor} has no role here: the claim ${names.role} ${found}`, { actor });
   }
-  if (names.tenant === undefined || role === 'admin') return { actor, role };
+  const person = identityOf(claims);
+  const isApprover = role !== 'approver' && roles.includes('approver');
+  const caller = { actor, ...(person !== undefined && { person }), role, ...(isApprover && { isApprover }) };
+  if (names.tenant === undefined || role === 'admin') return caller;
   const [tenant, another] = textsOf(claimAt(claims, names.tenant));
-  if (tenant !== undefined && another === undefined) return { actor, role, tenant };
+  if (tenant !== undefined && another === undefined) return { ...caller, tenant };
   const found = another === undefined ? 'is missing' : 'names several';
   throw new PoolError('forbidden', `${actor} has no tenant here: the claim ${names.tenant} ${found}`, { actor });
+}
+
+/** A token that a client has got for itself has its id as the subject (RFC 9068, section 2.2). No issuer has a `#`. */
+function identityOf({ iss, sub, client_id, azp }: Claims): string | undefined {
+  if (typeof iss !== 'string' || typeof sub !== 'string' || sub === client_id || sub === azp) return undefined;
+  return `${iss}#${sub}`;
 }
 
 /** In ASCII, because it appears in headers and logs. The detour replaces halves of surrogate pairs, which have no code. */

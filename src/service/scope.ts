@@ -11,6 +11,8 @@ export interface Scope {
   readonly behind?: readonly string[] | undefined;
   /** Undefined: nobody needs a token, or the caller is not a client of the service. */
   readonly role?: Role | undefined;
+  /** A person who has the role `approver` besides that one. */
+  readonly isApprover?: boolean | undefined;
   /**
    * Ids of the networks that the caller may see and change; undefined: all networks. Ids, so that it also applies to the
    * history of a network that no longer exists.
@@ -20,6 +22,11 @@ export interface Scope {
   readonly tenant?: string | undefined;
   /** The host whose VMs the caller may see and change; undefined: all. It allocates for no other host. */
   readonly host?: string | undefined;
+}
+
+/** The people who control the caller; undefined: none are known. */
+export function peopleOf({ person, behind }: Scope): readonly string[] | undefined {
+  return person === undefined ? behind : [person];
 }
 
 /** Whether a scope sees less than everything. */

@@ -5,7 +5,7 @@ import type { Token, TokenTable } from '../access/token-table.ts';
 import { PoolError } from '../errors.ts';
 import type { Store } from '../store/store.ts';
 import { newId } from './id.ts';
-import type { Scope } from './scope.ts';
+import { peopleOf, type Scope } from './scope.ts';
 import type { SerialChanges } from './serial-changes.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -13,7 +13,7 @@ import type { Visibility } from './visibility.ts';
 export type { TenantSet, Token };
 
 /** As {@link TokenSpec}, with networks by id, name, or CIDR. */
-export type TokenRequest = TokenSpec;
+export type TokenRequest = Omit<TokenSpec, 'people'>;
 
 export interface TokensOptions {
   readonly tokens: TokenTable;
@@ -44,7 +44,7 @@ export class Tokens {
     await transactions.latest();
     const networks = names?.map((name) => visibility.resolveNetwork(scope, name).id);
     await this.#change(scope, (origin) => {
-      return decideAddToken(tokens, newId('token', random), { ...spec, networks }, origin);
+      return decideAddToken(tokens, newId('token', random), { ...spec, networks, people: peopleOf(scope) }, origin);
     });
     return this.#named(spec.name);
   }
@@ -57,7 +57,7 @@ export class Tokens {
    */
   async rotate(scope: Scope, text: string, digest: string, graceMs: number): Promise<Token> {
     const [event] = await this.#change(scope, (origin) =>
-      decideRotateToken(this.#options.tokens, text, digest, graceMs, origin),
+      decideRotateToken(this.#options.tokens, text, digest, graceMs, origin, peopleOf(scope)),
     );
     return this.#named(event?.name ?? text);
   }

@@ -3,6 +3,8 @@ export interface Session {
   /** Null: nobody is signed in, and the service requires it. */
   readonly actor: string | null;
   readonly role: string | null;
+  /** A person who has the role `approver` besides that one. */
+  readonly is_approver?: true;
   /** Null: the service requires no one to sign in. */
   readonly csrf_token: string | null;
   /** Whether people can sign in with the provider of the site. */

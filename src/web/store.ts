@@ -42,7 +42,10 @@ export class Store {
 
   /** Whether the role of the caller permits an operation. */
   readonly can = (operation: OperationId): boolean =>
-    isPermitted({ role: parseRole(this.session?.role ?? '') ?? 'viewer' }, operation);
+    isPermitted(
+      { role: parseRole(this.session?.role ?? '') ?? 'viewer', isApprover: this.session?.is_approver },
+      operation,
+    );
 
   /** Asks the service who is signed in, until it says so. Another session gets another connection. */
   readonly identify = (): void => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { describe, it } from 'node:test';
-import { ROLES, type Role } from '../../src/access/roles.ts';
+import { type Role, TOKEN_ROLES } from '../../src/access/roles.ts';
 import { type OperationId, type Rule, RULES } from '../../src/access/rules.ts';
 import type { NewToken } from '../../src/api/tokens.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
@@ -70,7 +70,7 @@ describe('the role of a token', () => {
     const { create, send, root } = await start();
     assert.equal((await send('post', '/api/v1/tenants', root, { name: 'acme', vrfs: ['blue'] })).status, 200);
     const callers: { name: string; role: Role; secret: string }[] = [];
-    for (const role of ROLES) {
+    for (const role of TOKEN_ROLES) {
       callers.push({ name: role, role, secret: await create(role, role) });
       if (role === 'admin') continue; // belongs to no tenant
       const name = `${role} of a tenant`;

@@ -11,6 +11,24 @@ describe('the claims of a person', () => {
     assert.equal(personOf({ sub: '1', roles: 'write' }, names).role, 'operator');
   });
 
+  it('add the role approver to another one', () => {
+    const rolesOf = (...roles: string[]) => {
+      const { role, isApprover } = personOf({ sub: '1', roles }, names);
+      return [role, isApprover];
+    };
+    assert.deepEqual(rolesOf('approver', 'operator'), ['operator', true]);
+    assert.deepEqual(rolesOf('approver', 'auditor'), ['auditor', true]);
+    assert.deepEqual(rolesOf('approver', 'viewer'), ['approver', undefined]);
+    assert.deepEqual(rolesOf('operator'), ['operator', undefined]);
+  });
+
+  it('identify it by issuer and subject, unless a client has got the token for itself', () => {
+    const claims = { iss: 'https://login.test', sub: '1', preferred_username: 'alice', roles: 'admin' };
+    assert.equal(personOf({ ...claims, client_id: 'cli', azp: 'cli' }, names).person, 'https://login.test#1');
+    assert.equal(personOf({ ...claims, client_id: '1' }, names).person, undefined);
+    assert.equal(personOf({ ...claims, azp: '1' }, names).person, undefined);
+  });
+
   it('may have it in an object, or in a name with dots', () => {
     const nested = { sub: '1', realm_access: { roles: ['admin'] } };
     assert.equal(personOf(nested, { ...names, role: 'realm_access.roles' }).role, 'admin');

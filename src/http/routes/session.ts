@@ -34,6 +34,7 @@ export function sessionRouter(identify: Identify, provider?: BrowserLogin): Rout
     respondJson(ctx, 200, {
       actor: caller?.actor ?? null,
       role: caller ? (caller.role ?? 'admin') : null,
+      ...(caller?.isApprover && { is_approver: true }),
       csrf_token: session === undefined ? null : csrfTokenOf(session),
       has_provider: provider !== undefined,
     });

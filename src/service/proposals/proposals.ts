@@ -6,7 +6,7 @@ import type { Action, ProposalMade } from '../../drift/proposals/events.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../errors.ts';
 import { newId, newUuid } from '../id.ts';
-import { requireWholeSite, type Scope } from '../scope.ts';
+import { peopleOf, requireWholeSite, type Scope } from '../scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 /** An action, and where it comes from. */
@@ -54,7 +54,7 @@ export class Proposals {
     const { spec } = resolveSource(observed, provider);
     const { writer } = await connections.of(spec);
     const { provider_type, settings } = spec;
-    const people = scope.person === undefined ? scope.behind : [scope.person];
+    const people = peopleOf(scope);
     return (request) => {
       const { action } = request;
       if (action.provider !== provider) throw new Error(`A draft for ${action.provider} was requested of ${provider}`);
@@ -70,7 +70,7 @@ export class Proposals {
         target: { provider_type, settings },
         description: descriptionOf(action),
         calls: writer.callsOf(action),
-        ...(people && people.length > 0 && { people }),
+        ...(people && { people }),
       };
     };
   }

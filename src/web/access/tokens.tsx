@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { ROLES } from '../../access/roles.ts';
+import { TOKEN_ROLES } from '../../access/roles.ts';
 import type { Token } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
@@ -13,7 +13,7 @@ import { LimitFields, listOf, NO_LIMITS, quotasOf } from './limits.tsx';
 import { tokensMatching } from './reach.ts';
 import { newSecret, Secret } from './secret.tsx';
 
-const MAY: Readonly<Record<(typeof ROLES)[number], string>> = {
+const MAY: Readonly<Record<(typeof TOKEN_ROLES)[number], string>> = {
   viewer: 'reads networks and allocations',
   auditor: 'reads who did what, and nothing else',
   allocator: 'allocates and releases addresses: for hooks',
@@ -155,7 +155,7 @@ function CreateToken({ client, isFirst, onClose }: CreateProps) {
       <label class="field">
         <span>Role</span>
         <select value={role} onChange={({ currentTarget }) => setRole(currentTarget.value)}>
-          {ROLES.map((each) => (
+          {TOKEN_ROLES.map((each) => (
             <option key={each} value={each}>
               {each}: {MAY[each]}
             </option>
