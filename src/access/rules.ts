@@ -3,8 +3,10 @@ import type { Role } from './roles.ts';
 const READ = ['viewer', 'approver', 'allocator', 'operator', 'admin'] as const;
 const ALLOCATE = ['allocator', 'operator', 'admin'] as const;
 const OPERATE = ['operator', 'admin'] as const;
-const WATCH = ['viewer', 'auditor', 'allocator', 'operator', 'admin'] as const;
+const WATCH = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'] as const;
 const AUDIT = ['auditor', 'operator', 'admin'] as const;
+const REVIEW = ['approver', 'operator', 'admin'] as const;
+const APPROVE = ['approver', 'admin'] as const;
 const ADMIN = ['admin'] as const;
 /** Also without a token: probes, and the description of the API. */
 const EVERYBODY = 'everybody';
@@ -96,6 +98,17 @@ export const RULES = {
   'GET /api/v1/drift/rules': READ,
   'POST /api/v1/drift/rules': ADMIN,
   'DELETE /api/v1/drift/rules/{rule}': ADMIN,
+
+  'GET /api/v1/proposals': READ,
+  'POST /api/v1/proposals': OPERATE,
+  'GET /api/v1/proposals/{proposal}': READ,
+  'POST /api/v1/proposals/{proposal}/approve': APPROVE,
+  'POST /api/v1/proposals/{proposal}/reject': APPROVE,
+  'POST /api/v1/proposals/{proposal}/withdraw': OPERATE,
+  'POST /api/v1/proposals/{proposal}/comments': REVIEW,
+  'GET /api/v1/policies': READ,
+  'POST /api/v1/policies': ADMIN,
+  'DELETE /api/v1/policies/{policy}': ADMIN,
 
   'GET /api/v1/history': AUDIT,
   'GET /api/v1/audit': AUDIT,

@@ -52,6 +52,17 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
     `The subnet of network ${id}${text(' at ', provider)}${text(': ', phase)}`,
   realization_removed: (id) => `Network ${id} is no longer realized`,
   mark_forgotten: (key, { subnet }) => `Forgot the deleted subnet${text(' ', subnet)} of ${key}`,
+  policy_set: (name, { approvals }) => `Set the policy ${name}${text(', with the approvals ', approvals)}`,
+  policy_removed: (name) => `Removed the policy ${name}`,
+  proposal_made: (id, { description }) => `Proposed ${id}${text(': ', description)}`,
+  proposal_approved: (id) => `Approved ${id}`,
+  proposal_commented: (id, details) => `Commented on ${id}${text(': ', details.text)}`,
+  proposal_ended: (id, { status, reason }) =>
+    `The proposal ${id} has ended${text(' as ', status)}${text(': ', reason)}`,
+  proposals_tightened: (_, { terms }) => `Applied the stricter policies to ${Object.keys(terms ?? {}).join(', ')}`,
+  call_begun: (id, details) => `Calling ${callText(details)} for ${id}`,
+  call_ended: (id, details) =>
+    `Called ${callText(details)} for ${id}${text(': ', details.outcome)}${text(', request ', details.provider_request_id)}`,
   webhook_added: (url) => `Added webhook ${url}`,
   webhook_removed: (url) => `Removed webhook ${url}`,
   node_joined: (name) => `Node ${name} joined`,
@@ -73,6 +84,10 @@ export function auditText({ action, resource, details }: Pick<AuditEntry, 'actio
 /** The name of the owner of an address. */
 function nameOf({ hostname, vm_id }: Facts): unknown {
   return hostname ?? vm_id;
+}
+
+function callText({ operation, provider }: Facts): string {
+  return `${text('', operation)}${text(' of ', provider)}`;
 }
 
 function partsText(parts: unknown): string {

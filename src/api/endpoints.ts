@@ -14,6 +14,7 @@ import { NETWORK_OPERATIONS } from './operations/networks.ts';
 import type { Operation, Operations } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { PLAN_OPERATIONS } from './operations/plans.ts';
+import { PROPOSAL_OPERATIONS } from './operations/proposals.ts';
 import { PROVIDER_OPERATIONS } from './operations/providers.ts';
 import { RENUMBERING_OPERATIONS } from './operations/renumberings.ts';
 import { RESHAPING_OPERATIONS } from './operations/reshaping.ts';
@@ -46,6 +47,7 @@ export const NODE_ENDPOINTS = {
   ...USAGE_OPERATIONS,
   ...CHECK_OPERATIONS,
   ...DRIFT_OPERATIONS,
+  ...PROPOSAL_OPERATIONS,
   ...JOB_OPERATIONS,
   ...EVENT_OPERATIONS,
   ...TOKEN_OPERATIONS,

@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { EVENT_TYPES } from './events.ts';
 import { VRF_RULE } from '../net/vrf.ts';
 import { Vrf } from './networks.ts';
 
@@ -11,11 +12,11 @@ const auditFields = {
   id: Type.String(),
   timestamp: Time,
   action: Type.String({
-    description:
-      'network_added, network_updated, network_removed, networks_reshaped, container_added, container_updated, container_removed, reservation_added, reservation_removed, ip_allocated, ip_updated, ip_adopted, ip_released, token_added, token_rotated, token_revoked, tenant_set, tenant_removed, signed_out, account_set, account_removed, recommendation_dismissed, plan_set, plan_applied, plan_discarded, renumbering_set, renumbering_removed, provider_set, provider_removed, provider_synced, link_set, link_removed, vrf_mapped, vrf_unmapped, drift_rule_set, drift_rule_removed, drift_ignored, drift_unignored, address_declined, decline_lifted, drift_found, drift_resolved, realization_set, realization_removed, mark_forgotten, webhook_added, webhook_removed, node_joined, node_left, member_added, member_removed, or leader_changed',
+    description: EVENT_TYPES.join(', '),
   }),
   resource: Type.String({
-    description: 'the address, range, network, token, tenant, person, webhook, plan, provider, or node',
+    description:
+      'the address, range, network, token, tenant, person, webhook, plan, provider, proposal, policy, or node',
   }),
   user: Type.String(),
   request_id: Type.String(),

@@ -35,7 +35,7 @@ export const VmId = Type.String({
 export const HOSTNAME_RULE = 'a text of at most 255 printable characters, or null';
 
 /** Control characters, line separators, directional overrides, lone surrogates, and the replacement character. */
-const UNPRINTABLE = '\\u0000-\\u001f\\u007f-\\u009f\\u2028-\\u202e\\u2066-\\u2069\\ud800-\\udfff\\ufeff\\ufffd';
+export const UNPRINTABLE = '\\u0000-\\u001f\\u007f-\\u009f\\u2028-\\u202e\\u2066-\\u2069\\ud800-\\udfff\\ufeff\\ufffd';
 
 /** Any name of a VM. Code that writes DNS records decides whether it is a DNS name. Empty: none. */
 export const Hostname = Type.String({

@@ -17,6 +17,7 @@ import { ClusterClient } from './cluster.ts';
 import { DriftClient } from './drift.ts';
 import { PlansClient } from './plans.ts';
 import { RenumberingsClient } from './renumberings.ts';
+import { ProposalsClient } from './proposals.ts';
 import { ProvidersClient } from './providers.ts';
 import { DiscoveryClient } from './discovery.ts';
 import { WebhooksClient } from './webhooks.ts';
@@ -41,6 +42,8 @@ export type {
   RemedyReport,
   RemedyResult,
 } from '../api/drift.ts';
+export type { ProposalFilter } from './proposals.ts';
+export type { Policy, Proposal, ProposalRequest, Proposed } from '../api/proposals.ts';
 export type { EventFilter, WatchOptions } from './events.ts';
 export type { Activity, Change } from '../api/activity.ts';
 export type { Event } from '../api/events.ts';
@@ -100,6 +103,7 @@ export class Client {
   readonly plans: PlansClient;
   readonly renumberings: RenumberingsClient;
   readonly drift: DriftClient;
+  readonly proposals: ProposalsClient;
   readonly accounts: AccountsClient;
   readonly providers: ProvidersClient;
   readonly discovery: DiscoveryClient;
@@ -121,6 +125,7 @@ export class Client {
     this.plans = new PlansClient(transport);
     this.renumberings = new RenumberingsClient(transport);
     this.drift = new DriftClient(transport);
+    this.proposals = new ProposalsClient(transport);
     this.accounts = new AccountsClient(transport);
     this.providers = new ProvidersClient(transport);
     this.discovery = new DiscoveryClient(transport);

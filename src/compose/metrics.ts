@@ -61,6 +61,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
         : []),
       ...parts.reach.metrics,
       driftMetric(cases),
+      proposalMetric(cases),
       certificateMetric(config),
     ],
   });
@@ -86,6 +87,15 @@ function driftMetric({ drifts }: UseCases): Metric {
     help: 'Differences between the real network and the plan that are not ignored',
     type: 'gauge',
     read,
+  };
+}
+
+function proposalMetric({ proposalUpkeep }: Upkeep): Metric {
+  return {
+    name: 'ippool_proposals',
+    help: 'Proposals by status, including those that have ended and are not yet forgotten',
+    type: 'gauge',
+    read: () => [...proposalUpkeep.count()].map(([status, value]) => ({ labels: { status }, value })),
   };
 }
 

@@ -24,7 +24,7 @@ interface TellingOptions {
 
 /** How often a node looks at its cluster; milliseconds. */
 const LOOK_MS = 5000;
-/** How often a node looks whether a background job is due; milliseconds. */
+/** How often a node looks whether a background job is due, or a proposal has expired; milliseconds. */
 const JOB_MS = 10_000;
 /** How often a node checks whether a renumbering can advance, or a network can follow its subnet; milliseconds. */
 const RENUMBER_MS = 1000;
@@ -46,6 +46,8 @@ export function telling({ cases, site, store, cluster, config, log, now }: Telli
   const work = () => {
     if (store.health().writable)
       void jobs.runDue().catch((err: unknown) => log.warn({ err }, 'a background job has failed'));
+    if (isTurn())
+      void cases.proposalUpkeep.run().catch((err: unknown) => log.debug({ err }, 'proposals will expire later'));
   };
   const renumber = () => {
     // Any node could, but they would only conflict with each other.

@@ -23,8 +23,8 @@ export function scopeOf(ctx: Context): Scope {
 }
 
 /** Whether a caller may call another operation, too: for responses that include what that one shows. */
-export function canCall({ role, host }: Scope, operation: OperationId): boolean {
-  return role === undefined || isPermitted({ role, host }, operation);
+export function canCall({ role, isApprover, host }: Scope, operation: OperationId): boolean {
+  return role === undefined || isPermitted({ role, isApprover, host }, operation);
 }
 
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;

@@ -36,6 +36,7 @@ import { networkHandlers } from './routes/networks.ts';
 import { openApiHandlers } from './routes/openapi.ts';
 import { reservationHandlers } from './routes/reservations.ts';
 import { planHandlers } from './routes/plans.ts';
+import { proposalHandlers } from './routes/proposals.ts';
 import { providerHandlers } from './routes/providers.ts';
 import { renumberingHandlers } from './routes/renumberings.ts';
 import { reshapingHandlers } from './routes/reshaping.ts';
@@ -138,6 +139,7 @@ function nodeHandlers({
     ...usageHandlers(useCases),
     ...checkHandlers(useCases),
     ...driftHandlers(useCases),
+    ...proposalHandlers(useCases),
     ...jobHandlers(useCases),
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, ignoredNames, log),

@@ -26,6 +26,9 @@ const SETTINGS = [
 const QUOTA = ['addresses', 'prefixes', 'requests'] as const;
 const CONTAINER = ['cidr', 'name', 'description', 'tags', 'drain'] as const;
 const RESERVATION = ['range', 'reason', 'vm_id', 'nic', 'expires_at'] as const;
+const POLICY_MATCH = ['provider', 'account', 'severity', 'kind', 'min_size', 'max_size'] as const;
+const PROPOSAL = ['proposal', 'action', 'description', 'calls'] as const;
+const CALL = ['proposal', 'call', 'provider', 'operation'] as const;
 
 /** What is published of the events of each type. What is stored may change; this only grows. */
 const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
@@ -85,6 +88,15 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   realization_set: ['block', 'phase', 'provider', 'account', 'region', 'subnet', 'range_of', 'proposed_in'],
   realization_removed: ['block'],
   mark_forgotten: ['provider', 'account', 'region', 'subnet'],
+  policy_set: [...POLICY_MATCH, 'name', 'approvals', 'expires_seconds', 'may_delete'],
+  policy_removed: ['name'],
+  proposal_made: [...PROPOSAL, 'required', 'policy', 'expires_at', 'drift', 'severity', 'plan', 'reason'],
+  proposal_approved: ['proposal'],
+  proposal_commented: ['proposal', 'text'],
+  proposal_ended: ['proposal', 'status', 'reason', 'subnet'],
+  proposals_tightened: [], // and the ids of the proposals
+  call_begun: CALL,
+  call_ended: [...CALL, 'outcome', 'provider_request_id', 'reason'],
   webhook_added: ['webhook', 'types'],
   webhook_removed: ['webhook'],
   node_joined: ['name'],
@@ -130,6 +142,7 @@ export class EventViews {
     }
     if (WITH_STATUS.has(event.type)) data.status = statusOf(event as Parameters<typeof statusOf>[0]);
     if (isReshaped(event)) data.parts = event.parts.map(viewPart);
+    if (event.type === 'proposals_tightened') data.proposals = Object.keys(facts.terms as object);
     Object.assign(data, facts.meta); // of networks and containers, whose other settings are not in an object of their own
     return {
       id,

@@ -25,6 +25,8 @@ interface Subject {
   readonly drift?: string;
   /** The key of an observed resource. */
   readonly observation?: string;
+  /** The id of a proposal. */
+  readonly proposal?: string;
   /** Of a webhook. */
   readonly url?: string;
 }
@@ -34,9 +36,9 @@ export function resourceOf(subject: Subject): string {
   const { ip, end_ip } = subject;
   if (ip !== undefined) return end_ip === undefined || end_ip === '' ? ip : `${ip}-${end_ip}`;
   const { range, cidr, network, block, address, drift, observation } = subject;
-  const ofDrift = block === undefined ? (drift ?? observation) : (address ?? block);
+  const ofDrift = block === undefined ? (subject.proposal ?? drift ?? observation) : (address ?? block);
   const { account, recommendation, plan, source, name, provider, url } = subject;
-  if (subject.type === 'drift_rule_set') return name ?? ''; // its account is a condition
+  if (subject.type === 'drift_rule_set' || subject.type === 'policy_set') return name ?? ''; // its account is a condition
   const other = account ?? recommendation ?? plan ?? source ?? name ?? provider ?? hostOf(url);
   return range ?? cidr ?? network ?? ofDrift ?? other;
 }

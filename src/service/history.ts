@@ -171,6 +171,7 @@ export class HistoryService {
       if (
         !isUpkeep(recorded.event) &&
         !isSyncDetail(recorded.event) &&
+        recorded.event.type !== 'proposals_forgotten' &&
         this.#visibility.canSeeEvent(scope, recorded.event)
       )
         yield recorded;

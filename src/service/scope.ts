@@ -41,7 +41,7 @@ export function hasSameLimits(a: Scope, b: Scope): boolean {
 
 /** Whether two scopes may also do the same. */
 export function hasSameRights(a: Scope, b: Scope): boolean {
-  return a.role === b.role && hasSameLimits(a, b);
+  return a.role === b.role && a.isApprover === b.isApprover && hasSameLimits(a, b);
 }
 
 /**

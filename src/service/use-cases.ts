@@ -40,7 +40,7 @@ import { Networks } from './networks.ts';
 import { CountedAllocations, type Outcomes } from './outcomes.ts';
 import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './plans.ts';
-import { type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
+import { type ProposalJobs, type ProposalUseCases, proposalUseCases } from './proposals/use-cases.ts';
 import { Quotas } from './quotas.ts';
 import { RealizationGuard } from './realization/guard.ts';
 import { GuardedTransactions } from './realization/guarded-transactions.ts';
@@ -106,7 +106,7 @@ export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseC
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, ExecutionUpkeep, RealizationUpkeep {
+export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, ExecutionUpkeep, ProposalJobs, RealizationUpkeep {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
   readonly outcomes: Outcomes;

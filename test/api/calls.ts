@@ -2,12 +2,13 @@ import type { SiteEvent } from '../../src/site/events.ts';
 import { AllocationIds } from '../../src/pool/allocation-id.ts';
 import type { AccessEvent } from '../../src/access/events.ts';
 import type { PlanEvent } from '../../src/plan/events.ts';
-import type { RealizationEvent } from '../../src/drift/realizations/events.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import type { ProviderEvent } from '../../src/drift/observed/events.ts';
+import type { ProposalEvent } from '../../src/drift/proposals/events.ts';
 import type { DriftEvent } from '../../src/drift/records/events.ts';
 import { NOW } from '../support/app.ts';
 import { PROVIDER_CALLS, PROVIDER_CALLS_WHEN_FULL, PROVIDER_NAMES, PROVIDER_STATE } from './provider-calls.ts';
+import { PROPOSAL_CALLS, PROPOSAL_CALLS_WHEN_FULL, PROPOSAL_NAMES, PROPOSAL_STATE } from './proposal-calls.ts';
 import { DRIFT_CALLS, DRIFT_CALLS_WHEN_FULL, DRIFT_NAMES, DRIFT_STATE } from './drift-calls.ts';
 import { REALIZATION_CALLS, REALIZATION_CALLS_WHEN_FULL, REALIZATION_STATE } from './realization-calls.ts';
 
@@ -37,6 +38,7 @@ export const NAMES: Readonly<Record<string, string>> = {
   plan: 'plan-1',
   ...PROVIDER_NAMES,
   ...DRIFT_NAMES,
+  ...PROPOSAL_NAMES,
   id,
 };
 
@@ -61,7 +63,7 @@ const renumbered = {
 
 /** vm-1 has the only address of `default`, 10.0.0.2; `vms` has a few; `closed` is drained; `twin` is in two VRFs. */
 export const STATE: readonly (
-  PoolEvent | RealizationEvent | AccessEvent | SiteEvent | PlanEvent | ProviderEvent | DriftEvent
+  PoolEvent | AccessEvent | SiteEvent | PlanEvent | ProviderEvent | DriftEvent | ProposalEvent
 )[] = [
   ...PROVIDER_STATE,
   { type: 'token_added', token: 'token-1', name: 'anna', role: 'admin', digest: 'a', ...origin },
@@ -107,6 +109,7 @@ export const STATE: readonly (
   },
   ...DRIFT_STATE,
   ...REALIZATION_STATE,
+  ...PROPOSAL_STATE,
 ];
 
 const IP = '/api/v1/ip';
@@ -143,6 +146,7 @@ export const ALONE: readonly Call[] = [
 export const RUNNING: readonly Call[] = [
   ...DRIFT_CALLS,
   ...REALIZATION_CALLS,
+  ...PROPOSAL_CALLS,
   ['get /api/v1/health', 200],
   ['get /api/v1/openapi.json', 200],
   ['get /metrics', 200],
@@ -425,6 +429,7 @@ export const RUNNING: readonly Call[] = [
 export const FULL: readonly Call[] = [
   ...DRIFT_CALLS_WHEN_FULL,
   ...REALIZATION_CALLS_WHEN_FULL,
+  ...PROPOSAL_CALLS_WHEN_FULL,
   ['post /api/v1/jobs/{job}/run', 507],
   ['post /api/v1/recommendations/{recommendation}/dismiss', 507, '', { reason: 'kept' }],
   [`post ${IP}/allocate`, 507, '', { vm_id: 'vm-1', hostname: 'other' }],

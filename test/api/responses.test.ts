@@ -26,8 +26,10 @@ class FailingStore extends MemoryStore {
   }
 }
 
-/** @param identify by default, nobody needs a token */
-async function start(store = new MemoryStore(), identify = anonymous) {
+/** Nobody needs a token, and everybody may approve. */
+const anybody: typeof anonymous = (request, id) => ({ ...anonymous(request, id), person: 'https://login.test#1' });
+
+async function start(store = new MemoryStore(), identify = anybody) {
   const membership = new FakeMembership([member('1'), member('2')]);
   const cluster = new Cluster({ membership, node: '1', name: '100', ownsMembers: true, ...UNPROBED });
   const app = await createTestApp({ cidr: '10.0.0.0/30', store, cluster, identify, random: seededRandom() });

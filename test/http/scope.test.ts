@@ -73,8 +73,8 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
   const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
-  const { drifts, remedies, links, driftRules, proposals, realizations, driftProposals } = cases;
-  const drift = { drifts, remedies, links, driftRules, proposals, realizations, driftProposals };
+  const { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals } = cases;
+  const drift = { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals };
   return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
 }
 
@@ -132,7 +132,9 @@ describe('a scope that is limited to one network', () => {
     assert.ok(site.events.newest());
     // Of the page that signs people out, which is no operation of the API.
     await site.tokens.signOut({ actor: 'oidc:reader', requestId: 'r-5' }, 'session', Number.MAX_SAFE_INTEGER);
-    for (const name of methodsOf(site.proposals)) called.add(`proposals.${name}`);
+    // A limited scope is refused before these: see service/proposals/roles.test.ts.
+    for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance'])
+      called.add(name);
     // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
     for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
     called.add('jobs.runDue'); // by the service itself, which sees everything

@@ -78,7 +78,8 @@ export interface LogLine {
   readonly message: string;
 }
 
-export interface TestApp extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor'> {
+export interface TestApp
+  extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalUpkeep'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */

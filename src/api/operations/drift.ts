@@ -26,13 +26,7 @@ import {
   PAGE,
   PLACEMENT,
 } from './operation.ts';
-import { NAME, oneOf, type ParameterType, path, query, TEXT, VRF } from './parameter.ts';
-
-/** Some of the values, separated by commas. */
-function someOf<const Value extends string>(values: readonly Value[]): ParameterType<Value[]> {
-  const one = oneOf(...values);
-  return { schema: TEXT.schema, parse: (name, text) => text.split(',').map((part) => one.parse(name, part)) };
-}
+import { NAME, oneOf, path, query, someOf, TEXT, VRF } from './parameter.ts';
 
 const FILTERS = [
   query('kind', `only these, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),

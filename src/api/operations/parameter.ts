@@ -96,6 +96,12 @@ export function oneOf<const Value extends string>(...values: readonly Value[]): 
   };
 }
 
+/** Some of the values, separated by commas. */
+export function someOf<const Value extends string>(values: readonly Value[]): ParameterType<Value[]> {
+  const one = oneOf(...values);
+  return { schema: TEXT.schema, parse: (name, text) => text.split(',').map((part) => one.parse(name, part)) };
+}
+
 export function path<Name extends string, Value>(
   name: Name,
   description: string,

@@ -4,7 +4,7 @@ import { isContradiction, isSameAction, isSameTarget } from './conflict.ts';
 import type { ProposalMade } from './events.ts';
 import type { Terms } from './policy-events.ts';
 import { termsOf } from './policy.ts';
-import { callsOf, isOverdue, type Proposal } from './proposal.ts';
+import { hasBegun, isOverdue, type Proposal } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 /** A proposal before the policies have been applied to it. */
@@ -18,7 +18,7 @@ export interface Proposed {
 }
 
 /** Each new proposal is compared with all of them, and one event may name them all. */
-export const MOST_OPEN = 1000;
+const MOST_OPEN = 1000;
 
 /**
  * Makes proposals of drafts, all or none. Call it once for a commit, and on a state to which no other commit is on its way.
@@ -50,7 +50,7 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
 /** One that was made for earlier settings of the same provider will never begin, and so is in nobody's way. */
 function isOutdated(proposal: Proposal, draft: Draft): boolean {
   const { made } = proposal;
-  if (made.action.provider !== draft.action.provider || callsOf(proposal).length > 0) return false;
+  if (made.action.provider !== draft.action.provider || hasBegun(proposal)) return false;
   return !isSameTarget(made, draft.target);
 }
 

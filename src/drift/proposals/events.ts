@@ -79,10 +79,17 @@ export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provide
   readonly reason?: string;
 }
 
+/** Proposals that have ended leave the state. */
+interface ProposalsForgotten extends Origin {
+  readonly type: 'proposals_forgotten';
+  readonly proposals: readonly string[];
+}
+
 /** Every type of this family that was ever written stays readable. */
 export type ProposalEvent =
   | ControlEvent
   | PolicyEvent
+  | ProposalsForgotten
   | ProposalMade
   | ProposalApproved
   | ProposalCommented

@@ -10,6 +10,7 @@ const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
   policy_set: 'policies',
   policy_removed: undefined,
   proposals_tightened: undefined,
+  proposals_forgotten: undefined,
   proposal_made: 'proposals',
   proposal_approved: undefined,
   proposal_commented: undefined,

@@ -12,7 +12,7 @@ export interface PolicySubject {
 }
 
 /** Unless a policy sets another time: a week. */
-export const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
+const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
 
 /**
  * What the policies require of a proposal. The strictest of those that match wins, so that a broad policy never defeats a narrow

@@ -11,6 +11,10 @@ export interface Proposal {
 }
 
 export type ProposalStatus = 'pending' | 'approved' | 'running' | Ending;
+export const PROPOSAL_STATUSES: readonly ProposalStatus[] = [
+  ...(['pending', 'approved', 'running'] as const),
+  ...(['done', 'failed', 'half_done', 'rejected', 'withdrawn', 'expired'] as const),
+];
 
 /** Its events of one type, in their order. */
 export function eventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {
@@ -25,6 +29,11 @@ export function callsOf(proposal: Proposal): CallBegun[] {
   return eventsOf(proposal, 'call_begun');
 }
 
+/** Whether a call may have reached its provider. */
+export function hasBegun({ events }: Proposal): boolean {
+  return events.some(({ type }) => type === 'call_begun');
+}
+
 /** Undefined: it is open. */
 export function endOf(proposal: Proposal): ProposalEnded | undefined {
   return eventsOf(proposal, 'proposal_ended').at(-1);
@@ -33,11 +42,16 @@ export function endOf(proposal: Proposal): ProposalEnded | undefined {
 export function statusOf(proposal: Proposal): ProposalStatus {
   const ended = endOf(proposal);
   if (ended) return ended.status;
-  if (callsOf(proposal).length > 0) return 'running';
+  if (hasBegun(proposal)) return 'running';
   return approvalsOf(proposal).length >= proposal.made.required ? 'approved' : 'pending';
 }
 
 /** Whether its time has passed before it began, although its end may not be recorded yet. @param now milliseconds since 1970 */
 export function isOverdue(proposal: Proposal, now: number): boolean {
   return now >= proposal.made.expires_at && ['pending', 'approved'].includes(statusOf(proposal));
+}
+
+/** As {@link statusOf}, but `expired` as soon as it is overdue. */
+export function statusAt(proposal: Proposal, now: number): ProposalStatus {
+  return isOverdue(proposal, now) ? 'expired' : statusOf(proposal);
 }

@@ -36,6 +36,9 @@ export class ProposalTable {
       case 'proposals_tightened':
         for (const [id, terms] of Object.entries(event.terms)) this.#tighten(id, terms);
         return;
+      case 'proposals_forgotten':
+        for (const id of event.proposals) if (!this.open.has(id)) this.all.delete(id);
+        return;
       case 'proposal_made':
         this.#set({ made: event, events: [] });
         return;

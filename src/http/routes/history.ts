@@ -108,6 +108,7 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
     ...details
   } = facts as typeof facts & Partial<Record<'actor' | 'request_id', string>> & { at?: number };
   if (type === 'plan_set') for (const name of OF_PLANS) Reflect.deleteProperty(details, name);
+  if (type === 'proposal_made') Reflect.deleteProperty(details, 'target'); // settings, which its provider_set has
   for (const name of [
     'expires_at',
     'created_at',

@@ -8,6 +8,7 @@ import { PoolError } from '../../errors.ts';
 import { newId, newUuid } from '../id.ts';
 import { peopleOf, requireWholeSite, type Scope } from '../scope.ts';
 import type { ProposalOptions } from './options.ts';
+import { resolveAction, type SubnetChange } from './subnet-change.ts';
 
 /** An action, and where it comes from. */
 export type ProposalRequest = Pick<ProposalMade, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
@@ -19,7 +20,7 @@ export interface ProposalResult {
   readonly isNew: boolean;
 }
 
-/** Makes and shows proposals. Each method throws PoolError `forbidden` for a limited scope. */
+/** Makes proposals. Each method throws PoolError `forbidden` for a limited scope. */
 export class Proposals {
   readonly #options: ProposalOptions;
 
@@ -38,6 +39,15 @@ export class Proposals {
       return isDryRun ? [] : events;
     });
     return result as ProposalResult;
+  }
+
+  /** As {@link propose}, for what a client sends. @throws PoolError also as `resolveAction` */
+  async proposeChange(scope: Scope, change: SubnetChange, isDryRun: boolean): Promise<ProposalResult> {
+    requireWholeSite(scope, 'proposals');
+    await this.#options.transactions.latest();
+    const { reason } = change;
+    const action = resolveAction(this.#options, change);
+    return this.propose(scope, { action, ...(reason !== undefined && { reason }) }, isDryRun);
   }
 
   /**

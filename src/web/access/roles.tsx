@@ -8,7 +8,9 @@ const TASKS: readonly (readonly [string, OperationId])[] = [
   ['Allocate, renew, and release', 'POST /api/v1/allocations'],
   ['Change networks, reservations, and plans', 'POST /api/v1/networks'],
   ['Import, reclaim, and remedy drift', 'POST /api/v1/import'],
-  ['Manage tokens, tenants, providers, and webhooks', 'POST /api/v1/tokens'],
+  ['Propose changes of clouds', 'POST /api/v1/proposals'],
+  ['Approve and reject proposals', 'POST /api/v1/proposals/{proposal}/approve'],
+  ['Manage tokens, tenants, providers, policies, and webhooks', 'POST /api/v1/tokens'],
   ['Back up, run jobs, and change the cluster', 'GET /api/v1/backup'],
 ];
 
@@ -39,7 +41,7 @@ export function Roles() {
           ))}
         </tbody>
       </table>
-      <p class="hint">A token has one role. Its tenant, networks, or host limit it further.</p>
+      <p class="hint">A token has one role. Its tenant, networks, or host limit it further. Only people approve.</p>
     </section>
   );
 }

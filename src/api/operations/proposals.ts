@@ -1,0 +1,100 @@
+import { ACTION_KINDS, PROPOSAL_STATUSES } from '../proposal-words.ts';
+import {
+  CommentRequest,
+  Policy,
+  PolicyList,
+  Proposal,
+  ProposalList,
+  ProposalRequest,
+  Proposed,
+  ReasonRequest,
+} from '../proposals.ts';
+import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import { NAME, path, query, someOf, TEXT } from './parameter.ts';
+
+const PROPOSAL = path('proposal', 'its id', TEXT);
+const DROP = {
+  parameters: [PROPOSAL, ACTOR],
+  body: ReasonRequest,
+  isBodyOptional: true,
+  responses: { 200: Proposal },
+  errors: [400, 404, 409, 413, 415, ...CHANGE],
+} as const;
+
+/** Changes that wait for approval, and the policies that say how much of it they need. */
+export const PROPOSAL_OPERATIONS = {
+  '/api/v1/proposals': {
+    get: {
+      summary: 'List proposals, the newest first',
+      parameters: [
+        query('status', `only these, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`, someOf(PROPOSAL_STATUSES)),
+        query('kind', `only these, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
+        query('provider', 'only for the provider with this name', NAME),
+        query('account', 'only for the account with this key', NAME),
+        query('drift', 'only from the drift with this id', NAME),
+        query('plan', 'only from this plan', NAME),
+        ...PAGE,
+      ],
+      responses: { 200: ProposalList },
+      lines: Proposal,
+      errors: [400, 403, 503],
+    },
+    post: {
+      summary: 'Propose to delete or to tag an observed subnet; a dry run unless dry_run is false',
+      parameters: [ACTOR],
+      body: ProposalRequest,
+      responses: { 200: Proposed, 201: Proposed },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/proposals/{proposal}': {
+    get: {
+      summary: 'Show a proposal: what it does, with which calls, and what has happened to it',
+      parameters: [PROPOSAL],
+      responses: { 200: Proposal },
+      errors: [400, 403, 404, 503],
+    },
+  },
+  '/api/v1/proposals/{proposal}/approve': {
+    post: {
+      summary: 'Approve a proposal of somebody else; only a person can',
+      parameters: [PROPOSAL, ACTOR],
+      responses: { 200: Proposal },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/proposals/{proposal}/reject': { post: { summary: 'Reject a proposal that has not begun', ...DROP } },
+  '/api/v1/proposals/{proposal}/withdraw': { post: { summary: 'Withdraw a proposal that has not begun', ...DROP } },
+  '/api/v1/proposals/{proposal}/comments': {
+    post: {
+      summary: 'Comment on a proposal',
+      parameters: [PROPOSAL, ACTOR],
+      body: CommentRequest,
+      responses: { 200: Proposal },
+      errors: [400, 404, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/policies': {
+    get: {
+      summary: 'List the policies that say how many people must approve a proposal, by name',
+      responses: { 200: PolicyList },
+      lines: Policy,
+      errors: [400, 403, 503],
+    },
+    post: {
+      summary: 'Add a policy, or replace the one with its name',
+      parameters: [ACTOR],
+      body: Policy,
+      responses: { 200: Policy },
+      errors: [400, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/policies/{policy}': {
+    delete: {
+      summary: 'Remove a policy',
+      parameters: [path('policy', 'its name', TEXT), ACTOR],
+      responses: { 204: null },
+      errors: [400, 404, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;

@@ -1,0 +1,70 @@
+import { PoolError } from '../../errors.ts';
+import type { Origin } from '../records/events.ts';
+import { textOf } from './conflict.ts';
+import type { Policy, PolicyEvent, PolicySet, ProposalsTightened, Terms } from './policy-events.ts';
+import { termsOf } from './policy.ts';
+import { hasBegun } from './proposal.ts';
+import type { ProposalTable } from './table.ts';
+
+/** Each proposal is matched against all of them. */
+const MOST_POLICIES = 100;
+
+/** Decides to add a policy, or to replace the one with its name. @throws PoolError `invalid_request`, `quota_exceeded` */
+export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Origin): PolicyEvent[] {
+  refuseMistake(policy);
+  const known = table.policies.find(({ name }) => name === policy.name);
+  if (known && textOf(toPolicy(known)) === textOf(policy)) return [];
+  const others = table.policies.filter((each) => each !== known);
+  if (others.length >= MOST_POLICIES)
+    throw new PoolError('quota_exceeded', `There are ${MOST_POLICIES} policies: remove one first (ippool policy list)`);
+  const all = [...others, policy].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return [{ type: 'policy_set', ...policy, ...origin }, ...tighten(table, all, origin)];
+}
+
+/** Removing one that sets `none` is a way to get stricter, too. @throws PoolError `policy_not_found` */
+export function decideRemovePolicy(table: ProposalTable, name: string, origin: Origin): PolicyEvent[] {
+  const others = table.policies.filter((each) => each.name !== name);
+  if (others.length < table.policies.length)
+    return [{ type: 'policy_removed', name, ...origin }, ...tighten(table, others, origin)];
+  const policy = name.slice(0, 64);
+  throw new PoolError('policy_not_found', `There is no policy ${policy}: see ippool policy list`, { policy });
+}
+
+/** Without its origin. */
+export function toPolicy({ type: _, at: __, actor: ___, request_id: ____, ...policy }: PolicySet): Policy {
+  return policy;
+}
+
+/** Terms never get laxer: a policy that is wrong for a minute must not set off all that waits for approval. */
+function tighten(table: ProposalTable, policies: readonly Policy[], origin: Origin): ProposalsTightened[] {
+  const terms: Record<string, Terms> = {};
+  for (const [id, proposal] of table.open) {
+    if (hasBegun(proposal)) continue;
+    const { made } = proposal;
+    const now = termsOf(policies, made, made.at);
+    if (now.required <= made.required && now.expires_at >= made.expires_at) continue;
+    const { required, policy } = now.required > made.required ? now : made;
+    const expires_at = Math.min(now.expires_at, made.expires_at);
+    terms[id] = { required, ...(policy !== undefined && { policy }), expires_at };
+  }
+  return Object.keys(terms).length > 0 ? [{ type: 'proposals_tightened', terms, ...origin }] : [];
+}
+
+/** A policy that could never have its effect, or a wider one than it seems to have. */
+function refuseMistake(policy: Policy): void {
+  const { approvals, expires_seconds, may_delete, min_size = 0, max_size = Infinity } = policy;
+  const refuse = (field: keyof Policy, text: string) => new PoolError('invalid_request', text, { field });
+  if ((approvals ?? expires_seconds ?? may_delete) === undefined)
+    throw refuse('approvals', 'The policy sets nothing: add approvals, expires_seconds, or may_delete');
+  if (min_size > max_size) throw refuse('max_size', `max_size is invalid: it must be at least min_size, ${min_size}`);
+  if (may_delete === undefined) return;
+  if (policy.provider === undefined)
+    throw refuse('provider', 'provider is missing: may_delete needs it, because two providers may have the same ids');
+  if (policy.severity !== undefined)
+    throw refuse(
+      'severity',
+      'severity is invalid: may_delete does not depend on it; leave it out, or make two policies',
+    );
+  if ((policy.kind ?? 'delete_subnet') !== 'delete_subnet')
+    throw refuse('kind', 'kind is invalid: may_delete is about delete_subnet; leave it out, or make two policies');
+}

@@ -1,0 +1,76 @@
+import { PoolError } from '../../errors.ts';
+import type { Origin } from '../records/events.ts';
+import type { ProposalApproved, ProposalCommented, ProposalEvent } from './events.ts';
+import { approvalsOf, eventsOf, hasBegun, type Proposal, statusAt } from './proposal.ts';
+import type { ProposalTable } from './table.ts';
+
+const MOST_COMMENTS = 50;
+
+/** @throws PoolError `proposal_not_found` */
+export function resolveProposal(table: ProposalTable, id: string): Proposal {
+  const found = table.all.get(id);
+  if (found) return found;
+  const proposal = id.slice(0, 64);
+  const text = `There is no proposal ${proposal}, or no longer: see ippool proposal list`;
+  throw new PoolError('proposal_not_found', text, { proposal });
+}
+
+/**
+ * Decides on an approval. No event if that person has approved already, or two have.
+ *
+ * @param person issuer and subject; undefined: the caller is no person
+ * @throws PoolError `forbidden` for no person, and for the one behind the proposal; `proposal_conflict` if it has begun or ended
+ */
+export function decideApprove(proposal: Proposal, person: string | undefined, origin: Origin): ProposalApproved[] {
+  const { proposal: id, people = [], actor } = proposal.made;
+  if (person === undefined) {
+    const text =
+      `Only people approve, and ${origin.actor} is none: sign in with OpenID Connect (--oidc-issuer sets it up). ` +
+      `To do without approval, set a policy (ippool policy set NAME --approvals none), withdraw ${id}, and propose it again`;
+    throw new PoolError('forbidden', text, { proposal: id });
+  }
+  if (people.includes(person)) {
+    const text = `You have proposed ${id} yourself, as ${actor}: somebody else must approve it`;
+    throw new PoolError('forbidden', text, { proposal: id });
+  }
+  const approvals = approvalsOf(proposal);
+  if (approvals.some((approval) => approval.person === person)) return [];
+  requireWaiting(proposal, 'approved', origin.at);
+  // A second one is kept even if one is enough: a policy may get stricter.
+  return approvals.length < 2 ? [{ type: 'proposal_approved', proposal: id, person, ...origin }] : [];
+}
+
+/** Decides to end a proposal that has not begun. No event if it has ended that way already. @throws PoolError `proposal_conflict` */
+export function decideDrop(
+  proposal: Proposal,
+  status: 'rejected' | 'withdrawn',
+  reason: string | undefined,
+  origin: Origin,
+): ProposalEvent[] {
+  if (statusAt(proposal, origin.at) === status) return [];
+  requireWaiting(proposal, status, origin.at);
+  const { proposal: id } = proposal.made;
+  return [{ type: 'proposal_ended', proposal: id, status, ...(reason !== undefined && { reason }), ...origin }];
+}
+
+/** Decides on a comment, also after the end. No event if it repeats the last one of its author. @throws PoolError `quota_exceeded` */
+export function decideComment(proposal: Proposal, text: string, origin: Origin): ProposalCommented[] {
+  const { proposal: id } = proposal.made;
+  const comments = eventsOf(proposal, 'proposal_commented');
+  if (comments.findLast(({ actor }) => actor === origin.actor)?.text === text) return [];
+  if (comments.length >= MOST_COMMENTS) {
+    throw new PoolError('quota_exceeded', `The proposal ${id} has ${MOST_COMMENTS} comments, and takes no more`);
+  }
+  return [{ type: 'proposal_commented', proposal: id, text, ...origin }];
+}
+
+function requireWaiting(proposal: Proposal, verb: string, now: number): void {
+  const status = statusAt(proposal, now);
+  if (status === 'pending' || status === 'approved') return;
+  const { proposal: id } = proposal.made;
+  const remedy = hasBegun(proposal)
+    ? `see ippool proposal show ${id}`
+    : 'if the change is still wanted, propose it again';
+  const text = `The proposal ${id} can no longer be ${verb}, because its status is ${status}: ${remedy}`;
+  throw new PoolError('proposal_conflict', text, { proposal: id, status });
+}

@@ -1,0 +1,47 @@
+import type { Origin } from '../records/events.ts';
+import type { ProposalEvent } from './events.ts';
+import { endOf, hasBegun, isOverdue } from './proposal.ts';
+import type { ProposalTable } from './table.ts';
+
+/** For how long a proposal is kept after its end; milliseconds. The audit log has it for longer. */
+const KEEP_MS = 30 * 86_400_000;
+/** How many are kept of those that never began, of those that are half done, and of the others. */
+const MOST_KEPT = 1000;
+/** Expiries of one commit, which fit into a record of a cluster. */
+const BATCH = 100;
+
+/** Decides which proposals have expired, and which are forgotten. Repeat it until it returns no event. */
+export function decideUpkeep(table: ProposalTable, origin: Origin): ProposalEvent[] {
+  const events = [...table.open.values()]
+    .filter((proposal) => isOverdue(proposal, origin.at))
+    .slice(0, BATCH)
+    .map(({ made }): ProposalEvent => ({
+      type: 'proposal_ended',
+      proposal: made.proposal,
+      status: 'expired',
+      ...origin,
+    }));
+  const proposals = findSurplus(table, origin.at).slice(0, MOST_KEPT);
+  return proposals.length > 0 ? [...events, { type: 'proposals_forgotten', proposals, ...origin }] : events;
+}
+
+/** Each group has its own bound, so that withdrawing many proposals displaces no record of a call. */
+function findSurplus(table: ProposalTable, now: number): string[] {
+  const ends = [...table.all.values()].flatMap((proposal) => {
+    const end = endOf(proposal);
+    return end
+      ? [{ end, group: end.status === 'half_done' ? 'half done' : hasBegun(proposal) ? 'sent' : 'unsent' }]
+      : [];
+  });
+  const counts = new Map<string, number>();
+  return ends
+    .reverse()
+    .sort((a, b) => b.end.at - a.end.at)
+    .filter(({ end, group }) => {
+      const count = (counts.get(group) ?? 0) + 1;
+      counts.set(group, count);
+      // What is half done needs an operator, however long that takes.
+      return count > MOST_KEPT || (end.status !== 'half_done' && end.at + KEEP_MS <= now);
+    })
+    .map(({ end }) => end.proposal);
+}
