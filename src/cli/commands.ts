@@ -31,6 +31,7 @@ import { providerAdd, providerList, providerRemove, providerTest, providerTypes 
 import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
+import { DRIFT_PROPOSAL_COMMANDS } from './commands/drift-proposal.ts';
 import { REMEDY_COMMANDS } from './commands/remedy.ts';
 import { poolAdd, poolDelete, poolList, poolUpdate } from './commands/pool.ts';
 import { reservationAdd, reservationDelete, reservationList } from './commands/reservation.ts';
@@ -43,7 +44,7 @@ import { stats } from './commands/stats.ts';
 import { providerCancel, providerSync, providerSyncs } from './commands/sync.ts';
 import { tenantDelete, tenantList, tenantSet } from './commands/tenant.ts';
 import { networkBlocks, networkCarve } from './commands/carve.ts';
-import { networkDelete, networkRestore } from './commands/deleted.ts';
+import { networkDecommission, networkDelete, networkRestore } from './commands/deleted.ts';
 import { networkTree } from './commands/tree.ts';
 import { tokenCreate, tokenList, tokenRevoke, tokenRotate } from './commands/token.ts';
 import { watchEvents } from './commands/watch.ts';
@@ -76,6 +77,7 @@ export const COMMANDS: readonly Command[] = [
   networkForecast,
   networkUpdate,
   networkDelete,
+  networkDecommission,
   networkRestore,
   networkTree,
   networkCarve,
@@ -120,6 +122,7 @@ export const COMMANDS: readonly Command[] = [
   observe,
   ...DRIFT_COMMANDS,
   ...REMEDY_COMMANDS,
+  ...DRIFT_PROPOSAL_COMMANDS,
   ...LINK_COMMANDS,
   serve,
   server,

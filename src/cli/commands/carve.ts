@@ -6,6 +6,7 @@ import type { Listed } from '../table.ts';
 import { viewFlags } from '../view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
+import { confirm, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
 import { TREE } from './tree.ts';
 
 const STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;
@@ -44,6 +45,7 @@ export const networkCarve: Command = {
     { name: 'tags', short: 't', kind: 'list', help: 'Tags, separated by commas' },
     ...NEW_NETWORK_FLAGS,
     ...METADATA_FLAGS,
+    ...REALIZATION_FLAGS,
     VRF_FLAG,
     { name: 'idempotency-key', kind: 'text', help: 'The same key gets the same networks again' },
     { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the CIDRs, one per line' },
@@ -68,11 +70,20 @@ export const networkCarve: Command = {
       tags: input.list('tags'),
       ...newNetworkIn(input),
       ...metadataIn(input),
+      ...realizationIn(input),
     });
     const where = { vrf: input.text('vrf'), idempotencyKey: input.text('idempotency-key') };
     const carved = await (await client()).networks.carve(operand, request, where);
-    if (input.on('quiet') && !out.isJson) for (const { cidr } of carved) await out.line(cidr);
+    const isDryRun = carved.some(({ dry_run }) => dry_run);
+    const isQuiet = input.on('quiet') && !out.isJson && !isDryRun;
+    if (isQuiet) for (const { cidr } of carved) await out.line(cidr);
     else await out.list(carved, TREE);
+    if (!isQuiet && out.isTable)
+      await confirm(
+        out,
+        carved.map(({ realization }) => realization),
+        isDryRun,
+      );
     return 0;
   },
 };

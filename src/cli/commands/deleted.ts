@@ -1,5 +1,7 @@
 import { type Command, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
+import { defined } from '../input.ts';
+import { APPLY_FLAGS, confirm } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
 export const networkDelete: Command = {
@@ -29,6 +31,26 @@ export const networkDelete: Command = {
     return removeEach(context, ['Network', 'deleted'], () =>
       Promise.resolve(input.operands.map((name) => ({ name, remove: () => networks.remove(name, where) }))),
     );
+  },
+};
+
+export const networkDecommission: Command = {
+  words: 'network decommission',
+  group: 'Networks',
+  operand: '<network>',
+  operandCompletes: 'network',
+  help: 'Propose to delete the subnet of a realized network, and then the network',
+  flags: [...APPLY_FLAGS, VRF_FLAG, IF_MATCH_FLAG],
+  examples: ['network decommission web', 'network decommission web --apply'],
+  run: async ({ input, out, client }) => {
+    const request = { dry_run: !input.on('apply'), ...defined({ reason: input.text('reason') }) };
+    const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
+    const network = await (await client()).networks.decommission(input.operand ?? '', request, where);
+    const { id, realization } = network;
+    const when = realization?.state === 'deleting' ? 'after its subnet' : 'at once, because it has no subnet';
+    await out.value(network, `Network ${id} ${request.dry_run ? 'would be' : 'is'} deleted ${when}`);
+    await confirm(out, [realization], request.dry_run);
+    return 0;
   },
 };
 

@@ -116,13 +116,14 @@ const driftShow: Command = {
   flags: [],
   run: async ({ input, out, client }) => {
     const drift = await (await client()).drift.get(input.operand ?? '');
-    const { id, kind, severity, vrf, problem, overlaps, remedies, ignored } = drift;
+    const { id, kind, severity, vrf, problem, overlaps, remedies, action, proposal, ignored } = drift;
     await out.value(drift, problem, [
       ['Kind', `${kind} (${severity})`],
       ['VRF', vrf],
       ['Overlaps', overlaps?.key],
       ['Ignored', ignored ? `until ${ignored.until} by ${ignored.by}: ${ignored.reason}` : undefined],
       ...remedies.map((remedy) => ['Remedy', `ippool drift ${remedy} ${id}`] as const),
+      ['Proposal', proposal ?? (action ? `none; ippool drift ${action.replace('_', '-')} ${id}` : undefined)],
     ]);
     if (out.isJson) return 0;
     await out.line('');

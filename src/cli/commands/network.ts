@@ -8,6 +8,7 @@ import { defined, type Input, missing } from '../input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
 import { QUOTA_FLAGS, quotaOf, quotaText } from '../quota.ts';
+import { confirm, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../realization.ts';
 import type { Listed } from '../table.ts';
 import { viewFlags } from '../view.ts';
 
@@ -37,6 +38,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'status', kind: 'text', choices: STATUSES, help: `${STATUSES.join(', ')}: only active gives anything new` },
   { name: 'drain', kind: 'switch', help: 'The same as --status deprecated; --no-drain: as --status active' },
   ...METADATA_FLAGS,
+  ...REALIZATION_FLAGS,
 ];
 
 const NETWORKS: Listed<Network> = {
@@ -87,8 +89,8 @@ export const networkAdd: Command = {
       ...settingsOf(input),
     };
     const network = await (await client()).networks.add(request);
-    await out.value(network, `${kind ? 'Container' : 'Network'} added successfully`, factsOf(network));
-    if (!kind && !out.isJson && input.text('gateway') === undefined) {
+    await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
+    if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {
       const router = unprotectedRouter(network);
       const command = `ippool network update ${network.id} --gateway first`;
       if (router !== undefined) await out.line(`Hint: a VM can get ${router}, usually a router's address: ${command}`);
@@ -159,15 +161,23 @@ export const networkUpdate: Command = {
     if (Object.keys(change).length === 0) throw missing('what to change', `network update ${name} --drain`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
     const network = await (await client()).networks.update(name, change, where);
-    await out.value(network, `Network ${network.id} updated successfully`, factsOf(network));
+    await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },
 };
+
+/** With what is proposed for it. */
+async function printChanged(out: Context['out'], network: Network, title: string): Promise<void> {
+  const { dry_run = false, realization } = network;
+  await out.value(network, dry_run ? 'The network would be' : title, factsOf(network));
+  await confirm(out, [realization], dry_run);
+}
 
 function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
   const quota = quotaOf(input);
   return defined({
     ...metadataIn(input),
+    ...realizationIn(input),
     description: input.clearable('description'),
     tags: input.clearableList('tags'),
     name: input.clearable('name'),
@@ -204,6 +214,7 @@ function factsOf(network: Network): [string, string | undefined][] {
     ['Description', network.description],
     ['Tags', network.tags.join(', ')],
     ['Status', network.status],
+    ...realizationFacts(network.realization),
     ...metadataFacts(network),
     ['Created by', network.created_by],
   ];

@@ -2,6 +2,8 @@ import { formatPlan, PLAN_FORMATS } from '../../api/plan-text.ts';
 import type { ListedPlan, Plan } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
+import { defined } from '../input.ts';
+import { confirm, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import type { Listed } from '../table.ts';
 import { viewFlags } from '../view.ts';
@@ -15,10 +17,16 @@ const FORMAT_FLAG = {
 } as const;
 
 /** Returns the exit code. */
-async function print({ input, out }: Context, plan: Plan): Promise<number> {
+async function print({ input, out }: Context, plan: Plan & { readonly dry_run?: true }): Promise<number> {
   const format = input.oneOf('format', PLAN_FORMATS) ?? 'text';
   if (out.isJson) await out.json(plan);
   else await out.write(formatPlan(plan, format).text);
+  if (format === 'text')
+    await confirm(
+      out,
+      plan.blocks.map(({ realization }) => realization),
+      plan.dry_run ?? false,
+    );
   return plan.complete ? 0 : EXIT_REFUSED;
 }
 
@@ -31,7 +39,7 @@ export const plan: Command = {
   flags: [
     FORMAT_FLAG,
     { name: 'save', kind: 'switch', help: 'Keep the plan, for plan apply' },
-    { name: 'apply', kind: 'switch', help: 'Add the networks, if there is room for all' },
+    { name: 'apply', kind: 'switch', help: 'Add the networks, if there is room for all, and propose their subnets' },
   ],
   examples: ['plan site.yaml', 'plan site.yaml --apply', 'plan site.yaml --format tfvars > site.auto.tfvars'],
   missingFolder: 'empty',
@@ -44,7 +52,7 @@ export const plan: Command = {
     const isWanted = input.on('apply') && found.complete;
     if (!isWanted && !input.on('save')) return print(context, found);
     const kept = await plans.create(request);
-    return print(context, isWanted && kept.complete ? await plans.apply(kept.id) : kept);
+    return print(context, isWanted && kept.complete ? await plans.apply(kept.id, { dry_run: false }) : kept);
   },
 };
 
@@ -91,9 +99,16 @@ export const planApply: Command = {
   group: 'Networks',
   operand: '<id>',
   help: 'Add the networks of a plan, all or none',
-  flags: [FORMAT_FLAG],
+  flags: [
+    FORMAT_FLAG,
+    ...PLACEMENT_FLAGS,
+    { name: 'account', kind: 'text', help: 'Account of the networks that name none' },
+    { name: 'region', kind: 'text', help: 'Region of the networks that name none' },
+  ],
   run: async (context) => {
-    await print(context, await (await context.client()).plans.apply(context.input.operand ?? ''));
+    const { input, client } = context;
+    const place = defined({ account: input.text('account'), region: input.text('region') });
+    await print(context, await (await client()).plans.apply(input.operand ?? '', { ...placementIn(input), ...place }));
     return 0;
   },
 };

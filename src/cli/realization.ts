@@ -1,0 +1,75 @@
+import type { Realization } from '../client/client.ts';
+import type { Flag } from './flag.ts';
+import { defined, type Input } from './input.ts';
+import { type Output, plural } from './output.ts';
+import { printable } from './printable.ts';
+
+export const APPLY_FLAGS: readonly Flag[] = [
+  { name: 'apply', kind: 'switch', help: 'Make the proposal; without it, whatever would make one is a dry run' },
+  { name: 'reason', kind: 'text', help: 'Why, for those who approve' },
+];
+
+/** Of networks that get subnets at a provider. */
+export const PLACEMENT_FLAGS: readonly Flag[] = [
+  { name: 'realize', kind: 'switch', help: 'Propose a subnet at a provider; --no-realize lets go of it' },
+  { name: 'provider', kind: 'text', help: 'With --realize: the provider' },
+  { name: 'provider-network', kind: 'text', help: 'With --realize: the VPC, unless only one fits' },
+  { name: 'zone', kind: 'text', help: 'With --realize: the zone' },
+  ...APPLY_FLAGS,
+];
+
+export const REALIZATION_FLAGS: readonly Flag[] = [
+  ...PLACEMENT_FLAGS,
+  { name: 'range-of', kind: 'text', help: 'With --realize: as a secondary range of the subnet of this network' },
+];
+
+export function placementIn(input: Input) {
+  return defined({
+    realize: input.switch('realize'),
+    provider: input.text('provider'),
+    provider_network: input.text('provider-network'),
+    zone: input.text('zone'),
+    dry_run: input.on('apply') ? false : undefined,
+    reason: input.text('reason'),
+  });
+}
+
+export function realizationIn(input: Input) {
+  return { ...placementIn(input), ...defined({ range_of: input.text('range-of') }) };
+}
+
+/** For the facts of a network. */
+export function realizationFacts(realization: Realization | undefined): [string, string | undefined][] {
+  if (!realization) return [];
+  const { state, provider, subnet, range_of, proposal, problem } = realization;
+  return [
+    ['Realization', `${state.replace('_', ' ')} at ${provider}`],
+    ['Subnet', subnet ?? undefined],
+    ['Range of', range_of ?? undefined],
+    ['Proposal', proposal ?? undefined],
+    ['Problem', problem ?? undefined],
+  ];
+}
+
+interface Proposed {
+  /** Null: it would be made. */
+  readonly proposal: string | null;
+  readonly confirmation?: Realization['confirmation'] | null;
+}
+
+/** Says what is proposed, or would be, with the calls. */
+export async function confirm(
+  out: Output,
+  proposed: readonly (Proposed | undefined)[],
+  isDryRun: boolean,
+): Promise<void> {
+  if (out.isJson) return;
+  for (const { proposal, confirmation } of proposed.flatMap((each) => each ?? [])) {
+    if (!confirmation) continue;
+    const { description, calls, required } = confirmation;
+    await out.line(printable(`${proposal ?? 'It would propose'}: ${description}`));
+    for (const { operation, detail } of calls) await out.line(printable(`  ${operation} ${detail}`));
+    await out.line(`  It needs ${required === 0 ? 'no approval' : plural(required, 'approval')}.`);
+  }
+  if (isDryRun) await out.line('Nothing was changed. Add --apply to do it.');
+}
