@@ -19,6 +19,8 @@ export interface ImportsOptions {
   readonly pool: Pool;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
+  /** The ids of the networks that have subnets. */
+  readonly realized: Pick<ReadonlySet<string>, 'has'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** Changes that one commit makes at most; undefined: the store sets no limit. */

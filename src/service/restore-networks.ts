@@ -24,6 +24,8 @@ export interface RestoreNetworksOptions {
   readonly origin: Origin;
   readonly pool: Pool;
   readonly visibility: Visibility;
+  /** The ids of the networks that have subnets, and so are in use. */
+  readonly realized: Pick<ReadonlySet<string>, 'has'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** The networks here by their ids in the export; filled by {@link RestoreNetworks.add}. */
@@ -101,7 +103,7 @@ export class RestoreNetworks {
     if (given.kind === 'container') return this.#addContainer({ ...given, id: this.#idOf(row.id) });
     const [twin] = visibility.named(scope, given.cidr, given.vrf).filter((each) => !this.#removed.has(each));
     const spec = { ...given, id: this.#idOf(row.id, twin) };
-    if (twin && (!isUnused(twin) || isEqual(twin, spec))) {
+    if (twin && (!this.#isUnused(twin) || isEqual(twin, spec))) {
       ids.set(row.id, twin.id);
       this.#kept.add(twin);
       if (hasSameSettings(twin, spec)) return UNCHANGED;
@@ -110,7 +112,7 @@ export class RestoreNetworks {
     visibility.requireVrf(scope, spec.vrf); // first: a refusal would say that a network of somebody else exists
     const found = pool.find(spec.id);
     const namesake = found && this.#removed.has(found) ? undefined : found;
-    if (namesake && !(isUnused(namesake) && !this.#kept.has(namesake) && visibility.canSee(scope, namesake))) {
+    if (namesake && !(this.#isUnused(namesake) && !this.#kept.has(namesake) && visibility.canSee(scope, namesake))) {
       const text = `There is a network ${spec.id} already, with ${namesake.cidrText} in VRF ${namesake.vrf}: import into another service`;
       throw new PoolError('network_exists', text, { field: 'id', network: spec.id });
     }
@@ -128,6 +130,10 @@ export class RestoreNetworks {
     this.#added.apply(added);
     ids.set(row.id, spec.id);
     return { outcome: removed.length > 0 ? 'changed' : 'new', removed, added };
+  }
+
+  #isUnused({ id, count, reservations, cooldown }: Network): boolean {
+    return count === 0 && reservations.size === 0 && cooldown.isEmpty && !this.#options.realized.has(id);
   }
 
   /**
@@ -191,10 +197,6 @@ function canonical(row: NetworkToRestore): NetworkToRestore {
     cidr: formatCidr(cidr),
     gateway: gateway && formatAddress(gateway.family, gateway.value),
   };
-}
-
-function isUnused({ count, reservations, cooldown }: Network): boolean {
-  return count === 0 && reservations.size === 0 && cooldown.isEmpty;
 }
 
 function isEqual(network: Network, spec: NetworkToRestore): boolean {

@@ -216,7 +216,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     ...proposing,
     ...executionUseCases({ ...discovering, ...proposing, ...realizing, table, observed, changes, clock, random }),
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
-    imports: new Imports({ pool, transactions, visibility, random, atOnce }),
+    imports: new Imports({ ...allocating, atOnce, realized: table.realizations.all }),
     exports: new Exports({ families, transactions, visibility }),
     backups: new Backups({ families, history: store.history, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
