@@ -1,5 +1,6 @@
 import { parseAddress } from '../../net/address.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
+import { isAwaited } from '../realizations/realization.ts';
 import type { Link } from '../records/events.ts';
 import type { Observation } from '../resource.ts';
 import type { DesiredBlock } from './desired.ts';
@@ -58,6 +59,8 @@ export function compareLinked(
   linked: Linked,
 ): Difference[] {
   const { block, link } = linked;
+  // A listing of that time may show it half done, such as without its tags.
+  if (link.is_new && isAwaited(input.observed, link)) return [];
   const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
   const details: Difference['kind'][] = [];
   if (isElsewhere(block, observation)) details.push('moved');
