@@ -39,8 +39,7 @@ export const REALIZATION_REQUEST = {
   range_of: text('the id, name, or CIDR of the network whose subnet gets this one as another range', 64),
   ...TERMS,
 } as const;
-const RealizationRequest = Type.Object(REALIZATION_REQUEST);
-export type RealizationRequest = Static<typeof RealizationRequest>;
+export type RealizationRequest = Static<Type.TObject<typeof REALIZATION_REQUEST>>;
 
 export const DecommissionRequest = Type.Object(
   {

@@ -79,7 +79,9 @@ export interface LogLine {
 }
 
 export interface TestApp
-  extends UseCases, Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalUpkeep'> {
+  extends
+    UseCases,
+    Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalUpkeep' | 'follower'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** The application, for further middleware. Take its callback after adding it. */

@@ -20,7 +20,10 @@ export class ProposalTable {
   }
 
   apply(event: ProposalEvent): void {
-    if (isRealizationEvent(event)) return this.realizations.apply(event);
+    if (isRealizationEvent(event)) {
+      this.realizations.apply(event);
+      return;
+    }
     switch (event.type) {
       case 'freeze_set':
       case 'freeze_lifted':

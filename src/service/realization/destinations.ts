@@ -56,7 +56,10 @@ export class Destinations {
   #locationsOf({ settings: { meta } }: Network): Location[] {
     const provider = this.#provider;
     const { listings } = resolveSource(this.#options.observed, provider);
-    const all = [...listings.values()].filter(({ kind }) => kind === 'subnet');
+    const listed = [...listings.values()].filter(({ kind }) => kind === 'subnet');
+    // Where there are regions, only networks are outside of them.
+    const regional = new Set(listed.flatMap(({ account, region }) => (region === '' ? [] : account)));
+    const all = listed.filter(({ account, region }) => region !== '' || !regional.has(account));
     if (all.length === 0)
       throw invalid(
         'provider',

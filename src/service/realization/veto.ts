@@ -25,7 +25,11 @@ export function findVeto(
   const users = [...realized, ...records.linksOf(key)].flatMap((each) =>
     each.block === owner ? [] : (pool.find(each.block) ?? []),
   );
-  const user = users.find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
+  // One that has come since has no link yet. Its VRF may be another one, but to withdraw is the safe mistake.
+  const newer = pool
+    .networksAt(cidr.split('/')[0] ?? '')
+    .filter(({ cidrText, updated_at }) => owner === undefined && cidrText === cidr && updated_at >= made.at);
+  const user = [...users, ...newer].find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
   return (
     user && `The network ${user.id} stands for ${user.cidrText} of this subnet: decommission or delete that instead`
   );
