@@ -15,12 +15,13 @@ export interface JsonRequest {
    * Reads the body of an error (undefined if it is no JSON), where the API says more than its status. Nothing else of that body
    * is shown. The message is stored: leave it out where a server might repeat a credential.
    */
-  readonly explain?: (status: number, body: unknown) => Explanation | undefined;
+  readonly explain?: (status: number, body: unknown, headers: IncomingHttpHeaders) => Explanation | undefined;
 }
 
 export interface Explanation {
   readonly failure?: Failure | undefined;
   readonly message?: string | undefined;
+  readonly requestId?: string | undefined;
 }
 
 export interface JsonResponse {
@@ -52,7 +53,7 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
     const text = await read(response, place);
     const { statusCode: status = 0, headers } = response;
     const body = parse(text);
-    if (status >= 300) throw refusal(place, response, request.explain?.(status, body));
+    if (status >= 300) throw refusal(place, response, request.explain?.(status, body, headers));
     if (body === undefined && text !== '') throw new ProviderError('transient', `${place} responds with no JSON`);
     return { headers, body };
   } catch (error) {
@@ -106,7 +107,11 @@ function parse(text: string): unknown {
   }
 }
 
-function refusal(place: string, response: IncomingMessage, { failure, message }: Explanation = {}): ProviderError {
+function refusal(
+  place: string,
+  response: IncomingMessage,
+  { failure, message, requestId }: Explanation = {},
+): ProviderError {
   const { statusCode: status = 0, headers } = response;
   const reason = status < 400 ? 'redirects are not followed, so set the final URL' : message;
   const detail = reason ? `: ${reason.slice(0, MAX_MESSAGE_LENGTH)}` : '';
@@ -117,5 +122,6 @@ function refusal(place: string, response: IncomingMessage, { failure, message }:
     failure ?? failureOfStatus(status),
     `${place} responds with ${status}${detail}`,
     retryAfterMs,
+    requestId,
   );
 }

@@ -41,6 +41,8 @@ export interface Inspection {
   readonly usedBy?: string | undefined;
   /** The provider is still working on an earlier call. */
   readonly isPending?: boolean;
+  /** With `isPending`, for an operator: what has to happen first, such as `the task 42`. It may be up to somebody else. */
+  readonly waitsFor?: string;
   /** Absent, unless it is pending: the goal is reached. */
   readonly next?: Call | undefined;
 }

@@ -5,8 +5,8 @@ import type { CreateSubnet, ProviderAction } from '../../src/drift/action.ts';
 import type { ObservedSubnet } from '../../src/drift/resource.ts';
 import type { ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
 import type { Writer } from '../../src/provider/writer.ts';
-import type { TestContextOptions } from './context.ts';
-import { never } from './reading.ts';
+import { testContext, type TestContextOptions } from './context.ts';
+import { never, pagesOf, resourcesOf } from './reading.ts';
 
 export type Undo = () => unknown;
 export type WriteFault = 'throttled' | 'transient' | 'denied';
@@ -63,4 +63,29 @@ export async function carryOut(writer: Writer, action: ProviderAction) {
       sent.push({ operation, requestId: (await next.send(randomUUID(), never())).requestId });
     }
   }
+}
+
+/** A new writer for a site, as after a restart. */
+export function writerOf(site: WritableSite, context = testContext(site)): Writer {
+  return site.type.create(site.settings, context).writer ?? assert.fail('it has no writer');
+}
+
+/** The subnets that a listing of a site reports. */
+export async function listedIn(site: WritableSite) {
+  return resourcesOf(await pagesOf(site.type.create(site.settings, testContext(site)), 'subnet', site.place));
+}
+
+/** Sends the next call of an action. */
+export async function sendNext(site: WritableSite, action: ProviderAction): Promise<void> {
+  const { next = assert.fail('it has no next call') } = await writerOf(site).inspect(action, never());
+  await next.send(randomUUID(), never());
+}
+
+/** Asserts that an action can be neither proposed nor inspected because of a member, and that this takes no request. */
+export async function assertInvalid(site: WritableSite, action: ProviderAction, field: string): Promise<void> {
+  const context = testContext(site);
+  const writer = writerOf(site, context);
+  assert.throws(() => writer.callsOf(action), { code: 'invalid_request', details: { field } });
+  await assert.rejects(writer.inspect(action, never()), { failure: 'denied' });
+  assert.deepEqual(context.attempts, []);
 }

@@ -1,0 +1,18 @@
+import type { CreateSubnet } from '../drift/action.ts';
+import { formatAddress, parseAddress } from '../net/address.ts';
+import { firstHost, lastHost } from '../net/cidr.ts';
+import { prefixOf, requireThat } from './cloud-rules.ts';
+
+/**
+ * The gateway of a new subnet, where any of its hosts can be that: the one of the action, or else the first.
+ *
+ * @throws PoolError `invalid_request`
+ */
+export function gatewayOf(action: CreateSubnet): string {
+  const prefix = prefixOf(action);
+  if (action.gateway === undefined) return formatAddress(prefix.family, firstHost(prefix));
+  const ip = parseAddress(action.gateway);
+  const isHost = ip?.family === prefix.family && ip.value >= firstHost(prefix) && ip.value <= lastHost(prefix);
+  requireThat(isHost, 'gateway', `the address of a host in ${action.cidr}`);
+  return formatAddress(ip.family, ip.value);
+}

@@ -1,0 +1,36 @@
+// For providers that keep all tags of a subnet in one value, which a change replaces.
+import { type CreateSubnet, MARK_TAG, type TagSubnet } from '../drift/action.ts';
+import { requireThat } from './cloud-rules.ts';
+
+export type Tags = Readonly<Record<string, string>>;
+export type Tagging = Pick<TagSubnet, 'tags' | 'untags'>;
+
+/**
+ * Checks the tags of an action, each written as `key=value`.
+ *
+ * @throws PoolError `invalid_request` with `rule` unless all have this form, and for the mark
+ */
+export function requireTags(action: CreateSubnet | TagSubnet, form: RegExp, rule: string): void {
+  const { tags = {}, untags = [] }: Tagging = action;
+  requireThat(!untags.includes(MARK_TAG), 'untags', `without ${MARK_TAG}, which is the mark`);
+  for (const [key, value] of Object.entries(tags)) {
+    requireThat(key !== MARK_TAG, 'tags', `without ${MARK_TAG}, which is the mark`);
+    requireThat(/^[^=]+$/.test(key), 'tags', 'named by text that is not empty, and has no =');
+    requireThat(form.test(`${key}=${value}`), 'tags', rule);
+  }
+}
+
+/** The tags after a change; undefined if it changes nothing. */
+export function retagged(current: Tags, { tags = {}, untags = [] }: Tagging): Tags | undefined {
+  const entries = Object.entries({ ...current, ...tags }).filter(([key]) => !untags.includes(key));
+  const isSame =
+    entries.length === Object.keys(current).length && entries.every(([key, value]) => current[key] === value);
+  return isSame ? undefined : Object.fromEntries(entries);
+}
+
+/** For a confirmation: `+env=prod -tier`. */
+export function formatTagging({ tags = {}, untags = [] }: Tagging): string {
+  return [...Object.entries(tags).map(([key, value]) => `+${key}=${value}`), ...untags.map((key) => `-${key}`)].join(
+    ' ',
+  );
+}
