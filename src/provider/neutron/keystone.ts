@@ -1,10 +1,13 @@
 // https://docs.openstack.org/api-ref/identity/v3/
+import type { IncomingHttpHeaders } from 'node:http';
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
+import { Check } from 'typebox/schema';
 import { ProviderError } from '../error.ts';
 import { type Explanation, type JsonRequest, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
+import type { Receipt } from '../writer.ts';
 import { readCredentials } from './credentials.ts';
 
 const Named = Type.Object({ id: Type.String(), name: Type.String() });
@@ -23,6 +26,7 @@ const TokenResponse = Type.Object({
     catalog: Type.Array(Type.Object({ type: Type.String(), endpoints: Type.Array(Endpoint) })),
   }),
 });
+const Refusal = Type.Object({ NeutronError: Type.Object({ message: Type.String() }) });
 const Projects = Type.Object({ projects: Type.Array(Named) });
 
 export type Project = Static<typeof Named>;
@@ -55,6 +59,12 @@ export interface Get {
   /** The id of the project whose token to send; undefined: that of the credentials. */
   readonly scope?: string | undefined;
   readonly signal: AbortSignal;
+}
+
+/** A request that changes something. */
+export interface Change extends Omit<Get, 'operation'> {
+  readonly method: 'POST' | 'PUT' | 'DELETE';
+  readonly body?: object | undefined;
 }
 
 /** A token is replaced after this share of its lifetime. */
@@ -103,6 +113,21 @@ export class Keystone {
     }
   }
 
+  /**
+   * Sends a change to Neutron, once. A token that is refused is dropped, and the error is `throttled`: the request has not
+   * passed the check of tokens, and the next attempt gets a new one.
+   */
+  async send({ url, scope, ...change }: Change): Promise<Receipt> {
+    const token = await this.#token(scope, change.signal);
+    const explain = (status: number, body: unknown, headers: IncomingHttpHeaders): Explanation => {
+      if (status !== 401)
+        return { ...receiptOf(headers), message: Check(Refusal, body) ? body.NeutronError.message : undefined };
+      this.#tokens.delete(scope);
+      return { ...receiptOf(headers), failure: 'throttled', message: 'the token has expired or is revoked' };
+    };
+    return receiptOf((await requestJson(url, { ...token.request, ...change, explain })).headers);
+  }
+
   async #token(scope: string | undefined, signal: AbortSignal): Promise<Token> {
     const known = this.#tokens.get(scope);
     if (known && this.#context.now() < known.renewAt) return known;
@@ -148,6 +173,10 @@ export class Keystone {
       renewAt: this.#context.now() + (Date.parse(expires_at) - Date.parse(issued_at)) * RENEW_AFTER,
     };
   }
+}
+
+function receiptOf(headers: IncomingHttpHeaders): Receipt {
+  return { requestId: headers['x-openstack-request-id']?.toString() };
 }
 
 /** An unknown application credential is 404. */

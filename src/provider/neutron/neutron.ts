@@ -1,7 +1,8 @@
 import * as Type from 'typebox';
 import { ProviderError } from '../error.ts';
 import { withShape } from '../shape.ts';
-import type { Keystone } from './keystone.ts';
+import type { Receipt } from '../writer.ts';
+import type { Change, Keystone } from './keystone.ts';
 import { type Collection, COLLECTIONS, type Item } from './resources.ts';
 
 /** An item has one of the values of each member. */
@@ -85,6 +86,11 @@ export class Neutron {
     const Extensions = Type.Object({ extensions: Type.Array(Type.Object({ alias: Type.String() })) });
     const { extensions } = withShape(Extensions, await this.#get('extensions'), 'Neutron');
     return extensions.some(({ alias }) => alias === 'router');
+  }
+
+  /** Sends one request that changes something, with a signal of its own. */
+  send(path: string, change: Omit<Change, 'url' | 'scope'>): Promise<Receipt> {
+    return this.#keystone.send({ ...change, url: `${this.#url}/${path}`, scope: this.#scope });
   }
 
   #get(operation: string, query = ''): Promise<unknown> {

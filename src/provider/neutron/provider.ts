@@ -1,10 +1,11 @@
-import type { Resource } from '../../drift/resource.ts';
+import type { Location, Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Listing, Page, Provider } from '../provider.ts';
 import { pagesOf, type Step } from '../steps.ts';
 import type { Keystone } from './keystone.ts';
 import { Neutron } from './neutron.ts';
 import { ACCOUNT_PREFIX, addressSteps, networkSteps, subnetSteps } from './steps.ts';
+import { type Allocator, neutronWriter } from './writer.ts';
 
 export interface NeutronSelection {
   /** Undefined: OS_REGION_NAME, or else all. */
@@ -14,7 +15,7 @@ export interface NeutronSelection {
 }
 
 /** The networks of OpenStack. Each project is an account. */
-export function neutronProvider(keystone: Keystone, selection: NeutronSelection): Provider {
+export function neutronProvider(keystone: Keystone, selection: NeutronSelection, allocator: Allocator): Provider {
   async function readRegions(signal: AbortSignal): Promise<readonly string[]> {
     const { region, neutronUrls } = await keystone.session(signal);
     return selection.regions ?? (region === undefined ? [...neutronUrls.keys()].sort() : [region]);
@@ -41,17 +42,37 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection)
     return [...new Set(selection.projects?.flatMap(find) ?? projects.values())].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  async function* list<R extends Resource>(
-    stepsOf: (neutron: Neutron, project: string) => Step<R>[],
-    { account, region, checkpoint, signal }: Listing,
-  ): AsyncIterable<Page<R>> {
+  /** Neutron with the best token for a project. */
+  async function connect({ account, region }: Location, signal: AbortSignal) {
     const project = account.slice(ACCOUNT_PREFIX.length);
     const session = await keystone.session(signal);
     const isCovered = session.isAdmin || session.project.id === project;
     const hasRole = isCovered || (await keystone.projects(signal)).some(({ id }) => id === project);
     const neutron = await Neutron.in(region, keystone, hasRole && !isCovered ? project : undefined, signal);
+    return { neutron, project, hasRole };
+  }
+
+  async function* list<R extends Resource>(
+    stepsOf: (neutron: Neutron, project: string) => Step<R>[],
+    listing: Listing,
+  ): AsyncIterable<Page<R>> {
+    const { neutron, project, hasRole } = await connect(listing, listing.signal);
     // Neutron does not refuse to list another project: it lists what that one shares, as if that were all.
-    for await (const page of pagesOf(stepsOf(neutron, project), checkpoint)) yield { ...page, isSample: !hasRole };
+    for await (const page of pagesOf(stepsOf(neutron, project), listing.checkpoint))
+      yield { ...page, isSample: !hasRole };
+  }
+
+  /** Without a role, a subnet would seem to be deleted, or empty. And the settings limit changes as they limit listings. */
+  async function connectToChange(at: Location, signal: AbortSignal) {
+    const { neutron, project, hasRole } = await connect(at, signal);
+    const isSelected =
+      (await readRegions(signal)).includes(at.region) &&
+      (!selection.projects || (await readProjects(signal)).some(({ id }) => id === project));
+    if (hasRole && isSelected) return { neutron, project };
+    const remedy = isSelected
+      ? 'give the credentials the role member there'
+      : 'correct settings.projects or settings.regions';
+    throw new ProviderError('denied', `${at.account} in ${at.region} cannot be changed: ${remedy}`);
   }
 
   return {
@@ -74,5 +95,6 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection)
     listNetworks: (listing) => list(networkSteps, listing),
     listSubnets: (listing) => list(subnetSteps, listing),
     listAddresses: (listing) => list(addressSteps, listing),
+    writer: neutronWriter(connectToChange, allocator),
   };
 }

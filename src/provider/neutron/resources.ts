@@ -1,6 +1,7 @@
 // https://docs.openstack.org/api-ref/network/v2/
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
+import { MARK_TAG } from '../../drift/action.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
@@ -18,7 +19,14 @@ const FixedIp = Type.Object({ subnet_id: Type.String(), ip_address: Type.String(
 /** The members that are read of each collection. Neutron is asked for no others. */
 export const COLLECTIONS = {
   networks: Type.Object(NAMES),
-  subnets: Type.Object({ ...NAMES, network_id: Type.String(), cidr: Type.String(), gateway_ip: Text }),
+  subnets: Type.Object({
+    ...NAMES,
+    network_id: Type.String(),
+    cidr: Type.String(),
+    gateway_ip: Text,
+    description: Text,
+    allocation_pools: Type.Optional(Type.Array(Type.Unknown())),
+  }),
   ports: Type.Object({
     ...NAMES,
     network_id: Type.String(),
@@ -35,18 +43,20 @@ export type Item<C extends Collection> = Static<(typeof COLLECTIONS)[C]>;
 
 /** What a subnet has while it waits for a delegated prefix. */
 const PROVISIONAL = '::/64';
+const MARK = new RegExp(String.raw`(?:^|\s)${MARK_TAG}=([0-9a-f-]{36})(?:\s|$)`);
 
 export function toNetwork(network: Item<'networks'>): ObservedNetwork {
   return { kind: 'network', ...namesOf(network), cidrs: [] };
 }
 
-/** None while it has no prefix. */
+/** None while it has no prefix. Its mark is a word of its description, because Neutron refuses tags in a creation. */
 export function toSubnets(subnet: Item<'subnets'>): ObservedSubnet[] {
   const cidrs = canonicalCidrs([subnet.cidr]).filter((cidr) => cidr !== PROVISIONAL);
   const gateway = present({ gateway: canonicalAddress(subnet.gateway_ip ?? '') });
+  const mark = present({ [MARK_TAG]: MARK.exec(subnet.description ?? '')?.[1] });
   return cidrs.map((cidr) => ({
     kind: 'subnet',
-    ...namesOf(subnet),
+    ...namesOf(subnet, mark),
     network: subnet.network_id,
     cidrs: [cidr],
     ...gateway,
@@ -74,10 +84,11 @@ export function floatingAddresses(floating: Item<'floatingips'>): ObservedAddres
 }
 
 /** A tag of Neutron is one text. People write `key=value`; any other becomes a key without a value. */
-function namesOf({ id, name, tags = [] }: Item<'networks'>): ReturnType<typeof named> {
-  const pairs = [...tags].sort().map((tag) => {
-    const [, key = tag, value = ''] = /^([^=]+)=(.*)$/s.exec(tag) ?? [];
-    return [key, value] as const;
-  });
-  return named(id, name ?? undefined, Object.fromEntries(pairs));
+export function parseTag(tag: string): readonly [key: string, value: string] {
+  const [, key = tag, value = ''] = /^([^=]+)=(.*)$/s.exec(tag) ?? [];
+  return [key, value];
+}
+
+function namesOf({ id, name, tags = [] }: Item<'networks'>, more = {}): ReturnType<typeof named> {
+  return named(id, name ?? undefined, { ...Object.fromEntries(tags.toSorted().map(parseTag)), ...more });
 }

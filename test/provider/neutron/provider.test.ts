@@ -9,8 +9,9 @@ import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '..
 import { OpenStack, PASSWORD } from './openstack.ts';
 import { type Proxy, startProxy } from './proxy.ts';
 import { seed, type Seeded } from './seed.ts';
+import { STATUS } from './writable.ts';
+import { describeNeutronWriter } from './writer.suite.ts';
 
-const STATUS = { throttled: 429, transient: 503, denied: 403 };
 const byAccount = (...site: Located[]) => site.sort((a, b) => (a.account < b.account ? -1 : 1));
 const tokensOf = ({ attempts }: TestContext) => attempts.filter(({ operation }) => operation === 'tokens').length;
 
@@ -149,4 +150,6 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot() }, () => {
     proxy.refuse = () => 200;
     await assert.rejects(networksOf(NEUTRON.create({}, as('reader', 'lab')), seeded.lab), { failure: 'denied' });
   });
+
+  describeNeutronWriter(() => ({ openStack: site, proxy }));
 });

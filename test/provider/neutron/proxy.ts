@@ -6,14 +6,14 @@ import type { AddressInfo } from 'node:net';
 export interface Proxy {
   readonly url: string;
   /** If it returns a status, the proxy responds with that by itself. */
-  refuse: ((path: string) => number | undefined) | undefined;
+  refuse: ((path: string, method: string) => number | undefined) | undefined;
   close(): void;
 }
 
 export async function startProxy(target: string): Promise<Proxy> {
   const server = createServer((incoming, outgoing) => {
-    const { url = '', method, headers } = incoming;
-    const status = proxy.refuse?.(url);
+    const { url = '', method = '', headers } = incoming;
+    const status = proxy.refuse?.(url, method);
     if (status !== undefined) return void outgoing.writeHead(status).end();
     const forward = request(new URL(url, target), { method, headers, agent: false }, (response) => {
       response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));

@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { afterEach, before, describe, it } from 'node:test';
+import type { ProviderAction } from '../../../src/drift/action.ts';
+import { testContext } from '../context.ts';
+import { never } from '../reading.ts';
+import { describeWriter } from '../writer.conformance.ts';
+import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableSite, writerOf } from '../writing.ts';
+import type { OpenStack } from './openstack.ts';
+import type { Proxy } from './proxy.ts';
+import { writableNeutron } from './writable.ts';
+
+/** The tests of the writer. They share the OpenStack of those that read, which takes long to start, and add projects to it. */
+export function describeNeutronWriter(started: () => { readonly openStack: OpenStack; readonly proxy: Proxy }): void {
+  describeWriter('neutron', () => writableNeutron(started().openStack, started().proxy, 'conforming'), {
+    ranges: 'Neutron has none',
+  });
+
+  describe('the writer of Neutron', () => {
+    let openStack: OpenStack;
+    let proxy: Proxy;
+    let site: WritableSite;
+    before(async () => {
+      ({ openStack, proxy } = started());
+      site = await writableNeutron(openStack, proxy, 'writing');
+    });
+    afterEach(() => (proxy.refuse = undefined));
+
+    const read = (action: ProviderAction, as = site) => writerOf(as).inspect(action, never());
+    const complete = async (action: ProviderAction, as = site) =>
+      (await carryOut(writerOf(as), action)).subnet ?? { id: '' };
+    const show = async (id: string) => {
+      const response = await openStack.send('GET', `${openStack.neutron}/subnets/${id}`);
+      return ((await response.json()) as { subnet: Record<string, unknown> }).subnet;
+    };
+    const createPort = (fixed: object, members = {}) =>
+      openStack.create(openStack.neutron, 'port', { network_id: site.place.parent, fixed_ips: [fixed], ...members });
+
+    it('leaves the addresses to ippool: Neutron picks none, and takes the one that a port asks for', async () => {
+      for (const [cidr, gateway, ip_address] of [
+        ['10.8.1.0/24', '10.8.1.254', '10.8.1.1'],
+        ['fd00:8::/64', 'fd00:8::1', 'fd00:8::2'],
+      ] as const) {
+        const { id } = await complete({ ...creationIn(site, 1), cidr, gateway });
+        const { enable_dhcp, allocation_pools, gateway_ip } = await show(id);
+        assert.deepEqual([enable_dhcp, allocation_pools, gateway_ip], [false, [], gateway]);
+        await assert.rejects(createPort({ subnet_id: id }), /409 .*No more IP addresses/);
+        await createPort({ ip_address });
+      }
+    });
+
+    it('leaves the addresses to Neutron if a setting says so, and deletes a subnet that only has its DHCP port', async () => {
+      const action = creationIn(site, 2);
+      const subnet = await complete(action, { ...site, settings: { allocator: 'neutron' } });
+      assert.equal((await show(subnet.id)).enable_dhcp, true);
+      await createPort({ subnet_id: subnet.id }, { device_owner: 'network:dhcp' });
+      const deletion = { kind: 'delete_subnet', ...targetOf(action, subnet) } as const;
+      assert.equal((await read(deletion)).usedBy, undefined);
+      await complete(deletion);
+      await assert.rejects(show(subnet.id), /404/);
+    });
+
+    it('has the mark after the first call, and is refused the same call again, with the id of the request', async () => {
+      const action = creationIn(site, 3);
+      const { next = assert.fail() } = await read(action);
+      assert.match((await next.send('', never())).requestId ?? '', /^req-/);
+      assert.equal((await read(action)).subnet?.tags?.ippool, action.mark);
+      await assert.rejects(next.send('', never()), { failure: 'denied', message: /overlaps/, requestId: /^req-/ });
+    });
+
+    it('sends once with a token that is refused, and the next time with a new one', async () => {
+      const context = testContext(site);
+      const { next = assert.fail() } = await writerOf(site, context).inspect(creationIn(site, 4), never());
+      const methods: string[] = [];
+      proxy.refuse = (_, method) => (methods.push(method) === 1 ? 401 : undefined);
+      await assert.rejects(next.send('', never()), { failure: 'throttled' });
+      assert.deepEqual(methods, ['POST']);
+      await next.send('', never());
+      assert.equal(context.attempts.filter(({ operation }) => operation === 'tokens').length, 2);
+    });
+
+    it('keeps the text of tags that it does not name', async () => {
+      const action = creationIn(site, 5);
+      await sendNext(site, action);
+      const { subnet = assert.fail() } = await read(action);
+      await openStack.send('PUT', `${openStack.neutron}/subnets/${subnet.id}/tags`, {
+        tags: ['a=', 'b=1', 'b=2', 'c=1', 'c=2', 'old'],
+      });
+      await complete({ kind: 'tag_subnet', ...targetOf(action, subnet), tags: { c: '3', new: '' }, untags: ['old'] });
+      assert.deepEqual(((await show(subnet.id)).tags as string[]).sort(), ['a=', 'b=1', 'b=2', 'c=3', 'new']);
+    });
+
+    it('acts for the project of the account, and only where the credentials and the settings reach', async () => {
+      const admin = { ...site, environment: openStack.variablesOf('operator', 'admin') };
+      const action = creationIn(site, 6);
+      const subnet = await complete(action, admin);
+      assert.equal(`openstack:${String((await show(subnet.id)).project_id)}`, action.account);
+      const deletion = { kind: 'delete_subnet', ...targetOf(action, subnet) } as const;
+      const account = `openstack:${openStack.adminProject}`;
+      for (const [refused, as, message] of [
+        [{ ...action, account }, admin, /has no network/],
+        [{ ...deletion, account }, admin, /has no network/],
+        [deletion, { ...site, environment: openStack.variablesOf('reader', 'shop') }, /role member/],
+        [deletion, { ...admin, settings: { projects: 'shop' } }, /settings/],
+        [deletion, { ...admin, settings: { regions: 'Two' } }, /settings/],
+      ] as const)
+        await assert.rejects(read(refused, as), { failure: 'denied', message });
+    });
+
+    it('refuses what Neutron would, or what would change a path', async () => {
+      const creation = creationIn(site, 7);
+      for (const [field, action] of [
+        ['account', { ...creation, account: 'aws:1' }],
+        ['parent', { ...creation, parent: '' }],
+        ['gateway', { ...creation, gateway: 'fd00::1' }],
+        ['tags', { ...creation, tags: { a: 'b'.repeat(254) } }],
+        ['tags', { ...creation, tags: { 'ippool=x': '' } }],
+        ['subnet', { kind: 'delete_subnet', ...targetOf(creation, { id: '../networks/x' }) }],
+      ] as const)
+        await assertInvalid(site, action, field);
+    });
+  });
+}
