@@ -10,6 +10,8 @@ export interface ProgramRun {
   readonly package: string;
   /** Of this, the program gets only what it needs to be found, and to find the keys of SSH. */
   readonly environment: ProviderContext['environment'];
+  /** Its working directory; default: that of the process. */
+  readonly folder?: string | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -32,10 +34,11 @@ export function runProgram({
   args,
   package: debian,
   environment,
+  folder,
   signal,
 }: ProgramRun): Promise<ProgramResult> {
   const { PATH = '/usr/sbin:/usr/bin:/sbin:/bin', HOME, SSH_AUTH_SOCK } = environment;
-  const options = { env: { PATH, HOME, SSH_AUTH_SOCK, LC_ALL: 'C' }, signal, maxBuffer: MAX_BYTES };
+  const options = { env: { PATH, HOME, SSH_AUTH_SOCK, LC_ALL: 'C' }, cwd: folder, signal, maxBuffer: MAX_BYTES };
   return new Promise((resolve, reject) => {
     const child = execFile(program, args, options, (error, stdout, stderr) => {
       if (signal.aborted) reject(signal.reason as Error);

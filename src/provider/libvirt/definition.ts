@@ -1,9 +1,11 @@
 // The XML of networks and domains: https://libvirt.org/formatnetwork.html, https://libvirt.org/formatdomain.html
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
 import { parseAddress } from '../../net/address.ts';
+import type { Cidr } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs } from '../canonical.ts';
 import { ProviderError } from '../error.ts';
+import type { Tags } from '../tags.ts';
 
 export interface NetworkDefinition {
   readonly uuid: string;
@@ -14,6 +16,8 @@ export interface NetworkDefinition {
   /** The static hosts of DHCP. */
   readonly hosts: readonly Host[];
   readonly hasDhcp: boolean;
+  /** Those of its first prefix; undefined unless ippool has defined it. */
+  readonly tags: Tags | undefined;
 }
 
 /** Who gets an address from DHCP. */
@@ -36,6 +40,19 @@ export interface DomainDefinition {
   }[];
 }
 
+/** What a new network has. */
+export interface NewNetwork {
+  readonly uuid: string;
+  readonly name: string;
+  readonly forward: string;
+  readonly cidr: Cidr;
+  readonly gateway: string;
+  readonly tags: Tags;
+}
+
+/** Of the element in `<metadata>` that has the tags. Networks keep it, so it never changes. */
+const NAMESPACE = 'urn:ippool:tags:1';
+
 /** Parses the output of `virsh net-dumpxml`. @throws ProviderError */
 export function parseNetwork(xml: string): NetworkDefinition {
   const root = rootOf(xml);
@@ -50,7 +67,41 @@ export function parseNetwork(xml: string): NetworkDefinition {
     return ip ? [{ ip, mac: parseMac(attributes.mac ?? ''), hostname: attributes.name }] : [];
   });
   const bridge = below(root, 'bridge')[0]?.attributes.name;
-  return { ...identityOf(root), bridge, prefixes, hosts, hasDhcp: below(root, 'ip', 'dhcp').length > 0 };
+  const element = findTags(root);
+  const pairs =
+    element && below(element, 'tag').map(({ attributes: { key = '', value = '' } }) => [key, value] as const);
+  const tags = pairs && Object.fromEntries(pairs);
+  return { ...identityOf(root), bridge, prefixes, hosts, hasDhcp: below(root, 'ip', 'dhcp').length > 0, tags };
+}
+
+/** The input of `virsh net-define`. It has no range of DHCP, so that libvirt hands out no address. */
+export function formatNetwork({ uuid, name, forward, cidr, gateway, tags }: NewNetwork): string {
+  return `<network>
+  <name>${escape(name)}</name>
+  <uuid>${escape(uuid)}</uuid>
+  <metadata>${formatTags(tags)}</metadata>
+  ${forward === 'none' ? '' : `<forward mode="${escape(forward)}"/>`}
+  <ip family="ipv${cidr.family}" address="${escape(gateway)}" prefix="${cidr.prefixLength}"/>
+</network>`;
+}
+
+/** A definition with other tags, and otherwise the same to the byte. One without the element of the tags stays as it is. */
+export function withTags(xml: string, tags: Tags): string {
+  const element = findTags(rootOf(xml));
+  return element ? xml.slice(0, element.start) + formatTags(tags) + xml.slice(element.end) : xml;
+}
+
+function findTags(root: XmlElement): XmlElement | undefined {
+  return below(root, 'metadata', 'tags').find(({ attributes }) => attributes.xmlns === NAMESPACE);
+}
+
+function formatTags(tags: Tags): string {
+  const elements = Object.entries(tags).map(([key, value]) => `<tag key="${escape(key)}" value="${escape(value)}"/>`);
+  return `<tags xmlns="${NAMESPACE}">${elements.join('')}</tags>`;
+}
+
+function escape(text: string): string {
+  return text.replaceAll(/[<>&"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /** Parses the output of `virsh dumpxml`. @throws ProviderError */
@@ -85,7 +136,7 @@ function prefixLength(ip: string, netmask = ''): number {
 
 function rootOf(xml: string): XmlElement {
   try {
-    const { root } = parseXml(xml);
+    const { root } = parseXml(xml, { includeOffsets: true });
     if (root) return root;
   } catch {
     // The parser's message quotes the definition, which may contain anything.

@@ -1,11 +1,13 @@
 import { ownAccount } from '../own-account.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
 import { parseDomain, parseLeases, parseNetwork } from './definition.ts';
+import { readTaggedNetworks } from './networks.ts';
 import { toAddresses, toNetwork, toSubnets } from './resources.ts';
 import { Virsh } from './virsh.ts';
+import { libvirtWriter } from './writer.ts';
 
 /** One host of libvirt. Each listing is one page, because libvirt has no paging. */
-export function libvirtProvider(uri: string, context: ProviderContext): Provider {
+export function libvirtProvider(uri: string, forward: string, context: ProviderContext): Provider {
   const virsh = new Virsh(uri, context);
   const read = async <T>(list: 'net-list' | 'list', dump: string, parse: (xml: string) => T, signal: AbortSignal) => {
     const { outputs, isPartial } = await virsh.each(dump, await virsh.uuids(list, signal), signal);
@@ -28,8 +30,8 @@ export function libvirtProvider(uri: string, context: ProviderContext): Provider
       yield { resources: definitions.map(toNetwork), isPartial };
     },
     async *listSubnets({ signal }) {
-      const { definitions, isPartial } = await readNetworks(signal);
-      yield { resources: definitions.flatMap(toSubnets), isPartial };
+      const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
+      yield { resources: networks.flatMap(toSubnets), isPartial };
     },
     async *listAddresses({ signal }) {
       const networks = await readNetworks(signal);
@@ -46,5 +48,6 @@ export function libvirtProvider(uri: string, context: ProviderContext): Provider
       const { definitions, isPartial } = await readDomains(signal);
       yield { resources: definitions.map(({ uuid, name }) => ({ kind: 'vm', id: uuid, name })), isPartial };
     },
+    writer: libvirtWriter(virsh, forward),
   };
 }

@@ -1,5 +1,5 @@
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
-import { canonicalCidrs } from '../canonical.ts';
+import { canonicalCidrs, named } from '../canonical.ts';
 import { present } from '../present.ts';
 import type { DomainDefinition, Host, NetworkDefinition } from './definition.ts';
 
@@ -9,12 +9,13 @@ export function toNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
 }
 
 /** A prefix has no id in libvirt. Its position among those of its family serves as one, because that outlasts a renumbering. */
-export function toSubnets({ uuid, name, prefixes }: NetworkDefinition): ObservedSubnet[] {
+export function toSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): ObservedSubnet[] {
   const counts = { ipv4: 0, ipv6: 0 };
   return prefixes.map(({ cidr, gateway }, at) => {
     const family = cidr.includes(':') ? 'ipv6' : 'ipv4';
     const position = `${family}-${++counts[family]}`;
-    const names = { id: `${uuid}/${position}`, name: at === 0 ? name : `${name}-${position}` };
+    const id = `${uuid}/${position}`;
+    const names = at === 0 ? named(id, name, tags) : named(id, `${name}-${position}`);
     return { kind: 'subnet', ...names, network: uuid, cidrs: [cidr], gateway };
   });
 }

@@ -3,6 +3,7 @@ import { textSetting } from '../setting.ts';
 import { libvirtProvider } from './provider.ts';
 
 const FORMS = 'qemu:///system, qemu+ssh://USER@HOST/system, or qemu+tls://HOST/system';
+const MODES = 'route, nat, open, or none';
 const DRIVER = '(?:qemu|lxc|xen|bhyve|ch)';
 const HOST = String.raw`(?:\w[\w.-]*|\[[0-9a-fA-F:]+\])(?::\d{1,5})?`;
 /**
@@ -17,9 +18,13 @@ const URI = new RegExp(
 /** The networks, leases, and domains of a host of libvirt. */
 export const LIBVIRT: ProviderType = {
   name: 'libvirt',
-  settings: { uri: `${FORMS}; default: the first` },
+  settings: {
+    uri: `${FORMS}; default: the first`,
+    forward: `of a network that ippool creates: ${MODES}; default: route`,
+  },
   create(settings, context) {
     const uri = textSetting(settings, 'uri', URI, `${FORMS}, without parameters`);
-    return libvirtProvider(uri ?? 'qemu:///system', context);
+    const forward = textSetting(settings, 'forward', /^(?:route|nat|open|none)$/, MODES);
+    return libvirtProvider(uri ?? 'qemu:///system', forward ?? 'route', context);
   },
 };

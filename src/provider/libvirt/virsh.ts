@@ -1,4 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ProviderError } from '../error.ts';
 import { type ProgramResult, runProgram } from '../program.ts';
 import type { ProviderContext } from '../provider.ts';
@@ -13,11 +16,14 @@ export interface Printed {
 
 /** Commands of one process. They are one argument, of which Linux permits 128 KiB; each takes about 100 bytes. */
 const BATCH = 500;
-const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+export const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** virsh exits with 1 whatever has failed, so that its text is all there is to go by. */
 const REFUSAL = /denied|authenticat|verification failed|certificate|no connection driver/i;
+/** How libvirtd itself refuses a change (virerror.c). Any other error may be a connection that broke after the change. */
+const REJECTION =
+  /operation (?:failed|forbidden|is not valid)|XML error|unsupported configuration|invalid argument|already in use|firewall rules/;
 
-/** Reads a hypervisor with virsh, over a connection that libvirt itself keeps from changing anything. */
+/** Runs virsh. It reads over a connection that libvirt itself keeps from changing anything. */
 export class Virsh {
   readonly #uri: string;
   readonly #context: ProviderContext;
@@ -28,9 +34,9 @@ export class Virsh {
     this.#context = context;
   }
 
-  /** The UUIDs of all networks or of all domains, whether they are active or not; sorted. */
-  async uuids(command: 'net-list' | 'list', signal: AbortSignal): Promise<string[]> {
-    const { stdout } = await this.run(command, `${command} --all --uuid`, signal);
+  /** The UUIDs of networks or of domains, by default of all, whether they are active or not; sorted. */
+  async uuids(command: 'net-list' | 'list', signal: AbortSignal, options = '--all'): Promise<string[]> {
+    const { stdout } = await this.run(command, `${command} ${options} --uuid`, signal);
     return stdout
       .split(/\s+/)
       .filter((word) => UUID.test(word))
@@ -57,21 +63,47 @@ export class Virsh {
 
   /** @throws ProviderError if there is no connection, or if the last command of the script fails */
   run(operation: string, script: string, signal: AbortSignal): Promise<ProgramResult> {
-    const { environment } = this.#context;
-    const args = ['--readonly', '--quiet', '--connect', this.#uri, script];
     return this.#context.call(operation, signal, async (attempt) => {
-      const result = await runProgram({
-        program: 'virsh',
-        args,
-        package: 'libvirt-clients',
-        environment,
-        signal: attempt,
-      });
+      const result = await this.#spawn(['--readonly', script], attempt);
       if (result.isSuccess) return result;
       const reason = errorsIn(result.stderr);
       throw new ProviderError(REFUSAL.test(reason) ? 'denied' : 'transient', `virsh ${operation} fails: ${reason}`);
     });
   }
+
+  /** Runs one command that changes a network, once. @throws ProviderError as `Call.send` does */
+  async change(command: string, uuid: string, signal: AbortSignal): Promise<void> {
+    requireSuccess(command, await this.#spawn([command, '--network', uuid], signal));
+  }
+
+  /** Defines a network, once. virsh reads it from a file: it cannot open the socket that Node makes its standard input. */
+  async define(xml: string, signal: AbortSignal): Promise<void> {
+    const [folder, file] = [this.#context.environment.TMPDIR ?? tmpdir(), `ippool-${randomUUID()}.xml`];
+    await writeFile(join(folder, file), xml, { flag: 'wx', mode: 0o600 }).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new ProviderError('denied', `The definition cannot be written to ${folder} (${code}): set TMPDIR`);
+    });
+    try {
+      requireSuccess('net-define', await this.#spawn(['net-define', '--file', file], signal, folder));
+    } finally {
+      await rm(join(folder, file), { force: true });
+    }
+  }
+
+  #spawn(words: readonly string[], signal: AbortSignal, folder?: string): Promise<ProgramResult> {
+    // Otherwise, the program would start, and might act before it is killed.
+    signal.throwIfAborted();
+    const { environment } = this.#context;
+    const args = ['--quiet', '--connect', this.#uri, ...words];
+    return runProgram({ program: 'virsh', args, package: 'libvirt-clients', environment, folder, signal });
+  }
+}
+
+function requireSuccess(command: string, { isSuccess, stderr }: ProgramResult): void {
+  if (isSuccess) return;
+  const reason = errorsIn(stderr);
+  const isRefused = REFUSAL.test(reason) || REJECTION.test(reason);
+  const failure = reason.includes('Network not found') ? 'gone' : isRefused ? 'denied' : 'transient';
+  throw new ProviderError(failure, `virsh ${command} fails: ${reason}`);
 }
 
 function errorsIn(stderr: string): string {

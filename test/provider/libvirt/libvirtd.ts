@@ -14,13 +14,13 @@ const PACKAGES = [
 /** Debian's libvirtd with QEMU and dnsmasq, in a network namespace of its own. */
 export class Libvirtd {
   readonly chroot: Chroot;
-  /** With it, `virsh` is that of the chroot. */
-  readonly environment: { readonly PATH: string };
+  /** With it, `virsh` is that of the chroot, and finds the temporary files. */
+  readonly environment: { readonly PATH: string; readonly TMPDIR: string };
   #guests = 0;
 
   private constructor(chroot: Chroot) {
     this.chroot = chroot;
-    this.environment = { PATH: chroot.pathWith('virsh') };
+    this.environment = { PATH: chroot.pathWith('virsh'), TMPDIR: chroot.folder };
   }
 
   static async start(): Promise<Libvirtd> {
@@ -31,7 +31,7 @@ export class Libvirtd {
       for name in libvirt-qemu nobody; do echo $name:x:65534:65534::/:/bin/false >> /etc/passwd; echo $name:x:65534: >> /etc/group; done
       mkdir -p /etc/libvirt /var/lib/misc
       printf 'auth_unix_ro = "none"\nauth_unix_rw = "none"\n' > /etc/libvirt/libvirtd.conf
-      printf 'user = "root"\ngroup = "root"\n' > /etc/libvirt/qemu.conf`);
+      printf 'user = "root"\ngroup = "root"\nstdio_handler = "file"\nnamespaces = []\ncgroup_controllers = []\n' > /etc/libvirt/qemu.conf`);
     await libvirtd.chroot.spawn('libvirtd', 'libvirtd');
     await libvirtd.chroot.until('virsh --connect qemu:///system net-list');
     return libvirtd;

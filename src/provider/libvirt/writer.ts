@@ -1,0 +1,138 @@
+import { type CreateSubnet, MARK_TAG, type ProviderAction, type TagSubnet } from '../../drift/action.ts';
+import { formatUsers, prefixOf, recheck, requireThat } from '../cloud-rules.ts';
+import { ProviderError } from '../error.ts';
+import { gatewayOf } from '../gateway.ts';
+import { formatTagging, requireTags, retagged } from '../tags.ts';
+import type { Call, Inspection, PlannedCall, Writer } from '../writer.ts';
+import { formatNetwork, parseDomain, withTags } from './definition.ts';
+import { readTaggedNetworks, type TaggedNetwork } from './networks.ts';
+import { toSubnets } from './resources.ts';
+import { UUID, type Virsh } from './virsh.ts';
+
+/** libvirt makes the names of files from it, and writes those into the configuration of dnsmasq. */
+const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
+
+/**
+ * Gives each subnet a network of its own. Its UUID is the mark, so that a definition that is sent twice is one network, and
+ * libvirt refuses one whose name belongs to another. Commands name a network only by its UUID.
+ *
+ * @param forward the mode of `<forward>`, or `none`
+ */
+export function libvirtWriter(virsh: Virsh, forward: string): Writer {
+  const define = (xml: string): Call => ({
+    operation: 'net-define',
+    send: (_, signal) => virsh.define(xml, signal).then(() => ({})),
+  });
+  const command = (operation: string, uuid: string): Call => ({
+    operation,
+    send: (_, signal) => virsh.change(operation, uuid, signal).then(() => ({})),
+  });
+
+  async function inspectCreation(
+    action: CreateSubnet,
+    networks: readonly TaggedNetwork[],
+    signal: AbortSignal,
+  ): Promise<Inspection> {
+    const { mark: uuid, name } = action;
+    const own = networks.find((each) => each.uuid === uuid && each.tags?.[MARK_TAG] === uuid);
+    if (own) {
+      const [subnet] = toSubnets(own);
+      const isIn = async (options: string) => (await virsh.uuids('net-list', signal, options)).includes(uuid);
+      if (!(await isIn(''))) return { subnet, next: command('net-start', uuid) };
+      return { subnet, next: (await isIn('--autostart')) ? undefined : command('net-autostart', uuid) };
+    }
+    const subnet = networks.flatMap(toSubnets).find(({ cidrs }) => cidrs.includes(action.cidr));
+    const rival = networks.find((each) => each.uuid === uuid || (!subnet && each.name === name));
+    if (rival) {
+      throw new ProviderError(
+        'denied',
+        `libvirt has a network ${rival.name} that ippool has not defined for ${action.cidr}: use another name`,
+      );
+    }
+    const tags = { ...action.tags, [MARK_TAG]: uuid };
+    const xml = formatNetwork({ uuid, name, forward, cidr: prefixOf(action), gateway: gatewayOf(action), tags });
+    return { subnet, next: define(xml) };
+  }
+
+  async function inspectDeletion(network: TaggedNetwork, signal: AbortSignal): Promise<Inspection> {
+    const isActive = (await virsh.uuids('net-list', signal, '')).includes(network.uuid);
+    // Deleting the network would delete its other prefixes, too.
+    const usedBy =
+      network.prefixes.length > 1 ? 'other prefixes of its network' : await readUsers(virsh, network, signal);
+    return { usedBy, next: command(isActive ? 'net-destroy' : 'net-undefine', network.uuid) };
+  }
+
+  function inspectTagging(action: TagSubnet, { name, tags, stored }: TaggedNetwork): Inspection {
+    if (stored === undefined || action.mark === undefined || tags?.[MARK_TAG] !== action.mark) {
+      throw new ProviderError(
+        'denied',
+        `ippool has not defined the network ${name}, and does not redefine it for a tag`,
+      );
+    }
+    const wanted = retagged(tags, action);
+    return { next: wanted && define(withTags(stored, wanted)) };
+  }
+
+  return {
+    actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
+    callsOf: (action) => callsOf(action, forward),
+    reservedIn: (action) => ({ gateway: gatewayOf(action) }),
+    async inspect(action, signal) {
+      recheck(() => callsOf(action, forward));
+      const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
+      if (isPartial) throw new ProviderError('transient', 'The networks of libvirt have changed while they were read');
+      if (action.kind === 'create_subnet') return inspectCreation(action, networks, signal);
+      const subnet = networks.flatMap(toSubnets).find(({ id }) => id === action.subnet);
+      const network = networks.find(({ uuid }) => uuid === subnet?.network);
+      if (!network) return {};
+      const rest =
+        action.kind === 'tag_subnet' ? inspectTagging(action, network) : await inspectDeletion(network, signal);
+      return { subnet, ...rest };
+    },
+  };
+}
+
+function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
+  requireThat(
+    action.kind !== 'add_range' && action.kind !== 'remove_range',
+    'kind',
+    'about a subnet: libvirt has no ranges',
+  );
+  const uuid = action.kind === 'create_subnet' ? action.mark : action.subnet.replace(/\/.*/, '');
+  requireThat(UUID.test(uuid), action.kind === 'create_subnet' ? 'mark' : 'subnet', 'made of a UUID in lower case');
+  const commands = (...operations: string[]) => operations.map((operation) => ({ operation, detail: uuid }));
+  if (action.kind === 'delete_subnet') return commands('net-destroy', 'net-undefine');
+  requireTags(action, /^[^\p{Cc}\p{Cs}\p{NChar}]+$/u, 'text that XML can hold, without control characters');
+  const tags = formatTagging(action);
+  if (action.kind === 'tag_subnet') {
+    requireThat(
+      action.mark !== undefined,
+      'subnet',
+      'one that ippool has created: libvirt has tags only in a definition',
+    );
+    return [{ operation: 'net-define', detail: `uuid=${uuid} ${tags}` }];
+  }
+  requireThat(NAME.test(action.name), 'name', 'at most 64 letters, digits, and . _ -, with a letter or digit first');
+  requireThat(action.parent === undefined, 'parent', 'left out: in libvirt, each subnet gets a network of its own');
+  const ip = `${gatewayOf(action)}/${prefixOf(action).prefixLength}`;
+  const detail = `name=${action.name} uuid=${uuid} forward=${forward} ip=${ip} ${tags}`.trimEnd();
+  return [{ operation: 'net-define', detail }, ...commands('net-start', 'net-autostart')];
+}
+
+/** The domains with an interface in a network or on its bridge, as they run or as they will start. */
+async function readUsers(
+  virsh: Virsh,
+  { name, bridge }: TaggedNetwork,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const uuids = await virsh.uuids('list', signal);
+  const users = new Set<string>();
+  for (const command of ['dumpxml', 'dumpxml --inactive']) {
+    const { outputs, isPartial } = await virsh.each(command, uuids, signal);
+    if (isPartial) throw new ProviderError('transient', 'The domains of libvirt have changed while they were read');
+    for (const { uuid, interfaces } of [...outputs.values()].map(parseDomain)) {
+      if (interfaces.some((each) => each.network === name || (bridge && each.bridge === bridge))) users.add(uuid);
+    }
+  }
+  return formatUsers([users.size, 'domain', 'domains']);
+}
