@@ -1,10 +1,12 @@
 // https://pve.proxmox.com/pve-docs/api-viewer/
 import * as Type from 'typebox';
 import type { Static, TSchema } from 'typebox';
+import { Check } from 'typebox/schema';
 import { ProviderError } from '../error.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
+import type { Receipt } from '../writer.ts';
 
 export interface ClusterSettings {
   /** Of any node, without a path. */
@@ -14,9 +16,17 @@ export interface ClusterSettings {
   readonly ca: string | undefined;
 }
 
+/** A request that changes something. */
+export interface Change {
+  readonly operation: string;
+  readonly method: 'POST' | 'PUT' | 'DELETE';
+  readonly path: string;
+  readonly form?: Readonly<Record<string, string>>;
+}
+
 const Text = Type.Optional(Type.String());
 const Permissions = Type.Record(Type.String(), Type.Record(Type.String(), Type.Unknown()));
-const Vnet = Type.Object({ vnet: Type.String(), alias: Text });
+const Vnet = Type.Object({ vnet: Type.String(), alias: Text, zone: Text });
 const Subnet = Type.Object({ subnet: Type.String(), cidr: Type.String(), gateway: Text, zone: Text });
 const Node = Type.Object({ node: Type.String(), status: Type.String() });
 const Guest = Type.Object({
@@ -28,6 +38,7 @@ const Guest = Type.Object({
   template: Type.Optional(Type.Unknown()),
 });
 const GuestConfig = Type.Record(Type.String(), Type.Unknown());
+const Refusal = Type.Object({ message: Text, errors: Type.Optional(Type.Record(Type.String(), Type.String())) });
 
 export type Vnet = Static<typeof Vnet>;
 export type Subnet = Static<typeof Subnet>;
@@ -59,27 +70,30 @@ export class Cluster {
 
   /** Whether the token sees all below a path. Proxmox does not refuse a list: it leaves out what the token may not see. */
   async canSeeAll(path: keyof typeof PRIVILEGES, signal: AbortSignal): Promise<boolean> {
-    const permissions = await this.#get('permissions', `/access/permissions?path=${path}`, Permissions, signal);
+    const permissions = await this.get('permissions', `/access/permissions?path=${path}`, Permissions, signal);
     // The value says whether the privilege is inherited by what is below the path.
     return Number(permissions[path]?.[PRIVILEGES[path]]) === 1;
   }
 
   /** Those that are applied; none if SDN is not installed. */
   async vnets(signal: AbortSignal): Promise<Vnet[]> {
-    return (await unlessGone(this.#get('vnets', '/cluster/sdn/vnets?running=1', Type.Array(Vnet), signal))) ?? [];
+    return (await unlessGone(this.get('vnets', '/cluster/sdn/vnets?running=1', Type.Array(Vnet), signal))) ?? [];
   }
 
   /** Those that are applied; undefined if the vnet is being deleted. */
   subnets({ vnet }: Vnet, signal: AbortSignal): Promise<Subnet[] | undefined> {
-    const path = `/cluster/sdn/vnets/${encodeURIComponent(vnet)}/subnets?running=1`;
-    return unlessGone(this.#get('subnets', path, Type.Array(Subnet), signal));
+    return unlessGone(this.get('subnets', `${subnetsPath(vnet)}?running=1`, Type.Array(Subnet), signal));
+  }
+
+  nodes(signal: AbortSignal): Promise<Static<typeof Node>[]> {
+    return this.get('resources', '/cluster/resources?type=node', Type.Array(Node), signal);
   }
 
   /** The guests on the nodes that are online, sorted by id. The list is partial if it may lack one. */
   async guests(signal: AbortSignal): Promise<{ guests: Guest[]; isPartial: boolean }> {
     const canSeeAll = await this.canSeeAll('/vms', signal);
-    const nodes = await this.#get('resources', '/cluster/resources?type=node', Type.Array(Node), signal);
-    const guests = await this.#get('resources', '/cluster/resources?type=vm', Type.Array(Guest), signal);
+    const nodes = await this.nodes(signal);
+    const guests = await this.get('resources', '/cluster/resources?type=vm', Type.Array(Guest), signal);
     const down = new Set(nodes.filter(({ status }) => status !== 'online').map(({ node }) => node));
     return {
       guests: guests.filter(({ node }) => !down.has(node)).sort((a, b) => a.vmid - b.vmid),
@@ -88,25 +102,74 @@ export class Cluster {
   }
 
   /** Without pending changes; undefined if the guest has just been deleted, or has migrated. */
-  config({ node, type, vmid }: Guest, signal: AbortSignal): Promise<GuestConfig | undefined> {
-    const path = `/nodes/${encodeURIComponent(node)}/${encodeURIComponent(type)}/${vmid}/config?current=1`;
-    return unlessGone(this.#get('config', path, GuestConfig, signal));
+  config(guest: Guest, signal: AbortSignal): Promise<GuestConfig | undefined> {
+    return unlessGone(this.get('config', `${configPath(guest)}?current=1`, GuestConfig, signal));
   }
 
-  async #get<Schema extends TSchema>(
+  /** Like {@link config}, and then the same with its pending changes. */
+  async configs(guest: Guest, signal: AbortSignal): Promise<GuestConfig[] | undefined> {
+    const current = await this.config(guest, signal);
+    const next = await unlessGone(this.get('config', configPath(guest), GuestConfig, signal));
+    return current && next && [current, next];
+  }
+
+  /** The member `data` of a response. */
+  async get<Schema extends TSchema>(
     operation: string,
     path: string,
     schema: Schema,
     signal: AbortSignal,
   ): Promise<Static<Schema>> {
-    const { url, ca: caName } = this.#settings;
-    const headers = { authorization: `PVEAPIToken=${(await this.readToken()).value}` };
-    const ca = caName === undefined ? undefined : await this.#context.readSecret(caName);
+    const { url, ...access } = await this.#accessTo(path);
     const { body } = await this.#context.call(operation, signal, (attempt) =>
-      requestJson(`${url}/api2/json${path}`, { headers, ca, explain, signal: attempt }),
+      requestJson(url, { ...access, explain, signal: attempt }),
     );
-    return withShape(schema, (body as { data?: unknown } | null | undefined)?.data, 'Proxmox VE');
+    return withShape(schema, dataOf(body), 'Proxmox VE');
   }
+
+  /** Sends a change, once. Only one that starts a task has an id: the UPID of that. */
+  async send({ method, path, form }: Change, signal: AbortSignal): Promise<Receipt> {
+    const { url, ...access } = await this.#accessTo(path);
+    const request = { ...access, method, body: form && new URLSearchParams(form), explain: explainChange, signal };
+    const data = dataOf((await requestJson(url, request)).body);
+    return typeof data === 'string' ? { requestId: data } : {};
+  }
+
+  async #accessTo(path: string) {
+    const { url, ca } = this.#settings;
+    return {
+      url: `${url}/api2/json${path}`,
+      headers: { authorization: `PVEAPIToken=${(await this.readToken()).value}` },
+      ca: ca === undefined ? undefined : await this.#context.readSecret(ca),
+    };
+  }
+}
+
+/** Of the subnets of a vnet. */
+export function subnetsPath(vnet: string): string {
+  return `/cluster/sdn/vnets/${encodeURIComponent(vnet)}/subnets`;
+}
+
+function configPath({ node, type, vmid }: Guest): string {
+  return `/nodes/${encodeURIComponent(node)}/${encodeURIComponent(type)}/${vmid}/config`;
+}
+
+function dataOf(body: unknown): unknown {
+  return (body as { data?: unknown } | null | undefined)?.data;
+}
+
+/**
+ * A change that fails is 500, too, and only its text tells whether it had an effect. It has had none if it got no lock or no
+ * quorum, or if it was given up under the lock, where the configuration is written last. A timeout there may come after that.
+ */
+function explainChange(status: number, body: unknown): Explanation | undefined {
+  if (status === 401 || !Check(Refusal, body)) return explain(status, body);
+  const reasons = Object.entries(body.errors ?? {}).map(([name, reason]) => `${name}: ${reason}`);
+  const message = [body.message ?? '', ...reasons].join(' ').replaceAll(/\s+/g, ' ').trim();
+  if (status !== 500) return { message };
+  if (/lock request timeout|no quorum|lock token/.test(message)) return { failure: 'throttled', message };
+  const isGivenUp = / sdn \w+ object failed/.test(message) && !/timed? ?out/.test(message);
+  return { message, ...(isGivenUp ? { failure: 'denied' } : explain(status, body)) };
 }
 
 /** Proxmox has no 404: a route that is not installed is 501, and an object that is missing is 500, like every other error. */
@@ -117,7 +180,8 @@ function explain(status: number, body: unknown): Explanation | undefined {
   return status === 501 || isMissing ? { failure: 'gone' } : undefined;
 }
 
-async function unlessGone<T>(response: Promise<T>): Promise<T | undefined> {
+/** Undefined in place of the failure `gone`. */
+export async function unlessGone<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;
   } catch (error) {

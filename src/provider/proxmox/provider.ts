@@ -4,6 +4,7 @@ import { ownAccount } from '../own-account.ts';
 import type { Listing, Page, Provider, ProviderContext } from '../provider.ts';
 import type { Cluster, GuestConfig, Guest } from './cluster.ts';
 import { toAddresses, toNetwork, toSubnets, toVm } from './resources.ts';
+import { proxmoxWriter } from './writer.ts';
 
 /** Each takes a request of its own. */
 const GUESTS_PER_PAGE = 50;
@@ -41,6 +42,7 @@ export function proxmoxProvider(cluster: Cluster, context: ProviderContext): Pro
       const { guests, isPartial } = await cluster.guests(signal);
       yield { resources: guests.map(toVm), isPartial };
     },
+    writer: proxmoxWriter(cluster),
   };
 }
 

@@ -2,16 +2,21 @@ import type { ObservedAddress, ObservedNetwork, ObservedSubnet, ObservedVm } fro
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
 import { present } from '../present.ts';
+import { parseAlias } from './alias.ts';
 import type { GuestConfig, Guest, Subnet, Vnet } from './cluster.ts';
 
-export function toNetwork({ vnet, alias }: Vnet): ObservedNetwork {
-  return { kind: 'network', id: vnet, name: alias || vnet, cidrs: [] };
+export function toNetwork({ vnet, alias = '' }: Vnet): ObservedNetwork {
+  return { kind: 'network', id: vnet, name: parseAlias(alias).name || vnet, cidrs: [] };
 }
 
 /** It has the name of its vnet. None if its prefix is malformed. */
-export function toSubnets({ vnet, alias }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
-  const known = present({ name: alias || vnet, gateway: canonicalAddress(gateway), zone });
-  return canonicalCidrs([cidr]).map((each) => ({ kind: 'subnet', id: subnet, network: vnet, cidrs: [each], ...known }));
+export function toSubnets({ vnet, alias = '' }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
+  const own = parseAlias(alias);
+  const known = present({ gateway: canonicalAddress(gateway), zone });
+  return canonicalCidrs([cidr]).map((each) => {
+    const names = named(subnet, own.name || vnet, each === own.cidr ? own.tags : {});
+    return { kind: 'subnet', ...names, network: vnet, cidrs: [each], ...known };
+  });
 }
 
 /** A tag of Proxmox is a word: it becomes a key without a value. */
@@ -28,8 +33,7 @@ export function toVm({ vmid, name, tags = '' }: Guest): ObservedVm {
  */
 export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: ReadonlySet<string>): ObservedAddress[] {
   const text = (key: string) => (typeof config[key] === 'string' ? config[key] : '');
-  const nics = Object.keys(config).filter((key) => /^net\d+$/.test(key));
-  return nics.sort().flatMap((nic) => {
+  return nicsOf(config).flatMap((nic) => {
     const device = parseProperties(text(nic));
     const { ip, ip6 } = type === 'lxc' ? device : parseProperties(text(nic.replace('net', 'ipconfig')));
     const known = present({
@@ -50,6 +54,17 @@ export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: R
       };
     });
   });
+}
+
+/** The bridges and vnets to which the interfaces of a guest are attached. */
+export function bridgesOf(config: GuestConfig): string[] {
+  return nicsOf(config).flatMap((nic) => parseProperties(String(config[nic])).bridge ?? []);
+}
+
+function nicsOf(config: GuestConfig): string[] {
+  return Object.keys(config)
+    .filter((key) => /^net\d+$/.test(key))
+    .sort();
 }
 
 /** Parses `key=value,key=value`. */

@@ -1,0 +1,80 @@
+// The requests that change SDN, and what Proxmox accepts in them.
+import type { CreateSubnet, ProviderAction } from '../../drift/action.ts';
+import { requireThat } from '../cloud-rules.ts';
+import { gatewayOf } from '../gateway.ts';
+import { requireTags } from '../tags.ts';
+import type { PlannedCall } from '../writer.ts';
+import { formatAlias } from './alias.ts';
+import { type Change, subnetsPath } from './cluster.ts';
+
+/** The id of a zone. */
+const ZONE = /^[a-z][a-z0-9]{1,7}$/i;
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+export const APPLY: Change = { operation: 'ApplySdn', method: 'PUT', path: '/cluster/sdn' };
+
+/** The id of the vnet of a mark. It has 8 characters, of which 7 are the mark modulo 36^7: one of 78 billion. */
+export function vnetOf(mark: string): string {
+  return `p${(BigInt(`0x${mark.replaceAll('-', '')}`) % 36n ** 7n).toString(36).padStart(7, '0')}`;
+}
+
+/** The id that Proxmox gives a subnet. */
+export function subnetIdOf({ zone, cidr }: CreateSubnet): string {
+  return `${zone}-${cidr.replace('/', '-')}`;
+}
+
+/** A zone of VLANs, QinQ, VXLAN, or EVPN needs a number for each vnet, which comes from the tag `vlan`. */
+export function createVnet(action: CreateSubnet): Change {
+  const { zone = '', mark, tags: { vlan } = {} } = action;
+  const form = { vnet: vnetOf(mark), zone, alias: formatAlias(action), ...(vlan && { tag: vlan }) };
+  return { operation: 'CreateVnet', method: 'POST', path: '/cluster/sdn/vnets', form };
+}
+
+/** It has no range of DHCP, so that Proxmox hands out no address. */
+export function createSubnet(action: CreateSubnet): Change {
+  const form = { type: 'subnet', subnet: action.cidr, gateway: gatewayOf(action) };
+  return { operation: 'CreateSubnet', method: 'POST', path: subnetsPath(vnetOf(action.mark)), form };
+}
+
+export function deleteSubnet(vnet: string, subnet: string): Change {
+  return { operation: 'DeleteSubnet', method: 'DELETE', path: `${subnetsPath(vnet)}/${encodeURIComponent(subnet)}` };
+}
+
+export function deleteVnet(vnet: string): Change {
+  return { operation: 'DeleteVnet', method: 'DELETE', path: `/cluster/sdn/vnets/${vnet}` };
+}
+
+/** @throws PoolError `invalid_request` */
+export function callsOf(action: ProviderAction): PlannedCall[] {
+  return changesOf(action).map(({ operation, method, path, form = {} }) => {
+    const words = Object.entries(form).map(([name, value]) => `${name}=${value}`);
+    return { operation, detail: [method, decodeURIComponent(path), ...words].join(' ') };
+  });
+}
+
+function changesOf(action: ProviderAction): Change[] {
+  const { kind, mark } = action;
+  requireThat(kind === 'create_subnet' || kind === 'delete_subnet', 'kind', 'a creation or a deletion in Proxmox VE');
+  requireThat(mark === undefined || UUID.test(mark), 'mark', 'a UUID in lower case');
+  if (action.kind === 'delete_subnet') {
+    requireThat(
+      /^\w+-[0-9a-f.:]+-\d+$/i.test(action.subnet),
+      'subnet',
+      'the id of a subnet, such as zone1-10.0.1.0-24',
+    );
+    if (mark === undefined) return [deleteSubnet('VNET', action.subnet), APPLY];
+    return [deleteSubnet(vnetOf(mark), action.subnet), deleteVnet(vnetOf(mark)), APPLY];
+  }
+  requireThat(ZONE.test(action.zone ?? ''), 'zone', 'the id of the zone of SDN that gets the vnet');
+  requireThat(action.parent === undefined, 'parent', 'left out: in Proxmox VE, each subnet gets a vnet of its own');
+  requireThat(/^\w[\w.-]*$/.test(action.name), 'name', 'letters, digits, and . _ - in Proxmox VE');
+  requireTags(action, /^[\w.:/=@-]+$/, 'letters, digits, and . _ : / = @ - in Proxmox VE');
+  const { vlan = '1' } = action.tags ?? {};
+  requireThat(/^[1-9]\d*$/.test(vlan) && Number(vlan) < 2 ** 24, 'tags.vlan', 'a number from 1 to 16777215');
+  requireThat(
+    formatAlias(action).length <= 256,
+    'tags',
+    'shorter: the alias of a vnet has 256 characters for them, the name, and the mark',
+  );
+  return [createVnet(action), createSubnet(action), APPLY];
+}

@@ -1,0 +1,94 @@
+// SDN has two configurations: the one that calls change, and the one that runs. Applying copies all of the first to the second.
+import * as Type from 'typebox';
+import type { Static } from 'typebox';
+import { ProviderError } from '../error.ts';
+import { type Cluster, type Subnet, subnetsPath, unlessGone, type Vnet } from './cluster.ts';
+
+/** An object as it will run after the next apply, or as it runs if that will delete it. */
+export type Staged<T> = T & {
+  /** `new`, `changed`, or `deleted`; absent: it is applied. */
+  readonly state?: string;
+};
+
+export interface StagedVnet extends Staged<Vnet> {
+  /** None if it is being deleted. */
+  readonly subnets: readonly Staged<Subnet>[];
+}
+
+const Text = Type.Optional(Type.String());
+/** With `pending=1`, an object has the members that run, and in `pending` those that differ. */
+const VNET = { alias: Text, zone: Text };
+const Vnets = Type.Array(
+  Type.Object({ vnet: Type.String(), state: Text, ...VNET, pending: Type.Optional(Type.Object(VNET)) }),
+);
+const Subnets = Type.Array(
+  Type.Object({
+    ...{ subnet: Type.String(), cidr: Type.String(), zone: Text, state: Text, gateway: Text },
+    pending: Type.Optional(Type.Object({ gateway: Text })),
+  }),
+);
+const Objects = Type.Array(Type.Object({ state: Text, zone: Text, controller: Text, id: Text, node_id: Text }));
+const Fabrics = Type.Object({ fabrics: Objects, nodes: Objects });
+const Task = Type.Object({ upid: Type.String(), type: Text, starttime: Type.Optional(Type.Number()), status: Text });
+const Content = Type.Array(Type.Object({ vnet: Type.String(), status: Text }));
+
+/** All vnets with their subnets, at a request for each. @throws ProviderError `denied` if the token may miss some */
+export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<StagedVnet[]> {
+  if (!(await cluster.canSeeAll('/sdn', signal))) {
+    throw new ProviderError('denied', 'The token cannot see what others have pending: give it SDN.Audit on /sdn');
+  }
+  const vnets: StagedVnet[] = [];
+  for (const { pending, ...vnet } of await cluster.get('vnets', '/cluster/sdn/vnets?pending=1', Vnets, signal)) {
+    const subnets =
+      vnet.state === 'deleted'
+        ? []
+        : await cluster.get('subnets', `${subnetsPath(vnet.vnet)}?pending=1`, Subnets, signal);
+    vnets.push({ ...vnet, ...pending, subnets: subnets.map((each) => ({ ...each, ...each.pending })) });
+  }
+  return vnets;
+}
+
+/** What else the next apply would change, such as `zone z1`. Fabrics exist since Proxmox VE 9. */
+export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): Promise<string[]> {
+  const read = (name: string) => cluster.get(name, `/cluster/sdn/${name}?pending=1`, Objects, signal);
+  const changed = (kind: string, key: 'zone' | 'controller' | 'id' | 'node_id', objects: Static<typeof Objects> = []) =>
+    objects.flatMap((each) => (each.state ? `${kind} ${each[key] ?? each.state}` : []));
+  const all = await unlessGone(cluster.get('fabrics', '/cluster/sdn/fabrics/all?pending=1', Fabrics, signal));
+  return [
+    ...changed('zone', 'zone', await read('zones')),
+    ...changed('controller', 'controller', await read('controllers')),
+    ...changed('fabric', 'id', all?.fabrics),
+    ...changed('fabric node', 'node_id', all?.nodes),
+  ];
+}
+
+/**
+ * The UPID of the latest apply, if that is still running.
+ *
+ * @throws ProviderError `denied` if it has failed: the configuration counts as running, but the nodes may not have it
+ */
+export async function findRunningApply(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
+  const tasks = await cluster.get('tasks', '/cluster/tasks', Type.Array(Task), signal);
+  const applies = tasks.filter(({ type }) => type === 'reloadnetworkall');
+  const [latest] = applies.sort((a, b) => (b.starttime ?? 0) - (a.starttime ?? 0));
+  if (latest?.status === undefined) return latest?.upid;
+  if (/^(?:OK|WARNINGS: \d+)$/.test(latest.status)) return undefined;
+  const message = `Applying SDN has failed (${latest.status.slice(0, 200)}): read the log of the task, and apply it in Proxmox`;
+  throw new ProviderError('denied', message, undefined, latest.upid);
+}
+
+/** The nodes that are online and do not run a vnet yet, each with its status. An apply succeeds without waiting for them. */
+export async function readLaggingNodes(
+  cluster: Cluster,
+  zone: string,
+  vnet: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const lagging: string[] = [];
+  for (const { node } of (await cluster.nodes(signal)).filter(({ status }) => status === 'online')) {
+    const path = `/nodes/${encodeURIComponent(node)}/sdn/zones/${zone}/content`;
+    const status = (await cluster.get('content', path, Content, signal)).find((each) => each.vnet === vnet)?.status;
+    if (status !== undefined && status !== 'available') lagging.push(`${node} (${status})`);
+  }
+  return lagging;
+}

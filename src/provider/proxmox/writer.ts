@@ -1,0 +1,134 @@
+import { type CreateSubnet, type DeleteSubnet, MARK_TAG } from '../../drift/action.ts';
+import { formatUsers, recheck } from '../cloud-rules.ts';
+import { ProviderError } from '../error.ts';
+import { gatewayOf } from '../gateway.ts';
+import type { Inspection, Writer } from '../writer.ts';
+import { parseAlias } from './alias.ts';
+import type { Change, Cluster } from './cluster.ts';
+import { APPLY, callsOf, createSubnet, createVnet, deleteSubnet, deleteVnet, subnetIdOf, vnetOf } from './requests.ts';
+import { bridgesOf, toSubnets } from './resources.ts';
+import { findRunningApply, readLaggingNodes, readOtherChanges, readVnets, type StagedVnet } from './sdn.ts';
+
+/** The vnet and the subnet that an action may have pending, and the state that they then have. */
+interface Own {
+  readonly vnet: string | undefined;
+  readonly subnet: string;
+  readonly state: 'new' | 'deleted';
+}
+
+/** Gives each subnet a vnet of its own, whose id follows from the mark, and applies SDN while nobody else has a change pending. */
+export function proxmoxWriter(cluster: Cluster): Writer {
+  return {
+    actions: ['create_subnet', 'delete_subnet'],
+    callsOf,
+    reservedIn: (action) => ({ gateway: gatewayOf(action) }),
+    async inspect(action, signal) {
+      recheck(() => callsOf(action));
+      const sdn = new StagedSdn(cluster, await readVnets(cluster, signal), signal);
+      return action.kind === 'create_subnet'
+        ? sdn.inspectCreation(action)
+        : sdn.inspectDeletion(action as DeleteSubnet);
+    },
+  };
+}
+
+/** SDN with its pending changes, for one inspection. */
+class StagedSdn {
+  readonly #cluster: Cluster;
+  readonly #vnets: readonly StagedVnet[];
+  readonly #signal: AbortSignal;
+
+  constructor(cluster: Cluster, vnets: readonly StagedVnet[], signal: AbortSignal) {
+    this.#cluster = cluster;
+    this.#vnets = vnets;
+    this.#signal = signal;
+  }
+
+  async inspectCreation(action: CreateSubnet): Promise<Inspection> {
+    const { zone = '', cidr, mark } = action;
+    const own = { vnet: vnetOf(mark), subnet: subnetIdOf(action), state: 'new' } as const;
+    const vnet = this.#vnets.find((each) => each.vnet === own.vnet);
+    if (!vnet) {
+      const all = this.#vnets.flatMap((each) => each.subnets.flatMap((subnet) => toSubnets(each, subnet)));
+      const subnet = all.find((each) => each.zone === zone && each.cidrs.includes(cidr));
+      return { subnet, ...(await this.#unlessBlocked(createVnet(action), own)) };
+    }
+    if (!hasMark(vnet, mark)) {
+      throw new ProviderError('denied', `The vnet ${own.vnet} does not have the mark of this subnet: propose it anew`);
+    }
+    const staged = vnet.subnets.find((each) => each.subnet === own.subnet);
+    const [subnet] = toSubnets(vnet, staged ?? { subnet: own.subnet, cidr, zone });
+    if (!staged) return { subnet, next: this.#call(createSubnet(action)) };
+    if (vnet.state ?? staged.state) return { subnet, ...(await this.#unlessBlocked(APPLY, own)) };
+    const applying = await this.#whileApplying();
+    if (applying) return { subnet, ...applying };
+    const nodes = await readLaggingNodes(this.#cluster, zone, own.vnet, this.#signal);
+    return nodes.length === 0 ? { subnet } : { subnet, ...waitingFor(`the vnet on ${nodes.join(', ')}`) };
+  }
+
+  /** The vnet goes, too, only if it has the mark. */
+  async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<Inspection> {
+    const marked = this.#vnets.find((each) => hasMark(each, mark));
+    const vnet = marked ?? this.#vnets.find(({ subnets }) => subnets.some((each) => each.subnet === id));
+    if (!vnet) return (await this.#whileApplying()) ?? {};
+    const staged = vnet.subnets.find((each) => each.subnet === id);
+    const [subnet] = toSubnets(vnet, staged ?? { subnet: id, cidr, ...(vnet.zone && { zone: vnet.zone }) });
+    const hasOthers = marked?.subnets.some((each) => each !== staged);
+    const usedBy = hasOthers ? 'other subnets of its vnet' : await this.#readUsers(vnet.vnet);
+    let change = APPLY;
+    if (staged && staged.state !== 'deleted') change = deleteSubnet(vnet.vnet, id);
+    else if (marked && marked.state !== 'deleted') change = deleteVnet(vnet.vnet);
+    // Taking back a creation that was never applied needs no apply, and so waits for nobody.
+    if (marked?.state === 'new') return { subnet, usedBy, next: this.#call(change) };
+    return {
+      subnet,
+      usedBy,
+      ...(await this.#unlessBlocked(change, { vnet: marked?.vnet, subnet: id, state: 'deleted' })),
+    };
+  }
+
+  /** An apply would activate what others have pending. Nor does an action begin then: their apply would activate half of it. */
+  async #unlessBlocked(change: Change, own: Own): Promise<Inspection> {
+    const others = await readOtherChanges(this.#cluster, this.#signal);
+    for (const { vnet, state, subnets } of this.#vnets) {
+      if (state && !(vnet === own.vnet && state === own.state)) others.push(`vnet ${vnet}`);
+      for (const each of subnets) {
+        if (each.state && !(each.subnet === own.subnet && each.state === own.state))
+          others.push(`subnet ${each.subnet}`);
+      }
+    }
+    if (others.length === 0) return { next: this.#call(change) };
+    const more = others.length > 5 ? `, and ${others.length - 5} more` : '';
+    return waitingFor(`others to apply or discard their changes of SDN: ${others.slice(0, 5).join(', ')}${more}`);
+  }
+
+  async #whileApplying(): Promise<Inspection | undefined> {
+    const upid = await findRunningApply(this.#cluster, this.#signal);
+    return upid === undefined ? undefined : waitingFor(`the task ${upid}`);
+  }
+
+  /** The guests and templates with an interface in a vnet, as they run or as they will start. */
+  async #readUsers(vnet: string): Promise<string | undefined> {
+    const { guests, isPartial } = await this.#cluster.guests(this.#signal);
+    if (isPartial) return 'guests that cannot be read, possibly: a node is down, or the token lacks VM.Audit on /vms';
+    let count = 0;
+    for (const guest of guests) {
+      const configs = await this.#cluster.configs(guest, this.#signal);
+      if (!configs) throw new ProviderError('transient', `The guest ${guest.vmid} has moved while it was read`);
+      if (configs.flatMap(bridgesOf).includes(vnet)) count++;
+    }
+    return formatUsers([count, 'guest', 'guests']);
+  }
+
+  #call(change: Change): Inspection['next'] {
+    return { operation: change.operation, send: (_, signal) => this.#cluster.send(change, signal) };
+  }
+}
+
+function hasMark({ vnet, alias = '' }: StagedVnet, mark: string | undefined): boolean {
+  return mark !== undefined && vnet === vnetOf(mark) && parseAlias(alias).tags?.[MARK_TAG] === mark;
+}
+
+function waitingFor(waitsFor: string): Inspection {
+  return { isPending: true, waitsFor };
+}

@@ -1,0 +1,200 @@
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../../../src/drift/action.ts';
+import { vnetOf } from '../../../src/provider/proxmox/requests.ts';
+import { never } from '../reading.ts';
+import { describeWriter } from '../writer.conformance.ts';
+import {
+  assertInvalid,
+  carryOut,
+  creationIn,
+  listedIn,
+  sendNext,
+  targetOf,
+  type WritableSite,
+  writerOf,
+} from '../writing.ts';
+import { Refusal } from './description.ts';
+import { FakeProxmox } from './fake.ts';
+import { writableProxmox } from './writable.ts';
+
+describeWriter('a fake of Proxmox VE', async () => writableProxmox(await FakeProxmox.start()), {
+  tags: 'they are set only with the creation',
+  ranges: 'Proxmox has none',
+  requestIds: 'only an apply has one',
+});
+
+describe('the writer of Proxmox VE, against a fake', () => {
+  let fake: FakeProxmox;
+  let site: WritableSite;
+  let creation: CreateSubnet;
+  let deletion: DeleteSubnet;
+  let vnet: string;
+  beforeEach(async () => {
+    fake = await FakeProxmox.start();
+    site = writableProxmox(fake);
+    creation = creationIn(site, 1);
+    deletion = { kind: 'delete_subnet', ...targetOf(creation, { id: 'z1-10.8.1.0-24' }) };
+    vnet = vnetOf(creation.mark);
+  });
+  afterEach(() => fake.close());
+  const read = (action: ProviderAction) => writerOf(site).inspect(action, never());
+  const complete = (action: ProviderAction) => carryOut(writerOf(site), action);
+
+  it('creates and deletes with one request for each call, and reports the UPID of the apply', async () => {
+    const { sent } = await complete(creation);
+    assert.deepEqual(sent.at(-1), { operation: 'ApplySdn', requestId: fake.sdn.tasks[0]?.upid });
+    await complete(deletion);
+    const path = `/cluster/sdn/vnets/${vnet}`;
+    assert.deepEqual(fake.changes, [
+      ...['POST /cluster/sdn/vnets', `POST ${path}/subnets`, 'PUT /cluster/sdn'],
+      ...[`DELETE ${path}/subnets/z1-10.8.1.0-24`, `DELETE ${path}`, 'PUT /cluster/sdn'],
+    ]);
+    assert.equal(fake.vnets.size, 0);
+  });
+
+  it('keeps the id of the vnet of a mark, and the form of its alias', async () => {
+    const mark = '00000000-0000-4000-8000-000000000001';
+    const tags = { vlan: '42', team: 'a=b', plain: '' };
+    const action = { ...creation, mark, tags, zone: 'vlans', cidr: 'fd00:8::/64' };
+    const { subnet } = await complete(action);
+    const { alias, tag } = fake.vnets.get('pabdrls1') ?? {};
+    assert.deepEqual([alias, tag], [`w1 (fd00:8::/64 ippool=${mark} vlan=42 team=a=b plain=)`, 42]);
+    assert.deepEqual([subnet?.name, subnet?.gateway, subnet?.tags], ['w1', 'fd00:8::1', { ...tags, ippool: mark }]);
+    await complete({ ...deletion, ...targetOf(action, { id: subnet?.id ?? '' }) });
+    assert.equal(fake.vnets.size, 0);
+  });
+
+  it('lists nothing that is only pending, and takes that back without an apply, whatever others have pending', async () => {
+    for (const calls of [1, 2]) {
+      for (let at = 0; at < calls; at++) await sendNext(site, creation);
+      assert.equal((await read(creation)).subnet?.tags?.ippool, creation.mark);
+      assert.deepEqual(await listedIn(site), []);
+      fake.sdn.changed.add('zone');
+      await complete(deletion);
+      assert.deepEqual([fake.vnets.size, fake.sdn.tasks, fake.sdn.changed.delete('zone')], [0, [], true]);
+    }
+  });
+
+  const CHANGES: Record<string, () => unknown> = {
+    'zone vlans': () => fake.sdn.changed.add('zone'),
+    'controller bgp1': () => fake.sdn.changed.add('controller'),
+    'fabric mesh': () => fake.sdn.changed.add('fabric'),
+    'fabric node pve1': () => fake.sdn.changed.add('fabric node'),
+    'vnet old': () => fake.vnets.set('old', { zone: 'z1', subnets: [], pending: 'deleted' }),
+    'subnet z1-10.9.0.0-24': () =>
+      fake.vnets.set('lab', { zone: 'z1', subnets: [{ cidr: '10.9.0.0/24', pending: 'new' }] }),
+  };
+  for (const [name, change] of Object.entries(CHANGES)) {
+    it(`neither begins nor applies while somebody else has changed the ${name}`, async () => {
+      const assertWaits = async (action: ProviderAction) => {
+        const { isPending, waitsFor, next } = await read(action);
+        assert.deepEqual([isPending, waitsFor?.split(': ')[1], next], [true, name, undefined]);
+      };
+      change();
+      await assertWaits(creation);
+      fake.sdn.apply();
+      await sendNext(site, creation);
+      change();
+      await sendNext(site, creation);
+      await assertWaits(creation);
+      fake.sdn.apply();
+      assert.deepEqual((await complete(creation)).sent, []);
+      change();
+      await assertWaits(deletion);
+    });
+  }
+
+  it('works without fabrics, but not with a token that sees a part of SDN', async () => {
+    fake.sdn.hasFabrics = false;
+    await complete(creation);
+    fake.privileges = { ...fake.privileges, 'SDN.Audit': 0 };
+    await assert.rejects(read(deletion), { failure: 'denied', message: /SDN\.Audit/ });
+  });
+
+  it('waits for the task of the apply, and then for the nodes that are online', async () => {
+    fake.sdn.outcome = undefined;
+    fake.nodes.set('pve2', 'online').set('pve3', 'offline');
+    fake.sdn.statuses.set('pve2', 'error').set('pve3', 'pending');
+    for (let at = 0; at < 3; at++) await sendNext(site, creation);
+    const [task = assert.fail()] = fake.sdn.tasks;
+    assert.equal((await read(creation)).waitsFor, `the task ${task.upid}`);
+    task.status = 'WARNINGS: 1';
+    assert.equal((await read(creation)).waitsFor, 'the vnet on pve2 (error)');
+    fake.sdn.statuses.delete('pve2');
+    assert.deepEqual(Object.keys(await read(creation)), ['subnet']);
+  });
+
+  it('reports an apply that fails, with its UPID, until a later one succeeds', async () => {
+    fake.sdn.outcome = 'cluster not ready - no quorum?';
+    const failure = { failure: 'denied', message: /no quorum/, requestId: /reloadnetworkall/ };
+    await assert.rejects(complete(creation), failure);
+    await assert.rejects(complete(deletion), failure);
+    fake.sdn.outcome = 'OK';
+    fake.sdn.apply();
+    assert.deepEqual(await read(deletion), {});
+  });
+
+  it('counts templates and pending interfaces as users, and what it cannot read', async () => {
+    await complete(creation);
+    const net1 = `virtio,bridge=${vnet}`;
+    fake.guests.set(100, { type: 'qemu', node: 'pve1', config: { template: 1, net1 } });
+    fake.guests.set(101, { type: 'qemu', node: 'pve1', config: {}, pending: { net1 } });
+    fake.guests.set(102, { type: 'lxc', node: 'pve1', config: { net1 }, pending: { net1: 'bridge=vmbr0' } });
+    fake.guests.set(103, { type: 'lxc', node: 'pve1', config: { net1: 'bridge=vmbr0', description: net1 } });
+    assert.equal((await read(deletion)).usedBy, '3 guests');
+    fake.guests.clear();
+    fake.nodes.set('pve2', 'offline');
+    assert.match((await read(deletion)).usedBy ?? '', /a node is down/);
+  });
+
+  it('does not take a subnet that somebody adds to its vnet for its own', async () => {
+    await complete(creation);
+    fake.vnets.get(vnet)?.subnets.push({ cidr: '10.9.0.0/24' });
+    assert.deepEqual(
+      (await listedIn(site)).map(({ tags }) => tags?.ippool),
+      [creation.mark, undefined],
+    );
+    assert.equal((await read(deletion)).usedBy, 'other subnets of its vnet');
+  });
+
+  it('neither fills nor deletes a vnet without its mark', async () => {
+    fake.vnets.set(vnet, { zone: 'z1', alias: 'theirs', subnets: [{ cidr: creation.cidr }] });
+    await assert.rejects(read(creation), { failure: 'denied', message: /mark/ });
+    assert.equal((await read(deletion)).subnet?.tags, undefined);
+    await complete(deletion);
+    assert.deepEqual(fake.vnets.get(vnet)?.subnets, []);
+  });
+
+  it('tells from the text of a 500 whether a call may have had an effect', async () => {
+    for (const [message, failure] of [
+      ['cluster not ready - no quorum?', 'throttled'],
+      ['create sdn vnet object failed: invalid lock token provided!', 'throttled'],
+      ['create sdn vnet object failed: missing vlan tag', 'denied'],
+      ["create sdn vnet object failed: 'domain-sdn'-locked command timed out - aborting", 'transient'],
+      ['anything else', 'transient'],
+    ] as const) {
+      fake.intercept = (_, method) => (method === 'GET' ? undefined : new Refusal(500, message));
+      await assert.rejects(
+        sendNext(site, creation),
+        (error: Error & { failure: string }) => error.failure === failure && error.message.endsWith(message),
+      );
+    }
+    assert.equal(fake.changes.length, 5);
+  });
+
+  it('refuses what Proxmox would, or what would change a path or the mark', async () => {
+    for (const [field, action] of [
+      ['zone', { ...creation, zone: '../x' }],
+      ['parent', { ...creation, parent: 'lab' }],
+      ['name', { ...creation, name: 'a (10.0.0.0/8 ippool=x)' }],
+      ['gateway', { ...creation, gateway: '10.8.1.255' }],
+      ['tags', { ...creation, tags: { a: 'b ippool=x' } }],
+      ['tags', { ...creation, tags: { a: 'b'.repeat(200) } }],
+      ['tags.vlan', { ...creation, tags: { vlan: '0' } }],
+      ['subnet', { ...deletion, subnet: '..' }],
+      ['kind', { ...deletion, kind: 'tag_subnet' }],
+    ] as const)
+      await assertInvalid(site, action, field);
+  });
+});
