@@ -11,6 +11,7 @@ export interface Reading {
   readonly subnet?: ObservedSubnet | undefined;
   readonly usedBy?: string | undefined;
   readonly isPending?: boolean;
+  readonly waitsFor?: string;
   readonly next?: { readonly operation: string } | undefined;
 }
 
@@ -76,9 +77,9 @@ export function waitAfter({ operation, outcome }: Attempt): string {
 
 function decide(situation: Situation, reading: Reading): Step {
   const { action, attempts, isInDoubt, isSequel, policies } = situation;
-  const { subnet, usedBy, isPending, next } = reading;
+  const { subnet, usedBy, isPending, waitsFor = 'the provider to finish an earlier call', next } = reading;
   const isRemoval = action.kind === 'delete_subnet' || action.kind === 'remove_range';
-  if (isPending) return awaitRead(situation, 'The provider is still working on an earlier call');
+  if (isPending) return awaitRead(situation, `It waits for ${waitsFor}`);
   if (!next && isRemoval) return finish(situation);
   if (subnet) {
     const danger = findDanger(action, subnet, usedBy, policies);

@@ -75,6 +75,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
 
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
+    isParentless: true,
     callsOf: (action) => callsOf(action, forward),
     reservedIn: (action) => ({ gateway: gatewayOf(action) }),
     async inspect(action, signal) {

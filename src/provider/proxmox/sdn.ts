@@ -62,19 +62,12 @@ export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): P
   ];
 }
 
-/**
- * The UPID of the latest apply, if that is still running.
- *
- * @throws ProviderError `denied` if it has failed: the configuration counts as running, but the nodes may not have it
- */
-export async function findRunningApply(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
+/** The latest apply, unless it has succeeded. Its configuration counts as running anyway. A task that runs has no status. */
+export async function findOpenApply(cluster: Cluster, signal: AbortSignal): Promise<Static<typeof Task> | undefined> {
   const tasks = await cluster.get('tasks', '/cluster/tasks', Type.Array(Task), signal);
   const applies = tasks.filter(({ type }) => type === 'reloadnetworkall');
   const [latest] = applies.sort((a, b) => (b.starttime ?? 0) - (a.starttime ?? 0));
-  if (latest?.status === undefined) return latest?.upid;
-  if (/^(?:OK|WARNINGS: \d+)$/.test(latest.status)) return undefined;
-  const message = `Applying SDN has failed (${latest.status.slice(0, 200)}): read the log of the task, and apply it in Proxmox`;
-  throw new ProviderError('denied', message, undefined, latest.upid);
+  return /^(?:OK|WARNINGS: \d+)$/.test(latest?.status ?? '') ? undefined : latest;
 }
 
 /** The nodes that are online and do not run a vnet yet, each with its status. An apply succeeds without waiting for them. */

@@ -7,7 +7,7 @@ import { parseAlias } from './alias.ts';
 import type { Change, Cluster } from './cluster.ts';
 import { APPLY, callsOf, createSubnet, createVnet, deleteSubnet, deleteVnet, subnetIdOf, vnetOf } from './requests.ts';
 import { bridgesOf, toSubnets } from './resources.ts';
-import { findRunningApply, readLaggingNodes, readOtherChanges, readVnets, type StagedVnet } from './sdn.ts';
+import { findOpenApply, readLaggingNodes, readOtherChanges, readVnets, type StagedVnet } from './sdn.ts';
 
 /** The vnet and the subnet that an action may have pending, and the state that they then have. */
 interface Own {
@@ -20,6 +20,7 @@ interface Own {
 export function proxmoxWriter(cluster: Cluster): Writer {
   return {
     actions: ['create_subnet', 'delete_subnet'],
+    isParentless: true,
     callsOf,
     reservedIn: (action) => ({ gateway: gatewayOf(action) }),
     async inspect(action, signal) {
@@ -102,9 +103,11 @@ class StagedSdn {
     return waitingFor(`others to apply or discard their changes of SDN: ${others.slice(0, 5).join(', ')}${more}`);
   }
 
+  /** After a failure, only a person can tell whether another apply is safe. */
   async #whileApplying(): Promise<Inspection | undefined> {
-    const upid = await findRunningApply(this.#cluster, this.#signal);
-    return upid === undefined ? undefined : waitingFor(`the task ${upid}`);
+    const task = await findOpenApply(this.#cluster, this.#signal);
+    if (task?.status === undefined) return task && waitingFor(`the task ${task.upid}`);
+    return waitingFor(`an administrator to apply SDN again: ${task.upid} has failed (${task.status.slice(0, 200)})`);
   }
 
   /** The guests and templates with an interface in a vnet, as they run or as they will start. */

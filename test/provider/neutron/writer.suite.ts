@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, before, describe, it } from 'node:test';
 import type { ProviderAction } from '../../../src/drift/action.ts';
 import { testContext } from '../context.ts';
+import { runKillPoints } from '../kill-points.ts';
 import { never } from '../reading.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableSite, writerOf } from '../writing.ts';
@@ -104,6 +105,18 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         [deletion, { ...admin, settings: { regions: 'Two' } }, /settings/],
       ] as const)
         await assert.rejects(read(refused, as), { failure: 'denied', message });
+    });
+
+    it('creates and deletes each subnet with one request, at whichever point the executor is killed', async () => {
+      const killed = await writableNeutron(openStack, proxy, 'killed');
+      const methods: string[] = [];
+      const begin = () => (proxy.refuse = (_, method) => void methods.push(method));
+      const { cidrs, points } = await runKillPoints(killed, { begin, kinds: [] });
+      assert.deepEqual(
+        methods.filter((method) => method !== 'GET'),
+        cidrs.flatMap(() => ['POST', 'PUT', 'DELETE']),
+      );
+      for (const call of ['create_subnet', 'update_subnet']) assert.ok(points.includes(`create_subnet: after ${call}`));
     });
 
     it('refuses what Neutron would, or what would change a path', async () => {

@@ -127,9 +127,12 @@ describe('the writer of Proxmox VE, against a fake', () => {
 
   it('reports an apply that fails, with its UPID, until a later one succeeds', async () => {
     fake.sdn.outcome = 'cluster not ready - no quorum?';
-    const failure = { failure: 'denied', message: /no quorum/, requestId: /reloadnetworkall/ };
-    await assert.rejects(complete(creation), failure);
-    await assert.rejects(complete(deletion), failure);
+    for (const action of [creation, deletion]) {
+      for (let at = 0; at < 3; at++) await sendNext(site, action);
+      const { isPending, waitsFor = '', next } = await read(action);
+      assert.deepEqual([isPending, next], [true, undefined]);
+      assert.ok(waitsFor.endsWith(`${fake.sdn.tasks.at(-1)?.upid} has failed (${fake.sdn.outcome})`), waitsFor);
+    }
     fake.sdn.outcome = 'OK';
     fake.sdn.apply();
     assert.deepEqual(await read(deletion), {});

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { setUp, startNode, World } from '../../service/execution/nodes.ts';
+import { testContext } from '../context.ts';
+import { runKillPoints } from '../kill-points.ts';
+import { creationIn, type WritableSite } from '../writing.ts';
+import { Refusal } from './description.ts';
+import { FakeProxmox } from './fake.ts';
+import { writableProxmox } from './writable.ts';
+
+describe('the executor, with a fake of Proxmox VE', () => {
+  let fake: FakeProxmox;
+  let site: WritableSite;
+  before(async () => (site = writableProxmox((fake = await FakeProxmox.start()))));
+  after(() => fake.close());
+  beforeEach(() => {
+    fake.vnets.clear();
+    fake.intercept = undefined;
+    fake.sdn.outcome = 'OK';
+    fake.sdn.apply();
+  });
+
+  async function create() {
+    const node = await startNode(new World(), () => site.type.create(site.settings, testContext(site)));
+    await setUp(node, 'test');
+    return node.finish(await node.propose(creationIn(site, 1)), 240_000);
+  }
+
+  it('sends each request once, at whichever point it is killed', async () => {
+    const { cidrs } = await runKillPoints(site, { begin: () => fake.changes.splice(0) });
+    assert.deepEqual(
+      fake.changes.map((change) => change.split(' ')[0]),
+      cidrs.flatMap(() => ['POST', 'POST', 'PUT', 'DELETE', 'DELETE', 'PUT']),
+    );
+  });
+
+  it('leaves nothing pending if the apply is refused', async () => {
+    fake.intercept = (_, method) => (method === 'PUT' ? new Refusal(403, 'Permission check failed') : undefined);
+    assert.deepEqual([(await create())?.status, fake.vnets.size], ['failed', 0]);
+  });
+
+  it('names the subnet and the task if the apply fails', async () => {
+    fake.sdn.outcome = 'no quorum';
+    const { status, subnet, reason = '' } = (await create()) ?? {};
+    assert.deepEqual([status, subnet], ['half_done', 'z1-10.8.1.0-24']);
+    assert.match(reason, /apply SDN again: UPID:\S+ has failed \(no quorum\)/);
+  });
+});
