@@ -1,6 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, type NetworkStats } from '../client/client.ts';
+import { amount } from './amount.ts';
+
+export { amount };
 
 /** An error in the words of the API. */
 export function Problem({ error }: { readonly error: unknown }) {
@@ -70,14 +73,6 @@ export function formatLabels(labels: Readonly<Record<string, string>> = {}): str
 /** A count with its noun: `1 network`, `2 networks`. */
 export function counted(count: number, noun: string): string {
   return `${amount(count)} ${noun}${count === 1 ? '' : 's'}`;
-}
-
-/** Numbers of addresses: exact up to six digits, then short; `/64` has 18,446,744,073,709,551,616. */
-export function amount(value: number | string): string {
-  const number = Number(value);
-  if (number < 1_000_000) return number.toLocaleString('en');
-  if (number < 1e15) return number.toLocaleString('en', { notation: 'compact', maximumFractionDigits: 1 });
-  return `2^${Math.round(Math.log2(number))}`;
 }
 
 /** Free space is never shown as 0 % or as full unless it is. */

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
 import { drawCells, drawSelection, type Picture } from './draw.ts';
 import { Legend } from './legend.tsx';
@@ -167,17 +167,17 @@ function usePicture(part: Part, side: number, first: number, last: number) {
   const [tiles, setTiles] = useState<Tiles>();
   const before = useRef<Picture | undefined>(undefined);
   const scale = devicePixelRatio;
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (cells.current) setTiles(() => tilesFor(cells.current as HTMLCanvasElement, Math.round(side * scale), scale));
   }, [side, scheme, scale]); // the side changes when the canvas appears
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!cells.current || !tiles) return undefined;
     const picture = { part, tiles, size: Math.round(side * scale) };
     const end = drawCells(cells.current, picture, before.current);
     before.current = picture;
     return end;
   }, [part, tiles]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (marked.current) drawSelection(marked.current, part.grid, Math.round(side * scale), first, last);
   }, [part, tiles, first, last]);
   return { cells, marked, tiles };

@@ -28,10 +28,15 @@ export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: P
   const old = before && before.tiles === tiles && before.part.map.prefix === map.prefix ? before.part.map.marks : '';
   const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const changed: number[] = [];
+  // One call draws most cells: thousands take longer than a frame.
+  const ground = commonest(map.marks);
+  context.fillStyle = context.createPattern(tiles(ground), 'repeat') ?? '';
+  context.fillRect(0, 0, canvas.width, canvas.height);
   for (let index = 0; index < part.count; index++) {
     const [mark = '.', previous] = [map.marks[index], old[index]];
     const fades = previous !== undefined && previous !== mark && !isStill;
-    put(fades ? previous : mark, index);
+    const first = fades ? previous : mark;
+    if (first !== ground) put(first, index);
     if (fades) changed.push(index);
   }
   if (changed.length === 0) return () => undefined;
@@ -49,6 +54,13 @@ export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: P
   };
   step();
   return () => cancelAnimationFrame(next);
+}
+
+function commonest(marks: string): string {
+  const counts = new Map<string, number>();
+  for (const mark of marks) counts.set(mark, (counts.get(mark) ?? 0) + 1);
+  const [most] = [...counts].sort(([, a], [, b]) => b - a);
+  return most?.[0] ?? '.';
 }
 
 /** Draws a border around the cells from `first` to `last`. */

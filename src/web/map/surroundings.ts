@@ -1,12 +1,13 @@
 import type { RefObject } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
-/** How wide an element is, in pixels; 0 until that is known. */
+/** How wide an element without padding is, in pixels; 0 until that is known. */
 export function useWidth(element: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(0);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!element.current) return undefined;
-    const observer = new ResizeObserver(([entry]) => entry && setWidth(Math.floor(entry.contentRect.width)));
+    setWidth(element.current.clientWidth); // the observer would tell it only after a frame
+    const observer = new ResizeObserver(([entry]) => entry && setWidth(entry.target.clientWidth));
     observer.observe(element.current);
     return () => observer.disconnect();
   }, []);

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { amount } from '../../src/web/amount.ts';
+
+describe('an amount', () => {
+  it('is written as Intl does it', () => {
+    for (const number of [0, 7, 0.125, 12.3456, 999, 1000, 1234.5, -1234, 65_536, 999_999]) {
+      assert.equal(amount(number), number.toLocaleString('en'));
+    }
+    for (const number of [1e6, 1_049_999, 1_050_000, 2 ** 24, 999_949_999, 999_950_000, 2 ** 32, 2 ** 48]) {
+      assert.equal(amount(number), number.toLocaleString('en', { notation: 'compact', maximumFractionDigits: 1 }));
+    }
+  });
+
+  it('is a power of two if it is very large', () => {
+    assert.equal(amount('18446744073709551616'), '2^64');
+  });
+});
