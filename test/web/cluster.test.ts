@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { openPage } from '../support/chromium.ts';
 import { OwnMembers, until } from '../support/own-members.ts';
+import { callsOf } from './calls.ts';
 import { overviewPage } from './pages/overview.ts';
 import { consoleSite } from './site.ts';
 
 describe('the overview of a cluster', () => {
-  it('shows its three members, and the one that has stopped', async (t) => {
+  it('shows its three members, and the one that has stopped, with three calls', async (t) => {
     const { browser } = await consoleSite();
     const cluster = await OwnMembers.prepare(3);
     t.after(() => cluster.remove());
@@ -17,7 +18,9 @@ describe('the overview of a cluster', () => {
         return has_leader && members.filter(({ healthy }) => healthy).length === count;
       });
     await untilHealthy(3);
-    const { page } = await openPage(browser, cluster.node(1).url);
+    const { page } = await openPage(browser, 'about:blank');
+    const calls = callsOf(page);
+    await page.goto(cluster.node(1).url);
     const { members, shows } = overviewPage(page);
     await shows('Cluster, store');
     await members.filter({ hasText: 'leader' }).waitFor();
@@ -25,5 +28,8 @@ describe('the overview of a cluster', () => {
     await cluster.node(3).stop();
     await shows('Member 3 is not healthy');
     await members.filter({ hasText: '3 does not respond' }).waitFor();
+    // It repeats some of them as the cluster changes.
+    const paths = new Set(calls.map((call) => call.replace(/\?.*/, '')));
+    assert.deepEqual([...paths].sort(), ['/audit', '/summary', '/summary/forecast']);
   });
 });

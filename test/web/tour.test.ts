@@ -1,23 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/chromium.ts';
+import { callsOf } from './calls.ts';
 import { sampleSite } from './site.ts';
 import { tourOf } from './tour.ts';
 
 describe('every page of the console', () => {
-  it('is accessible, fits in 360 pixels, and loads less than 150 KB together with all others', async () => {
+  it('is accessible, fits in 360 pixels, makes three calls at most, and loads less than 150 KB together with all others', async () => {
     const { client, server, open } = await sampleSite();
-    const { page, problems } = await open('');
-    const tooWide = [];
+    const { page, problems } = await open('#/access/roles'); // it makes no call
+    const [tooWide, tooMany] = [[], []] as [string[], string[]];
+    const calls = callsOf(page);
     for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client))) {
       await page.setViewportSize({ width: 1366, height: 768 });
+      calls.length = 0;
       await page.goto(`${server.url}/${hash}`);
       for (const selector of selectors) await page.locator(selector).first().waitFor();
       await assertAccessible(page);
+      // Some pages poll.
+      if (new Set(calls).size > 3) tooMany.push(`${name}: ${calls.join(' ')}`);
       await page.setViewportSize({ width: 360, height: 740 });
       if ((await page.evaluate<number>('document.documentElement.scrollWidth')) > 360) tooWide.push(name);
     }
-    assert.deepEqual(tooWide, []);
+    assert.deepEqual({ tooWide, tooMany }, { tooWide: [], tooMany: [] });
     const bytes = await page.evaluate<number>(`performance.getEntriesByType('resource')
       .filter(({ name }) => name.includes('/console.'))
       .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0)`);
