@@ -10,16 +10,14 @@ import { heldEvents } from '../restart/full-start.ts';
 import { type BenchServer, Servers } from '../servers.ts';
 import { formatNumber, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
+import { BATCH, measureConsoles } from './allocations.ts';
 import { measureCalls, type MeasuredPage } from './calls.ts';
 import { framesDuring } from './frames.ts';
-import { CONSOLES, type Frames, RATE, type Result, tables } from './tables.ts';
+import { type Frames, RATE, type Result, tables } from './tables.ts';
 
 const PAGE = '#/networks/default';
 /** How often some of the changes arrive. */
 const PAUSE_MS = 100;
-/** Allocations between which consoles are opened or closed, and how many are requested at a time. */
-const BATCH = 20_000;
-const AT_ONCE = 32;
 const LARGEST_RANGE = 65_536;
 const PAGES: readonly MeasuredPage[] = [
   ['overview', '#/', '.filling .empty, .filling li'],
@@ -68,7 +66,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       map.push(await readyAfter(browser, `${large.url}/${PAGE}`, '.map'));
     }
     // Before the /8 is filled, which would leave no room for these allocations.
-    const ratio = await measureConsoles(browser, large, options, progress);
+    const ratio = await measureConsoles(browser, large, PAGE, options, progress);
     progress('the map of a full /8, while it changes');
     await fill(large, allocations + (2 * rounds + 1) * BATCH);
     const frames = [await measureFrames(browser, large, ['map of a full /8', PAGE, '.legend'], seconds)];
@@ -169,34 +167,6 @@ async function change(door: Door, seconds: number): Promise<void> {
     done += requests.length;
     await delay(PAUSE_MS);
   }
-}
-
-/** CPU time of an allocation of a busy server with open consoles ÷ the same without, in turn. */
-async function measureConsoles(browser: Browser, server: BenchServer, options: Options, progress: Progress) {
-  const count = options.quick ? 64 : BATCH;
-  const doors = Array.from({ length: AT_ONCE }, () => new Door(server));
-  const [first] = doors;
-  if (!first) return spreadOf([]);
-  let vm = 0;
-  const allocate = () => {
-    const end = vm + count;
-    const next = async (door: Door) => {
-      while (vm < end) await door.post('/ip/allocate', { vm_id: `console-${vm++}` });
-    };
-    return Promise.all(doors.map(next));
-  };
-  await allocate();
-  const ratios = [];
-  for (let round = 0; round < options.rounds; round++) {
-    progress(`allocating with ${CONSOLES} open consoles, round ${round + 1} of ${options.rounds}`);
-    const alone = await first.cpuOf(allocate);
-    const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${server.url}/${PAGE}`)));
-    for (const { page } of open) await page.locator('.legend').waitFor({ timeout: 120_000 });
-    ratios.push((await first.cpuOf(allocate)) / alone);
-    await Promise.all(open.map(({ page }) => page.close()));
-  }
-  for (const door of doors) door.close();
-  return spreadOf(ratios);
 }
 
 export const consoleSuite: Suite<Result> = { measure, tables, plots: () => [] };
