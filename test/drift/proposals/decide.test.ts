@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { decidePropose } from '../../../src/drift/proposals/decide-proposal.ts';
+import {
+  decideApprove,
+  decideComment,
+  decideDrop,
+  resolveProposal,
+} from '../../../src/drift/proposals/decide-review.ts';
+import { decideUpkeep } from '../../../src/drift/proposals/decide-upkeep.ts';
+import type { Action, Ending } from '../../../src/drift/proposals/events.ts';
+import { ProposalTable } from '../../../src/drift/proposals/table.ts';
+import { PoolError } from '../../../src/errors.ts';
+import { begin, commit, deletionOf, draftOf, originAt, PLACE, propose } from './drafts.ts';
+
+const DAY_MS = 86_400_000;
+const idsOf = (prefix: string, count: number) => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
+
+describe('two proposals', () => {
+  const on = { ...PLACE, subnet: 's', cidr: '10.0.0.0/24' };
+  const create = (cidr: string, parent = 'vpc', mark = 'm'): Action => ({
+    kind: 'create_subnet',
+    ...PLACE,
+    cidr,
+    parent,
+    name: 'web',
+    mark,
+  });
+  const tag = (tags: Record<string, string>, untags: string[] = []): Action => ({
+    kind: 'tag_subnet',
+    ...on,
+    tags,
+    untags,
+  });
+  const add = (cidr: string): Action => ({ kind: 'add_range', ...on, cidr, name: 'pods' });
+  const cases: readonly (readonly [string, Action, Action, 'equal' | 'apart' | 'proposal_conflict'])[] = [
+    ['one creation with two marks', create('10.0.0.0/24'), create('10.0.0.0/24', 'vpc', 'other'), 'equal'],
+    ['creations that overlap', create('10.0.0.0/24'), create('10.0.0.0/23'), 'proposal_conflict'],
+    ['creations side by side', create('10.0.0.0/24'), create('10.0.1.0/24'), 'apart'],
+    ['creations in two VPCs', create('10.0.0.0/24'), create('10.0.0.0/24', 'other'), 'apart'],
+    ['a deletion and a tag', deletionOf('s'), tag({ a: '1' }), 'proposal_conflict'],
+    ['the same through two providers', deletionOf('s', { provider: 'twin' }), tag({ a: '1' }), 'proposal_conflict'],
+    ['the same in two regions', deletionOf('s', { region: 'south' }), tag({ a: '1' }), 'apart'],
+    ['two values of a tag', tag({ a: '1' }), tag({ a: '2' }), 'proposal_conflict'],
+    ['a tag and its removal', tag({ a: '1' }), tag({}, ['a']), 'proposal_conflict'],
+    ['tags that agree', tag({ a: '1', b: '2' }), tag({ a: '1', c: '3' }), 'apart'],
+    [
+      'a range and its removal',
+      add('10.1.0.0/24'),
+      { kind: 'remove_range', ...on, cidr: '10.1.0.0/24' },
+      'proposal_conflict',
+    ],
+    ['a range and a tag', add('10.0.0.0/24'), tag({ a: '1' }), 'apart'],
+  ];
+  const outcomeOf = (...actions: Action[]) => {
+    try {
+      const drafts = actions.map((action, n) => draftOf(`p${n}`, action));
+      return decidePropose(new ProposalTable(), drafts, originAt(0)).events.length === 1 ? 'equal' : 'apart';
+    } catch (error) {
+      return error instanceof PoolError ? error.code : error;
+    }
+  };
+  for (const [name, first, second, expected] of cases) {
+    it(`with ${name}: ${expected}`, () => {
+      assert.deepEqual([outcomeOf(first, second), outcomeOf(second, first)], [expected, expected]);
+    });
+  }
+});
+
+describe('a proposal that has begun', () => {
+  it('is no longer approved, dropped, or expired', () => {
+    const table = new ProposalTable();
+    propose(table, ['p']);
+    begin(table, 'p');
+    const proposal = resolveProposal(table, 'p');
+    assert.throws(() => decideApprove(proposal, 'bea', originAt(1)), { code: 'proposal_conflict' });
+    assert.throws(() => decideDrop(proposal, 'withdrawn', undefined, originAt(1)), { code: 'proposal_conflict' });
+    assert.deepEqual(decideUpkeep(table, originAt(400 * DAY_MS)), []);
+  });
+});
+
+describe('the state of proposals', () => {
+  const end = (table: ProposalTable, proposal: string, status: Ending, at: number) => {
+    table.apply({ type: 'proposal_made', ...draftOf(proposal), required: 0, expires_at: DAY_MS, ...originAt(0) });
+    if (status !== 'withdrawn') begin(table, proposal);
+    table.apply({ type: 'proposal_ended', proposal, status, ...originAt(at) });
+  };
+  const tidy = (table: ProposalTable, at: number) => {
+    while (commit(table, decideUpkeep(table, originAt(at))).length > 0);
+  };
+
+  it('has at most 1,000 open ones, which all expire', () => {
+    const table = new ProposalTable();
+    propose(table, idsOf('p', 1000));
+    assert.throws(() => propose(table, ['more']), { code: 'quota_exceeded' });
+    tidy(table, 7 * DAY_MS);
+    assert.deepEqual([table.open.size, table.all.size], [0, 1000]);
+  });
+
+  it('has at most 2 approvals and 50 comments for each', () => {
+    const table = new ProposalTable();
+    propose(table, ['p']);
+    const comment = (text: string) => commit(table, decideComment(resolveProposal(table, 'p'), text, originAt(1)));
+    for (const text of idsOf('c', 50)) comment(text);
+    assert.throws(() => comment('more'), { code: 'quota_exceeded' });
+    for (const person of idsOf('x', 5)) commit(table, decideApprove(resolveProposal(table, 'p'), person, originAt(1)));
+    assert.equal(resolveProposal(table, 'p').events.length, 52);
+  });
+
+  it('forgets the oldest of a group, and what is half done not by its age', () => {
+    const table = new ProposalTable();
+    end(table, 'half', 'half_done', 0);
+    end(table, 'done', 'done', 0);
+    idsOf('w', 1002).forEach((id, at) => end(table, id, 'withdrawn', at));
+    tidy(table, 2000);
+    assert.deepEqual([...table.all.keys()].slice(0, 3), ['half', 'done', 'w2']);
+    tidy(table, 31 * DAY_MS);
+    assert.deepEqual([...table.all.keys()], ['half']);
+  });
+});
