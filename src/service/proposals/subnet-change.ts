@@ -22,7 +22,7 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   const { kind, observation: key, tags = {}, untags = [] } = change;
   const found = options.observed.find(key);
   if (found?.resource.kind !== 'subnet' || found.stale_since !== undefined) {
-    const text = `No subnet has the key ${key}, or no longer: see ippool discovery list --kind subnet`;
+    const text = `No subnet has the key ${key}, or no longer: see ippool resource list --kind subnet`;
     throw new PoolError('resource_not_found', text, { resource: key });
   }
   const { provider, account, region, resource } = found;
@@ -49,10 +49,15 @@ function mainPrefixOf({ cidrs }: ObservedSubnet): string {
   return cidrs.reduce((main, each) => (rankOf(each) < rankOf(main) ? each : main));
 }
 
-/** The executor checks it again; nobody should be asked to approve what it will refuse. */
+/** The executor checks the mark again; nobody should be asked to approve what it will refuse. */
 function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): DeleteSubnet {
-  if (action.mark !== undefined || findPermit(table.policies, action)) return action;
-  const { provider, subnet } = action;
+  const { provider, subnet, mark } = action;
+  const realized = mark && [...table.realizations.all.values()].find((each) => each.mark === mark);
+  if (realized) {
+    const text = `The subnet ${subnet} is that of the network ${realized.block}, which goes with it: ippool network delete ${realized.block}`;
+    throw new PoolError('proposal_conflict', text, { subnet });
+  }
+  if (mark !== undefined || findPermit(table.policies, action)) return action;
   const text = `ippool has not created the subnet ${subnet}, and deletes it only if a policy names it: ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
   throw new PoolError('proposal_conflict', text, { subnet });
 }
