@@ -10,6 +10,8 @@ import { clusterInit, clusterJoin } from './commands/cluster-file.ts';
 import { completeLine, completion } from './commands/completion.ts';
 import { dbCheck, dbMigrate, dbStamp, dbStatus } from './commands/db.ts';
 import { doctor } from './commands/doctor.ts';
+import { POLICY_COMMANDS } from './commands/policy.ts';
+import { PROPOSAL_COMMANDS } from './commands/proposal.ts';
 import { DRIFT_COMMANDS } from './commands/drift.ts';
 import { exporting } from './commands/export.ts';
 import { networkForecast } from './commands/forecast.ts';
@@ -124,6 +126,8 @@ export const COMMANDS: readonly Command[] = [
   ...REMEDY_COMMANDS,
   ...DRIFT_PROPOSAL_COMMANDS,
   ...LINK_COMMANDS,
+  ...PROPOSAL_COMMANDS,
+  ...POLICY_COMMANDS,
   serve,
   server,
   install,
