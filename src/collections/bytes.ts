@@ -16,6 +16,8 @@ export class ByteWriter {
   /** The output up to `at`. Growing replaces the array. */
   bytes = new Uint8Array(1024);
   at = 0;
+  /** How many texts have needed two bytes for each character. */
+  wideTexts = 0;
 
   byte(value: number): void {
     if (this.at === this.bytes.length) this.#grow();
@@ -56,6 +58,7 @@ export class ByteWriter {
 
   /** Writes a text with two bytes for each character. The caller has ensured the capacity. */
   #wideText(text: string, start: number): void {
+    this.wideTexts++;
     this.at = start;
     this.#size(text.length * 2 + 1);
     const { bytes } = this;

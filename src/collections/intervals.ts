@@ -22,6 +22,8 @@ export interface Intervals<V> {
   delete(value: V): void;
   /** The first value that ends at `offset` or later. */
   next(offset: bigint): V | undefined;
+  /** The value that {@link next} returns and some that follow, in order: at most 1,024, for far less than a call for each. */
+  batch(offset: bigint): readonly V[];
   /**
    * The values that end at `offset` or later, in order. The table may change between two steps: it continues with
    * the first value that begins after the end of the previous one.

@@ -57,6 +57,23 @@ export class PagedIntervals implements Intervals<number> {
     return this.#firstFrom(Math.max(0, this.#slot(offset)));
   }
 
+  batch(offset: bigint): number[] {
+    const first = this.next(offset);
+    if (first === undefined) return [];
+    const slot = this.#slot(this.#bounds.last(first));
+    const slots = this.#pages[slot >>> PAGE_BITS] as Uint32Array;
+    const end = Math.min(PAGE_SIZE, this.#slots - (slot & -PAGE_SIZE));
+    const values = new Array<number>(end);
+    let count = 1;
+    values[0] = first;
+    for (let index = slot & (PAGE_SIZE - 1), previous = first; index < end; index++) {
+      const value = slots[index] as number;
+      if (value !== 0 && value !== previous) values[count++] = previous = value;
+    }
+    values.length = count;
+    return values;
+  }
+
   *from(offset: bigint): Generator<number, void, void> {
     let value = this.next(offset);
     while (value !== undefined) {

@@ -97,8 +97,28 @@ export class SlabAllocator {
     }
   }
 
+  /** Sets bits for the block of a slot, which stay as long as the block. What they mean, the caller decides. */
+  mark(slot: number, bits: number): void {
+    this.#block(slot).marks |= bits;
+  }
+
+  marksOf(slot: number): number {
+    return this.#block(slot).marks;
+  }
+
+  /** Whether the block of a slot may have a pattern; undefined: it needs {@link index} to know. */
+  mayContain(slot: number, pattern: BytePattern): boolean | undefined {
+    const block = this.#block(slot);
+    return block.isIndexed ? block.filter?.mayContain(pattern.bytes) : undefined;
+  }
+
+  /** Makes the filter of the block of a slot, which takes about 0.3 ms. */
+  index(slot: number): void {
+    this.#block(slot).refreshFilter();
+  }
+
   #block(slot: number): Block {
-    return this.#blocks[Math.floor(slot / BLOCK_UNITS)] as Block;
+    return this.#blocks[slot >>> BLOCK_BITS] as Block;
   }
 
   #makeBlock(units: number, available: Block[]): Block {
@@ -142,7 +162,9 @@ class Block {
   index = 0;
   /** Made by the first search, so that it costs nothing where nobody searches. */
   filter: GramFilter | undefined;
+  marks = 0;
   readonly #slots: number;
+  readonly #mostAdded: number;
   /** The number of slots that have ever been used; they are the first ones. */
   #touched = 0;
   #firstFree = -1;
@@ -151,6 +173,7 @@ class Block {
     this.number = number;
     this.units = units;
     this.bytes = new Uint8Array(Math.max(BLOCK_UNITS, units) * UNIT);
+    this.#mostAdded = 2 * this.bytes.length;
     this.doubles = new Float64Array(this.bytes.buffer);
     this.#slots = Math.max(1, Math.floor(BLOCK_UNITS / units));
   }
@@ -159,9 +182,13 @@ class Block {
     return this.used === this.#slots;
   }
 
-  /** Makes the filter, and makes it again once it has seen the block's size in later records. */
+  /** Whether it has a filter that has not yet seen the block's size in later records. */
+  get isIndexed(): boolean {
+    return this.filter !== undefined && this.filter.added < this.#mostAdded;
+  }
+
   refreshFilter(): void {
-    if (this.filter && this.filter.added < 2 * this.bytes.length) return;
+    if (this.isIndexed) return;
     this.filter = new GramFilter();
     this.filter.add(this.bytes);
   }

@@ -46,6 +46,13 @@ export class SortedIntervals<V> implements Intervals<V> {
     return chunk[this.#indexAt(chunk, offset)] ?? this.#chunks[at + 1]?.[0];
   }
 
+  batch(offset: bigint): V[] {
+    const at = this.#chunkAt(offset);
+    const chunk = this.#chunks[at] ?? [];
+    const rest = chunk.slice(this.#indexAt(chunk, offset));
+    return rest.length > 0 ? rest : [...(this.#chunks[at + 1] ?? [])];
+  }
+
   set(value: V): void {
     const offset = this.#bounds.offset(value);
     const at = this.#chunkAt(offset);
@@ -156,7 +163,8 @@ export class SortedIntervals<V> implements Intervals<V> {
     let middle = high; // start at the end, where ascending values belong
     while (low < high) {
       const start = this.#starts[middle] ?? 0;
-      if (start < rounded || (start === rounded && this.#beginsBy(middle, offset))) low = middle;
+      if (start < rounded || (start === rounded && this.#offset(this.#chunks[middle]?.[0], offset + 1n) <= offset))
+        low = middle;
       else high = middle - 1;
       middle = (low + high + 1) >>> 1;
     }
@@ -183,11 +191,6 @@ export class SortedIntervals<V> implements Intervals<V> {
 
   #begins(value: V | undefined, offset: bigint): boolean {
     return value !== undefined && this.#bounds.offset(value) === offset;
-  }
-
-  #beginsBy(at: number, offset: bigint): boolean {
-    const first = this.#chunks[at]?.[0];
-    return first !== undefined && this.#bounds.offset(first) <= offset;
   }
 
   /** Replaces `count` chunks by others. */

@@ -5,40 +5,21 @@ import type { Attributes } from './events.ts';
 import { HashIndex } from '../collections/hash-index.ts';
 import type { Bounds } from '../collections/intervals.ts';
 import { byteAt, SlabAllocator } from '../collections/slab-allocator.ts';
+import { Glance } from './glance.ts';
+import {
+  type Fact,
+  FACTS,
+  HAS_ID,
+  HAS_OWNER_FACTS,
+  IS_RANGE,
+  NUMBER_OF,
+  OFFSET_LENGTH,
+  WIDE,
+} from './record-format.ts';
 import { Tally } from './tally.ts';
 
-/** Optional facts, numbered from 1 in this order; the most common one comes first. */
-const FACTS = [
-  'hostname',
-  'expires_at',
-  'more',
-  'nic',
-  'key',
-  'mac',
-  'description',
-  'tags',
-  'ttl',
-  'prefix_length',
-  'missing_since',
-  'id',
-  'network',
-  'host',
-  'migrating_to',
-  'allocated_by',
-  'floating',
-  'meta',
-] as const;
-type Fact = (typeof FACTS)[number];
-
-const NUMBER_OF = Object.fromEntries(FACTS.map((fact, index) => [fact, index + 1])) as Readonly<Record<Fact, number>>;
 const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missing_since'] satisfies Fact[];
 const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
-
-const OFFSET_LENGTH = 0x1f;
-const IS_RANGE = 0x20;
-/** The owner has a NIC or a key. */
-const HAS_OWNER_FACTS = 0x40;
-const HAS_ID = 0x80;
 
 /**
  * Allocations as bytes, each in a slot of a {@link SlabAllocator} and identified by the number of the slot: 48 bytes with a
@@ -57,7 +38,11 @@ export class AllocationRecords implements Bounds<number> {
   /** Of the records in a table, which maintains it. */
   readonly tally = new Tally();
   readonly #slabs = new SlabAllocator();
+  /** Shared by all lists, because a test of a record is synchronous. */
+  readonly glance = new Glance(this.#slabs, this);
   readonly #writer = new ByteWriter();
+  /** The facts of the record that is being written, as bits. */
+  #written = 0;
   readonly #reader = new ByteReader();
   /** Only the allocations with a stored id. */
   readonly #byId: HashIndex;
@@ -81,6 +66,8 @@ export class AllocationRecords implements Bounds<number> {
   add(allocation: Allocation, network = ''): number {
     const { offset, last, vm_id, nic, key, attributes, allocated_at, storedId } = allocation;
     const writer = this.#writer;
+    const { wideTexts } = writer;
+    this.#written = 0;
     writer.at = 9;
     const length = writer.whole(offset);
     writer.text(vm_id);
@@ -106,6 +93,7 @@ export class AllocationRecords implements Bounds<number> {
     writer.bytes[8] = head;
     const record = this.#slabs.put(writer.bytes, writer.at);
     this.#slabs.setDouble(record, allocated_at);
+    this.#slabs.mark(record, writer.wideTexts === wideTexts ? this.#written : this.#written | WIDE);
     if (storedId !== undefined) this.#byId.add(storedId, record);
     return record;
   }
@@ -127,11 +115,6 @@ export class AllocationRecords implements Bounds<number> {
   /** Records that may contain a text, in parts of at most a few thousand: it may also be in what nobody searches. */
   containing(pattern: BytePattern): Iterable<number[]> {
     return this.#slabs.containing(pattern);
-  }
-
-  /** Whether {@link containing} finds a record. */
-  contains(record: number, pattern: BytePattern): boolean {
-    return pattern.indexIn(this.#slabs.bytesOf(record), byteAt(record) + 8, this.#slabs.endOf(record)) >= 0;
   }
 
   /** Whether a number may be that of a record, so that it can be read. */
@@ -192,7 +175,9 @@ export class AllocationRecords implements Bounds<number> {
   }
 
   #write(fact: Fact, text: string): void {
-    this.#writer.byte(NUMBER_OF[fact]);
+    const number = NUMBER_OF[fact];
+    this.#written |= 1 << number;
+    this.#writer.byte(number);
     this.#writer.text(text);
   }
 

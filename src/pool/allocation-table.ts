@@ -6,7 +6,10 @@ import { SnapshotView } from './snapshot-view.ts';
 import { makeIntervals } from '../collections/make-intervals.ts';
 import type { Interval, Intervals } from '../collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import type { BytePattern } from '../collections/byte-pattern.ts';
+import type { Sieve } from './glance.ts';
+import { isInBothCases } from './uuid.ts';
+import { MacIndex } from './mac-index.ts';
+import { sift, type Sifted } from './sift.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Span } from '../collections/span.ts';
 import { HashIndex } from '../collections/hash-index.ts';
@@ -25,11 +28,15 @@ export class AllocationTable {
   readonly leases: LeaseExpiry;
   /** They count what is allocated in them; undefined: the network has none. */
   pools: NetworkPools | undefined;
+  /** Counts the changes. */
+  version = 0;
+  /** Whether a VM has ever had a UUID in both cases, which only its exact spelling finds. */
+  hasOddSpelling = false;
+  readonly macs: MacIndex;
   readonly #records: AllocationRecords;
   readonly #network: string;
   #byAddress: Intervals<number>;
   readonly #byOwner: HashIndex;
-  readonly #byMac: HashIndex;
   /** The allocations for a named NIC, by VM. `#byOwner` finds the others. */
   readonly #byVm: HashIndex;
   /** Snapshots that are being read; weak, because a reader may stop at any time. */
@@ -48,7 +55,7 @@ export class AllocationTable {
     this.#network = network;
     this.#byAddress = this.#makeIndex(space);
     this.#byOwner = new HashIndex((record, key) => records.isOwnedBy(record, key), seed);
-    this.#byMac = new HashIndex((record, mac) => records.hasMac(record, mac), seed);
+    this.macs = new MacIndex(records, seed);
     this.#byVm = new HashIndex((record, vmId) => records.isOfVm(record, vmId), seed);
     this.leases = new LeaseExpiry(
       (offset) => this.#expiryAt(offset),
@@ -101,7 +108,7 @@ export class AllocationTable {
   }
 
   withMac(mac: string): Allocation[] {
-    return this.#byMac.all(mac).map((record) => this.#records.read(record));
+    return this.macs.all(mac);
   }
 
   /** The allocations from an offset on, in the order of their addresses. The table may change between two steps. */
@@ -109,11 +116,14 @@ export class AllocationTable {
     for (const record of this.#recordsFrom(offset)) yield this.#records.read(record);
   }
 
-  /** As {@link from}, with undefined in place of each allocation that does not contain a text, so that the caller can pause. */
-  *containing(pattern: BytePattern, offset: bigint): Generator<Allocation | undefined, void, void> {
-    const records = this.#records;
-    for (const record of this.#recordsFrom(offset))
-      yield records.contains(record, pattern) ? records.read(record) : undefined;
+  /** See {@link sift}. */
+  sift(span: Span, sieve: Sieve): Sifted {
+    return sift(this, this.#records, span, sieve);
+  }
+
+  /** See {@link Intervals.batch}. */
+  batch(offset: bigint): readonly number[] {
+    return this.#byAddress.batch(offset);
   }
 
   /** The interval of the allocation that {@link at} returns. */
@@ -146,8 +156,9 @@ export class AllocationTable {
     this.leases.change(offset, before?.attributes.expires_at, attributes.expires_at);
     const key = ownerKey(allocation);
     if (key !== undefined) this.#byOwner.add(key, after);
-    if (attributes.mac !== undefined) this.#byMac.add(attributes.mac, after);
+    if (attributes.mac !== undefined) this.macs.add(attributes.mac, allocation.vm_id, after);
     if (allocation.nic !== '') this.#byVm.add(allocation.vm_id, after);
+    this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
     return !before;
   }
@@ -208,7 +219,7 @@ export class AllocationTable {
     const { mac } = allocation.attributes;
     const key = ownerKey(allocation);
     if (key !== undefined) this.#byOwner.delete(key, record);
-    if (mac !== undefined) this.#byMac.delete(mac, record);
+    if (mac !== undefined) this.macs.delete(mac, record);
     if (allocation.nic !== '') this.#byVm.delete(allocation.vm_id, record);
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
@@ -216,6 +227,7 @@ export class AllocationTable {
 
   #count(allocation: Allocation, size: bigint): void {
     const { attributes } = allocation;
+    this.version++;
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);

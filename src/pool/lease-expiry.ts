@@ -60,6 +60,16 @@ export class LeaseExpiry {
 
   /** How many leases expire until then. @param most where counting ends */
   countUntil(until: number, most: number): number {
+    return this.#count === 0 ? 0 : this.#findUntil(until, most).size;
+  }
+
+  /** Where the allocations begin whose leases expire until then, in order; undefined: there are more than `most`. */
+  offsetsUntil(until: number, most: number): bigint[] | undefined {
+    const found = this.#findUntil(until, most + 1);
+    return found.size > most ? undefined : [...found].sort((a, b) => (a < b ? -1 : 1)).map(BigInt);
+  }
+
+  #findUntil(until: number, most: number): Set<number | bigint> {
     const { ids, values, length } = this.#expiries;
     const found = new Set<number | bigint>();
     // In a heap, nothing below an expiry is earlier.
@@ -70,7 +80,7 @@ export class LeaseExpiry {
       if (this.#isCurrent(offset, at)) found.add(offset);
       open.push(2 * index + 2, 2 * index + 1);
     }
-    return found.size;
+    return found;
   }
 
   #isCurrent(offset: number | bigint, at: number): boolean {

@@ -1,3 +1,4 @@
+import { formatAddress } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import { announcedBy } from './metadata.ts';
 import type { NetworkSettings } from './network-settings.ts';
@@ -8,6 +9,11 @@ export interface NetworkShape {
   /** Undefined: none. */
   readonly gateway: bigint | undefined;
   readonly settings: NetworkSettings;
+}
+
+/** The gateway as text; undefined: none. */
+export function formatGateway({ cidr, gateway }: NetworkShape): string | undefined {
+  return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
 }
 
 /** Whether two shapes of the same CIDR have the same assignable addresses. */

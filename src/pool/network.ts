@@ -2,12 +2,12 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
-import type { BytePattern } from '../collections/byte-pattern.ts';
+import type { Sieve } from './glance.ts';
 import { AllocationTable } from './allocation-table.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Assignable } from './assignable.ts';
-import { hasSameAssignable, type NetworkShape } from './network-shape.ts';
+import { formatGateway, hasSameAssignable, type NetworkShape } from './network-shape.ts';
 import type { LeaseExpiry } from './lease-expiry.ts';
 import type { CoolingSpan } from './cooling-span.ts';
 import { Cooldown } from './cooldown.ts';
@@ -55,10 +55,7 @@ export class Network {
   readonly #seed: number;
   readonly #reservations = new Map<string, Reservation>();
 
-  /**
-   * @param records the allocations of all networks
-   * @param seed of the hashes over owners; if it is secret, clients cannot choose owners that collide
-   */
+  /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
   constructor(
     id: string,
     shape: NetworkShape,
@@ -76,7 +73,7 @@ export class Network {
     this.#seed = seed;
     this.#shape = shape;
     this.cidrText = formatCidr(shape.cidr);
-    this.gatewayText = this.#textOf(shape.gateway);
+    this.gatewayText = formatGateway(shape);
     const assignable = this.#makeAssignable();
     this.#allocations = new AllocationTable(records, assignable.space, seed, id);
     this.freeSpace = new FreeSpace(assignable, this.#allocations, () => this.released);
@@ -159,12 +156,19 @@ export class Network {
   ofVm(vmId: string): Allocation[] {
     return this.#allocations.ofVm(vmId);
   }
+  get hasOddSpelling(): boolean {
+    return this.#allocations.hasOddSpelling;
+  }
   byMac(mac: string): readonly Allocation[] {
     return this.#allocations.withMac(mac);
   }
-  /** See {@link AllocationTable.containing}. */
-  containing(pattern: BytePattern): Iterable<Allocation | undefined> {
-    return this.#allocations.containing(pattern, this.assignable.space.first);
+  /** Every MAC that several VMs have, and perhaps others. */
+  get sharedMacs(): Iterable<string> {
+    return this.#allocations.macs.shared;
+  }
+  /** The allocations that pass a sieve; see {@link ./sift.ts}. */
+  sift(sieve: Sieve, span = this.assignable.space): ReturnType<AllocationTable['sift']> {
+    return this.#allocations.sift(span, sieve);
   }
   /** The allocations from an offset on, in the order of their addresses. Safe against changes between two steps. */
   allocations(from = this.assignable.space.first): Iterable<Allocation> {
@@ -209,7 +213,7 @@ export class Network {
     const before = this.#shape;
     this.#shape = shape;
     this.updated_at = updated_at;
-    this.gatewayText = this.#textOf(shape.gateway);
+    this.gatewayText = formatGateway(shape);
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) {
@@ -241,10 +245,6 @@ export class Network {
   }
 
   #makeAssignable(): Assignable {
-    const { cidr, gateway, settings } = this.#shape;
-    return new Assignable(cidr, gateway, settings, this.#reservations.values(), this.origin);
-  }
-  #textOf(gateway: bigint | undefined): string | undefined {
-    return gateway === undefined ? undefined : formatAddress(this.cidr.family, gateway);
+    return new Assignable(this.cidr, this.gateway, this.settings, this.#reservations.values(), this.origin);
   }
 }

@@ -1,9 +1,8 @@
 import type { Owner } from './events.ts';
 import type { Network } from './network.ts';
+import { isUuid } from './uuid.ts';
 
 // Texts that differ and mean the same. Events and responses keep the spelling of the first request.
-
-const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /**
  * The spellings of the id of a VM, the exact one first. A UUID is the same in lower and in upper case (RFC 9562, section 4). New
@@ -50,9 +49,4 @@ export function isSameHost(a: string | undefined, b: string): boolean {
 
 function canonicalHost(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
-}
-
-/** The length comes first, because nearly all ids fail it. */
-function isUuid(vm_id: string): boolean {
-  return vm_id.length === 36 && UUID.test(vm_id);
 }

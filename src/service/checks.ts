@@ -3,10 +3,12 @@ import { contains } from '../net/cidr.ts';
 import { AllocationCheck } from '../plan/check/allocations.ts';
 import { checkContainers } from '../plan/check/containers.ts';
 import { type Finding, SEVERITIES, type Severity } from '../plan/check/finding.ts';
+import { NameHashes } from '../plan/check/name-hashes.ts';
 import { NameCheck } from '../plan/check/names.ts';
 import { checkBlock } from '../plan/check/networks.ts';
 import { checkOverlaps } from '../plan/check/overlaps.ts';
 import { RuleSwitches } from '../plan/check/switches.ts';
+import type { Glance } from '../pool/glance.ts';
 import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
 import type { Block } from '../pool/tree.ts';
@@ -52,6 +54,8 @@ interface CheckReport {
 const MOST_FINDINGS = 1000;
 /** Steps that it takes to read and check an allocation, and a network. */
 const [READ, BLOCK] = [8, 40] as const;
+/** Allocations that can be glanced at in a step. */
+const GLANCES = 2;
 
 /** Looks for what an operator should know about networks and allocations, without holding up other requests. */
 export class Checks {
@@ -121,26 +125,28 @@ export class Checks {
   ): Promise<number> {
     const { transactions, random } = this.#options;
     const count = networks.reduce((sum, network) => sum + network.count, 0);
-    const names = new NameCheck(count, Math.floor(random() * 2 ** 32));
+    const hashes = new NameHashes(Math.floor(random() * 2 ** 32));
     for (const network of networks) {
-      const check = new AllocationCheck(network);
+      if (network.count === 0) continue;
+      const [check, note] = [new AllocationCheck(network), hashes.noter(network)];
       const tenant = tenants.get(network.id);
-      for (const allocation of network.allocations()) {
-        const finding = check.add(allocation);
+      const sieve = (glance: Glance) => {
+        check.add(glance);
+        note(glance);
+        return false;
+      };
+      for (const step of network.sift(sieve)) if (pace.isDue(stepsOf(step))) await pace.pause();
+      for (const finding of check.macs()) {
         if (finding) found.add([finding], tenant);
-        names.note(network, allocation);
-        if (pace.isDue(READ)) await pace.pause();
+        if (pace.isDue(BLOCK)) await pace.pause();
       }
       found.add(check.findings(transactions.now()), tenant);
       if (pace.isDue(BLOCK)) await pace.pause();
     }
-    if (!names.isNeeded) return count;
-    for (const network of networks) {
-      const check = new AllocationCheck(network);
-      for (const allocation of network.allocations()) {
-        names.compare(network, allocation, (each) => check.subjectOf(each));
-        if (pace.isDue(READ)) await pace.pause();
-      }
+    const names = new NameCheck();
+    for (const step of hashes.repeated()) {
+      if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
+      if (pace.isDue(stepsOf(step))) await pace.pause();
     }
     for (const each of names.findings()) {
       if (each) found.add([each[0]], tenants.get(each[1].id));
@@ -148,6 +154,11 @@ export class Checks {
     }
     return count;
   }
+}
+
+/** @param step an allocation that was read, or how many were glanced at */
+function stepsOf(step: object | number): number {
+  return typeof step === 'number' ? step / GLANCES : READ;
 }
 
 /** Collects the findings of the rules that are on, up to a number of each rule. */

@@ -157,9 +157,9 @@ type Results = AsyncGenerator<LocatedAllocation>;
 
 async function* oneByOne(networks: readonly Network[], pattern: BytePattern, isFound: Test, pace: Pace): Results {
   for (const network of networks) {
-    for (const allocation of network.containing(pattern)) {
-      if (allocation && isFound(allocation)) yield { network, allocation };
-      if (pace.isDue(allocation ? READ : 1)) await pace.pause();
+    for (const step of network.sift((glance) => glance.contains(pattern))) {
+      if (typeof step !== 'number' && isFound(step)) yield { network, allocation: step };
+      if (pace.isDue(typeof step === 'number' ? step : READ)) await pace.pause();
     }
     if (pace.isDue(1)) await pace.pause();
   }

@@ -1,11 +1,11 @@
+import type { Span } from '../collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
-import { isPlaced, type Placement, rangeOf } from '../net/placement.ts';
-import { compareVrfs } from '../net/vrf.ts';
+import type { Placement } from '../net/placement.ts';
 import type { Allocation } from '../pool/allocation.ts';
 import type { Owner } from '../pool/events.ts';
-import { isSameHost, isSameVm } from '../pool/spelling.ts';
-import { hasMetadata, type MetadataQuery } from '../pool/metadata.ts';
+import { isSameHost, isSameVm, spellingsOf } from '../pool/spelling.ts';
+import { hasMetadata } from '../pool/metadata.ts';
 import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
 import { PoolError } from '../errors.ts';
@@ -15,13 +15,15 @@ import { mentions } from './finding.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
+import { type ContentFilter, sieveOf } from './list-sieve.ts';
+import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from './network-filter.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 
 /** The filter of a list: an allocation must match every member. */
-export interface ListFilter extends Placement, MetadataQuery {
+export interface ListFilter extends Placement, ContentFilter {
   /** Id, name or CIDR. */
   readonly network?: string | undefined;
   /** Undefined: all VRFs; with `network` or `ip`, the only one that has it. */
@@ -31,23 +33,17 @@ export interface ListFilter extends Placement, MetadataQuery {
   readonly ip?: string | undefined;
   /** Only what has addresses within. */
   readonly cidr?: Cidr | undefined;
-  readonly vmId?: string | undefined;
-  readonly vmIdPrefix?: string | undefined;
-  readonly hostname?: string | undefined;
   readonly mac?: string | undefined;
-  readonly tag?: string | undefined;
-  /** A part of any of its texts, in lower case. */
-  readonly text?: string | undefined;
-  /** Only leases that end within so many seconds. */
-  readonly expiresWithin?: number | undefined;
-  /** True: only those of VMs that the last list of live VMs did not have. */
-  readonly isMissing?: boolean | undefined;
   /** Only allocations in such networks. */
   readonly networks?: NetworkFilter | undefined;
 }
 
 /** Allocations that a list visits between two turns of the event loop: about a millisecond of work. */
 const SLICE = 250;
+/** Allocations that it can skip in the time in which it reads one. */
+const SKIPPED = 32;
+/** Leases that are sorted for a list: a few milliseconds of work. Where more expire, it finds a page of them sooner by looking at all. */
+const MOST_LEASES = 4000;
 
 /** The use cases that read allocations. */
 export class Listing {
@@ -126,24 +122,22 @@ export class Listing {
     this.#transactions.local();
     let slice: LocatedAllocation[] = [];
     let visited = 0;
+    const now = this.now();
+    const sieve = sieveOf(scope, filter, now);
     for (const network of networks) {
-      const span = spanOf(network, after, only, filter);
-      if (!span || !this.#mayMatch(network, filter)) continue;
-      const candidates = filter.mac === undefined ? network.allocations(span.first) : sorted(network.byMac(filter.mac));
-      for (const allocation of candidates) {
-        if (allocation.offset > span.last) break;
-        if (
-          allocation.last >= span.first &&
-          !isBehind(network, allocation, after) &&
-          this.#visibility.canSeeAllocation(scope, allocation.attributes) &&
-          isPlacedIn(network, allocation, filter) &&
-          this.#matches(allocation, filter)
-        ) {
-          slice.push({ network, allocation });
+      const span = this.#mayMatch(network, filter) ? spanOf(network, after, only, filter) : undefined;
+      if (!span) continue;
+      for (const step of indexed(network, span, filter, now) ?? network.sift(sieve, span)) {
+        if (typeof step === 'number') visited += Math.ceil(step / SKIPPED);
+        else {
+          visited++;
+          const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, after);
+          if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
+            slice.push({ network, allocation: step });
         }
-        if (++visited % SLICE !== 0) continue;
+        if (visited < SLICE) continue;
         yield slice;
-        slice = [];
+        [slice, visited] = [[], 0];
         await new Promise(setImmediate);
       }
     }
@@ -151,15 +145,16 @@ export class Listing {
   }
 
   /** Spares a list the networks whose counts say that they have no match. */
-  #mayMatch({ amount, leases }: Network, { expiresWithin, isMissing }: ListFilter): boolean {
-    if (isMissing === true && amount.missing === 0n) return false;
-    return expiresWithin === undefined || leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
+  #mayMatch(network: Network, { expiresWithin, isMissing }: ListFilter): boolean {
+    if (network.count === 0 || (isMissing === true && network.amount.missing === 0n)) return false;
+    return expiresWithin === undefined || network.leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
   }
 
-  #matches(allocation: Allocation, filter: ListFilter): boolean {
+  #matches(scope: Scope, allocation: Allocation, filter: ListFilter): boolean {
     const { vmId, vmIdPrefix = '', hostname, tag, text, expiresWithin, isMissing } = filter;
     const { vm_id, attributes } = allocation;
     const { expires_at = Infinity, missing_since } = attributes;
+    if (!this.#visibility.canSeeAllocation(scope, attributes)) return false;
     if (vmId !== undefined && !isSameVm(vm_id, vmId)) return false;
     if (!vm_id.startsWith(vmIdPrefix)) return false;
     if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
@@ -177,51 +172,27 @@ export class Listing {
   }
 }
 
+/** The allocations that may match a filter, in order and by an index; undefined: there is none for it. */
+function indexed(network: Network, span: Span, filter: ListFilter, now: number): Iterable<Allocation> | undefined {
+  const { mac, vmId = '', expiresWithin } = filter;
+  if (mac !== undefined) return sorted(network.byMac(mac));
+  if (vmId !== '' && !network.hasOddSpelling) return sorted(spellingsOf(vmId).flatMap((each) => network.ofVm(each)));
+  if (expiresWithin === undefined) return undefined;
+  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MOST_LEASES);
+  return offsets && beginningAt(network, offsets, span);
+}
+
+/** Reads each when it is needed: it may have ended since. */
+function* beginningAt(network: Network, offsets: readonly bigint[], { first, last }: Span): Generator<Allocation> {
+  const from = network.byOffset(first)?.offset ?? first;
+  for (const offset of offsets) {
+    const allocation = offset >= from && offset <= last ? network.byOffset(offset) : undefined;
+    if (allocation?.offset === offset) yield allocation;
+  }
+}
+
 function sorted(allocations: readonly Allocation[]): Allocation[] {
   return [...allocations].sort((a, b) => (a.offset < b.offset ? -1 : 1));
-}
-
-/** The offsets of a network that a list visits; undefined when there are none. */
-function spanOf(
-  network: Network,
-  after: ListPosition | undefined,
-  only: Address | undefined,
-  { cidr, within, containing }: ListFilter,
-) {
-  const { origin, assignable } = network;
-  const { family } = network.cidr;
-  let { first, last } = assignable.space;
-  if (after) {
-    const { address } = after;
-    const order = compareVrfs(network.vrf, after.vrf);
-    if (order < 0 || (order === 0 && address.family > family)) return undefined;
-    const isCut = order === 0 && address.family === family;
-    if (isCut && address.value - origin + 1n > first) first = address.value - origin + 1n;
-  }
-  if (only) {
-    if (only.family !== family) return undefined;
-    const offset = only.value - origin;
-    if (offset < first || offset > last) return undefined;
-    [first, last] = [offset, offset];
-  }
-  for (const range of [cidr && rangeOf(cidr), within, containing]) {
-    if (!range) continue;
-    if (range.family !== family) return undefined;
-    if (range.first - origin > first) first = range.first - origin;
-    if (range.last - origin < last) last = range.last - origin;
-  }
-  return first <= last ? { first, last } : undefined;
-}
-
-function isPlacedIn({ cidr: { family }, origin }: Network, { offset, last }: Allocation, filter: ListFilter): boolean {
-  if (!filter.within && !filter.containing) return true;
-  return isPlaced({ family, first: origin + offset, last: origin + last }, filter);
-}
-
-/** Whether a range that reaches past the position of a page began before it, so that the previous page has it. */
-function isBehind(network: Network, { offset }: Allocation, after: ListPosition | undefined): boolean {
-  if (after?.vrf !== network.vrf || after.address.family !== network.cidr.family) return false;
-  return network.origin + offset <= after.address.value;
 }
 
 function positionIn(network: Network | undefined, text: string): ListPosition {

@@ -25,6 +25,10 @@ export class NumberedIntervals implements Intervals<Interval> {
     return this.#found(this.#table.next(offset));
   }
 
+  batch(offset: bigint): Interval[] {
+    return this.#table.batch(offset).map((number) => this.#interval(number));
+  }
+
   set(value: Interval): void {
     const before = this.#beginningAt(value.offset);
     this.#table.set(this.#numbered.add(value));

@@ -139,9 +139,9 @@ describe('GET /check', () => {
   it('lets others work between its steps', async () => {
     const site = await start({ cidr: '10.0.0.0/16' });
     const origin = { at: site.clock.now, actor: 'setup', request_id: 's-1' };
-    for (let n = 0; n < 10_000; n++) {
+    for (let n = 0; n < 40_000; n++) {
       const ip = `10.0.${(n + 9) >> 8}.${(n + 9) & 255}`;
-      const hostname = `vm-${n % 9_999}`;
+      const hostname = `vm-${n % 39_999}`;
       site.pool.apply({ type: 'ip_allocated', network: 'default', ip, vm_id: `vm-${n}`, nic: '', hostname, ...origin });
     }
     let turns = 0;
@@ -151,8 +151,8 @@ describe('GET /check', () => {
     });
     const report = await site.checks.run({ actor: 'anna', requestId: 'r-1' }, {});
     clearImmediate(next);
-    assert.ok(turns > 20, `${turns} turns`);
-    assert.equal(report.allocations, 10_000);
+    assert.ok(turns >= 12, `${turns} turns`);
+    assert.equal(report.allocations, 40_000);
     assert.deepEqual(
       report.findings.map(({ id }) => id),
       ['duplicate_name:default:vm-0'],

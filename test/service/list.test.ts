@@ -4,10 +4,10 @@ import { createTestApp } from '../support/app.ts';
 import { ELSEWHERE } from '../support/service.ts';
 
 const HELD = 20_000;
-const SLICE = 250;
+const [READ, SKIPPED] = [250, 10_000];
 
 describe('listing.list', () => {
-  it('yields to other requests after every 1,000 allocations that it reads, whether they match or not', async () => {
+  it('yields to other requests after every 250 allocations that it reads, and every 10,000 that it skips', async () => {
     const { listing, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     for (let n = 0; n < HELD; n++) {
       const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
@@ -26,7 +26,7 @@ describe('listing.list', () => {
       for await (const slice of listing.list(scope, { network: 'default', vmIdPrefix })) found += slice.length;
       counting = false;
       assert.equal(found, { '': HELD, 'vm-19999': 1 }[vmIdPrefix] ?? 0);
-      assert.ok(turns >= HELD / SLICE - 1, `${turns} turns for "${vmIdPrefix}"`);
+      assert.ok(turns >= (vmIdPrefix === '' ? HELD / READ - 2 : HELD / SKIPPED), `${turns} turns for "${vmIdPrefix}"`);
     }
   });
 });

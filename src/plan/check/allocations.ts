@@ -2,6 +2,7 @@ import { BITS } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
+import { factsOf, type Glance } from '../../pool/glance.ts';
 import type { Network } from '../../pool/network.ts';
 import {
   amount,
@@ -19,13 +20,17 @@ const GROWN_DAYS = 90;
 /** It should have room for this many times its allocations. */
 const ROOM = 4n;
 
+const LEASE = factsOf('expires_at');
+/** What tells who uses an address without a VM. */
+const OWNER = factsOf('hostname', 'description', 'host');
+
 /** Allocations of one kind: how many, and the first ones. */
 class Some {
   count = 0;
-  readonly first: Subject[] = [];
+  readonly first: Allocation[] = [];
 
-  add(subject: () => Subject): void {
-    if (++this.count <= MOST_SUBJECTS) this.first.push(subject());
+  add(glance: Glance): void {
+    if (++this.count <= MOST_SUBJECTS) this.first.push(glance.read());
   }
 }
 
@@ -36,24 +41,22 @@ export class AllocationCheck {
   readonly #withoutOwner = new Some();
   readonly #withoutLease = new Some();
   #leases = 0;
-  /** The lowest and the highest address that is allocated. */
-  #bounds: readonly [bigint, bigint] | undefined;
-  readonly #macs = new Set<string>();
 
   constructor(network: Network) {
     this.#network = network;
   }
 
-  /** Call it with all allocations, in the order of their addresses. @returns what is wrong with this one */
-  add(allocation: Allocation): Finding | undefined {
-    const { vm_id, offset, last, attributes } = allocation;
-    const { hostname, description, host, expires_at, mac } = attributes;
-    const subject = () => this.subjectOf(allocation);
-    if (vm_id === '' && (hostname ?? description ?? host) === undefined) this.#withoutOwner.add(subject);
-    if (expires_at === undefined) this.#withoutLease.add(subject);
+  /** Call it with all allocations, in the order of their addresses. */
+  add(glance: Glance): void {
+    const { facts } = glance;
+    if ((facts & OWNER) === 0 && !glance.hasVm) this.#withoutOwner.add(glance);
+    if ((facts & LEASE) === 0) this.#withoutLease.add(glance);
     else this.#leases++;
-    this.#bounds = [this.#bounds?.[0] ?? offset, last];
-    return mac === undefined || this.#macs.has(mac) ? undefined : this.#checkMac(mac);
+  }
+
+  /** Finds MACs that several VMs have. @returns undefined for each step without a finding */
+  *macs(): Generator<Finding | undefined, void, void> {
+    for (const mac of [...this.#network.sharedMacs].sort()) yield this.#checkMac(mac);
   }
 
   /** What all allocations together show. @param now milliseconds since 1970 */
@@ -62,20 +65,21 @@ export class AllocationCheck {
     const { id, cidrText } = network;
     const found = [this.#checkSize(now)];
     const [owner, lease] = [this.#withoutOwner, this.#withoutLease];
-    const [nobody] = owner.first;
+    const subjectsOf = ({ first }: Some) => first.map((allocation) => this.subjectOf(allocation));
+    const [nobody, ...unowned] = subjectsOf(owner);
     if (nobody) {
       const problem = `${cidrText} has ${amount(owner.count, 'allocation')} without a VM, a host name, or a description`;
       const remedy = ['Find out who uses them', `ippool allocation edit ${nobody.at} --description WHO`] as const;
-      found.push(findingOf('no_owner', [nobody, ...owner.first.slice(1)], problem, remedy, { key: id }));
+      found.push(findingOf('no_owner', [nobody, ...unowned], problem, remedy, { key: id }));
     }
-    const [endless] = lease.first;
-    if (endless && this.#leases > lease.count) {
+    const [endless, ...unleased] = this.#leases > lease.count ? subjectsOf(lease) : [];
+    if (endless) {
       const problem = `${cidrText} has ${amount(lease.count, 'allocation')} without a lease, and ${this.#leases} with one`;
       const remedy = [
         'Give them a lease if they should end',
         `ippool allocation renew ${endless.at} --ttl 24h`,
       ] as const;
-      found.push(findingOf('no_lease', [endless, ...lease.first.slice(1)], problem, remedy, { key: id }));
+      found.push(findingOf('no_lease', [endless, ...unleased], problem, remedy, { key: id }));
     }
     return found.flatMap((finding) => finding ?? []);
   }
@@ -88,8 +92,6 @@ export class AllocationCheck {
 
   #checkMac(mac: string): Finding | undefined {
     const all = this.#network.byMac(mac).filter(({ vm_id }) => vm_id !== '');
-    if (all.length < 2) return undefined;
-    this.#macs.add(mac);
     const vms = [...new Set(all.map(({ vm_id }) => vm_id))];
     const [first, ...others] = all.map((allocation) => this.subjectOf(allocation));
     if (!first || vms.length < 2) return undefined;
@@ -103,14 +105,17 @@ export class AllocationCheck {
   #checkSize(now: number): Finding | undefined {
     const network = this.#network;
     const { cidr, created_at, allocated, gateway, origin, reservations, cidrText } = network;
-    if (cidr.family === 6 || !this.#bounds || now - created_at < GROWN_DAYS * DAY_MS) return undefined;
-    const inUse = [...this.#bounds, ...[...reservations.values()].flatMap(({ first, last }) => [first, last])];
+    if (cidr.family === 6 || now - created_at < GROWN_DAYS * DAY_MS) return undefined;
+    const lowest = network.within(network.assignable.space);
+    if (!lowest) return undefined;
+    const inUse = [lowest.offset, ...[...reservations.values()].flatMap(({ first, last }) => [first, last])];
     const addresses = [...inUse.map((offset) => origin + offset), ...(gateway === undefined ? [] : [gateway])];
     let { prefixLength } = cidr;
     const isEnough = (length: number) => {
       const host = BigInt(BITS[cidr.family] - length);
       const [first = 0n, ...others] = addresses.map((address) => address >> host);
-      return 1n << host >= allocated * ROOM + 2n && others.every((other) => other === first);
+      const behind = { first: ((first + 1n) << host) - origin, last: network.assignable.space.last };
+      return 1n << host >= allocated * ROOM + 2n && others.every((other) => other === first) && !network.within(behind);
     };
     while (prefixLength < 29 && isEnough(prefixLength + 1)) prefixLength++;
     if (prefixLength === cidr.prefixLength) return undefined;

@@ -82,8 +82,8 @@ export function subjectOf({ kind, id, vrf, cidrText: at }: Block): Subject {
 }
 
 /** How many addresses a network can have allocated at once. */
-export function capacityOf({ allocated, available, cooldown }: Network): bigint {
-  return allocated + available + cooldown.cooling;
+export function capacityOf({ allocated, available, released }: Network): bigint {
+  return allocated + available + (released?.cooling ?? 0n);
 }
 
 /** `1 VM`, `2 VMs`. */

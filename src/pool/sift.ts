@@ -1,0 +1,48 @@
+import type { Span } from '../collections/span.ts';
+import type { Allocation } from './allocation.ts';
+import type { AllocationRecords } from './allocation-records.ts';
+import type { Sieve } from './glance.ts';
+
+/** Allocations in the order of their addresses; between them, about how many were looked at, so that the caller can pause. */
+export type Sifted = Generator<Allocation | number, void, void>;
+
+/** The records of a network in the order of their addresses. */
+interface Table {
+  /** Another number after each change, which may have freed any record. */
+  readonly version: number;
+  batch(offset: bigint): readonly number[];
+}
+
+/**
+ * The allocations of a span that pass a sieve, which sees each at most once. The table may change between two steps: it continues
+ * with the first allocation that begins behind the previous one.
+ */
+export function* sift(table: Table, records: AllocationRecords, { first, last }: Span, sieve: Sieve): Sifted {
+  for (let next = first, isFirst = true; next <= last; isFirst = false) {
+    const { version } = table;
+    let batch = table.batch(next);
+    const beginsBefore = (offset: bigint, at: number) => records.offset(batch[at] as number) < offset;
+    if (batch.length === 0) return;
+    if (!isFirst && beginsBefore(next, 0)) {
+      next = records.last(batch[0] as number) + 1n; // a longer one has replaced the previous one
+      continue;
+    }
+    if (!beginsBefore(last + 1n, batch.length - 1)) {
+      batch = batch.slice(
+        0,
+        batch.findIndex((record) => records.offset(record) > last),
+      );
+      if (batch.length === 0) return;
+    }
+    let at = 0;
+    while (table.version === version) {
+      const found = records.glance.find(batch, at, sieve);
+      const record = batch[found < 0 ? batch.length - 1 : found] as number;
+      next = records.last(record) + 1n;
+      if (found < 0) break;
+      at = found + 1;
+      yield records.read(record);
+    }
+    yield batch.length;
+  }
+}
