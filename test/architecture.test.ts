@@ -154,6 +154,7 @@ const UNFILTERED: ReadonlyMap<string, RegExp> = new Map([
   ['inVrf', /^(pool\/|service\/own-blocks\.ts$)/],
   ['networksAt', /^(pool\/|service\/visibility\.ts$)/],
   ['findById', /^(pool\/|service\/visibility\.ts$)/],
+  ['timed', /^(pool\/|service\/visibility\.ts$)/],
 ]);
 
 /** Errors of the command line and of a start, which the core does not know. */

@@ -42,6 +42,7 @@ export class TenantTable {
 
   /** The tenant that has a network; undefined: nobody. */
   nameOf({ id, vrf }: InNetwork): string | undefined {
+    if (this.#delegatedTo.size === 0) return this.#ownerOf.get(vrf); // to read an id is a cache miss
     return this.#ownerOf.get(vrf) ?? this.#delegatedTo.get(id);
   }
 

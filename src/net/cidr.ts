@@ -71,13 +71,12 @@ function isTiny({ family, prefixLength }: Cidr): boolean {
 /** Whether a network contains an address or another network. */
 export function contains(cidr: Cidr, inner: { readonly family: Family; readonly value: bigint } | Cidr): boolean {
   if (inner.family !== cidr.family) return false;
-  const [first, last] = 'base' in inner ? [inner.base, lastAddress(inner)] : [inner.value, inner.value];
-  return first >= cidr.base && last <= lastAddress(cidr);
+  if ('base' in inner && inner.prefixLength < cidr.prefixLength) return false;
+  const first = 'base' in inner ? inner.base : inner.value;
+  return first >= cidr.base && first < cidr.base + sizeOf(cidr);
 }
 
 /** Whether two networks overlap; then one contains the other. */
 export function overlaps(a: Cidr, b: Cidr): boolean {
-  if (a.family !== b.family) return false;
-  const host = BigInt(BITS[a.family] - Math.min(a.prefixLength, b.prefixLength));
-  return a.base >> host === b.base >> host;
+  return a.prefixLength < b.prefixLength ? contains(a, b) : contains(b, a);
 }

@@ -36,7 +36,6 @@ export function* blocksOf(
   from = container.cidr.base,
   to = lastAddress(container.cidr),
 ): Generator<BlockState | undefined, void, void> {
-  yield* tree.findFree(container);
   for (let at = from; at <= to && tree.find(container.id) === container;) {
     if (status === 'free') {
       const next = nextFree(tree.free(container), at, prefixLength);

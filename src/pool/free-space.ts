@@ -45,6 +45,7 @@ export class FreeSpace {
   /** How many offsets are free, including those of pending decisions. */
   get available(): bigint {
     let available = this.#free.count;
+    if (this.#holds.size === 0) return available;
     for (const { offset, last } of this.#holds.values()) {
       // It may have been delivered already, or was cooling before.
       const claims = [...this.#claimsWithin(offset, last)].map((claim) => ({ first: claim.offset, last: claim.last }));

@@ -23,6 +23,11 @@ export class LeaseExpiry {
     this.#at = at;
   }
 
+  /** How many allocations have a lease. */
+  get count(): number {
+    return this.#count;
+  }
+
   /** Call it when the allocation at an offset is added, changed, or removed. The times are its expiries before and after. */
   change(offset: bigint, before: number | undefined, now: number | undefined): void {
     if (before === now) return;
@@ -44,10 +49,15 @@ export class LeaseExpiry {
     }
   }
 
+  /** Whether a lease has expired and is not released yet. */
+  hasExpired(now: number): boolean {
+    return (this.next ?? Infinity) <= now;
+  }
+
   /** Allocations that have expired and are not released yet, the earliest expiry first. @param limit how many at most */
   expired(now: number, limit: number): Allocation[] {
     const expired = new Map<number | bigint, Allocation>();
-    while (expired.size < limit && (this.next ?? Number.POSITIVE_INFINITY) <= now) {
+    while (expired.size < limit && this.hasExpired(now)) {
       const offset = this.#expiries.pop() ?? 0;
       // An offset that got the same expiry twice has two entries.
       const allocation = expired.has(offset) ? undefined : this.#at(BigInt(offset));

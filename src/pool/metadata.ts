@@ -76,10 +76,16 @@ const TEXTS = ['role', 'purpose', 'environment', 'site', 'account'] as const;
 
 /** Whether metadata match every member of a filter. */
 export function hasMetadata(meta: Metadata | undefined, query: MetadataQuery): boolean {
-  const { label, labels = {} } = query;
-  const own = Object.entries(meta?.labels ?? {});
+  const { label, labels } = query;
   for (const name of TEXTS) if (query[name] !== undefined && meta?.[name] !== query[name]) return false;
-  for (const [name, text] of Object.entries(labels))
+  if (label === undefined && !labels) return true;
+  const own = Object.entries(meta?.labels ?? {});
+  for (const [name, text] of Object.entries(labels ?? {}))
     if (!own.some(([key, value]) => key === name && value === text)) return false;
   return label === undefined || own.some(([key, value]) => label === key || label === `${key}=${value}`);
+}
+
+/** Whether {@link hasMetadata} can be false. */
+export function isNarrowing(query: MetadataQuery): boolean {
+  return (query.label ?? query.labels) !== undefined || TEXTS.some((name) => query[name] !== undefined);
 }

@@ -31,7 +31,7 @@ export class NetworkIndex {
 
   inVrf(vrf: string): readonly Network[] {
     const rows = this.#rows.get(vrf);
-    return rows ? [...rows[4].values(), ...rows[6].values()] : [];
+    return rows ? rows[4].values().concat(rows[6].values()) : [];
   }
 
   get(id: string): Network | undefined {
@@ -89,6 +89,11 @@ export class NetworkIndex {
   /** The first network of a VRF that ends at an address or later. */
   next(vrf: string, family: 4 | 6, address: bigint): Network | undefined {
     return this.#rows.get(vrf)?.[family].next(address);
+  }
+
+  /** The network that {@link next} returns and some that follow, in order: at most 512. */
+  batch(vrf: string, family: 4 | 6, address: bigint): Network[] {
+    return this.#rows.get(vrf)?.[family].batch(address) ?? [];
   }
 
   /** A network of a VRF that has an address in common with a CIDR. */

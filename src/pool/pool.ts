@@ -15,6 +15,7 @@ import { moveContents } from './reshape.ts';
 import { AllocationRecords } from './allocation-records.ts';
 import type { Amount } from './amount.ts';
 import type { TallyFact } from './tally.ts';
+import { TimedNetworks } from './timed-networks.ts';
 import { isContainerEvent, Tree } from './tree.ts';
 
 /** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
@@ -23,6 +24,7 @@ export class Pool {
   /** The containers, and what lies in them. */
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
+  readonly timed = new TimedNetworks();
   readonly #records: AllocationRecords;
   /** The networks in which time may end something: {@link advance} runs for every exact read, so it must not visit all. */
   readonly #cooling = new Set<Network>();
@@ -145,6 +147,7 @@ export class Pool {
       if (isContainerEvent(event)) this.tree.apply(event);
       return;
     }
+    if ('expires_at' in event) this.timed.add(network);
     switch (event.type) {
       case 'network_updated': {
         const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
@@ -169,7 +172,7 @@ export class Pool {
           return this.#add(part, event.to_vrf ?? event.vrf, created_at, event.at, created_by) ?? [];
         });
         for (const each of before) moveContents(each, parts);
-        for (const each of parts) this.#cooling.add(each);
+        for (const each of parts) for (const set of [this.#cooling, this.timed]) set.add(each);
         return;
       }
       case 'reservation_added':
@@ -219,6 +222,7 @@ export class Pool {
     this.#networks.remove(network);
     this.tree.removed(network);
     this.#cooling.delete(network);
+    this.timed.delete(network);
   }
 
   #add(

@@ -95,16 +95,18 @@ export class Tree {
   }
 
   /**
-   * Everything of a VRF and family from a place on, each container before what is in it. Safe against changes between two steps.
+   * Everything of a VRF and family from a place on, each container before what is in it. A step is one container, or networks
+   * between which no container begins. Safe against changes between two steps.
    *
    * @param place as {@link placeAfter} returns it; undefined: from the beginning
    */
-  *from(vrf: string, family: 4 | 6, place: TreePlace = { address: 0n, shortest: 0 }): Generator<Block, void, void> {
-    for (let { address, shortest } = place; ;) {
-      const next = this.#next(vrf, family, address, shortest);
-      if (!next) return;
-      ({ address, shortest } = placeAfter(next)); // it may be removed before the next step
-      yield next;
+  *from(vrf: string, family: 4 | 6, place: TreePlace = { address: 0n, shortest: 0 }): Generator<Block[], void, void> {
+    for (let next = place; ;) {
+      const run = this.#run(vrf, family, next);
+      const last = run.at(-1);
+      if (!last) return;
+      next = placeAfter(last); // it may be removed before the next step
+      yield run;
     }
   }
 
@@ -147,14 +149,22 @@ export class Tree {
     }
   }
 
-  /** Prepares {@link free} in steps, between which anything may change. It is done once for each container that needs it. */
-  *findFree(container: Container): Generator<undefined, void, void> {
-    const free = (container.free ??= new FreeBlocks(container.cidr));
-    for (const { cidr } of this.children(container, free.unknown)) {
-      free.learn(cidr);
-      yield undefined;
+  /**
+   * Prepares {@link free} in steps, between which anything may change. It is done once for each container that needs it.
+   *
+   * @yields how many children a step had
+   */
+  *findFree(container: Container): Generator<number, void, void> {
+    const { vrf, cidr } = container;
+    const free = (container.free ??= new FreeBlocks(cidr));
+    const end = lastAddress(cidr);
+    while (free.unknown <= end) {
+      const run = this.#run(vrf, cidr.family, { address: free.unknown, shortest: cidr.prefixLength + 1 });
+      const children = run.filter((block) => block.cidr.base <= end);
+      for (const child of children) free.learn(child.cidr);
+      if (children.length === 0) free.learn(undefined);
+      yield children.length;
     }
-    free.learn(undefined);
   }
 
   /** Call it after a block was added. */
@@ -169,6 +179,15 @@ export class Tree {
     if (block.kind === 'container')
       parent.free = undefined; // it has what was in that one
     else parent.free?.add(block.cidr);
+  }
+
+  /** What begins at a place or later: a container, or networks up to the next container. */
+  #run(vrf: string, family: 4 | 6, { address, shortest }: TreePlace): Block[] {
+    const container = this.#containers.next(vrf, family, address, shortest);
+    const networks = this.#networks.batch(vrf, family, address);
+    const isBehind = (network?: Network) => container && (!network || network.cidr.base >= container.cidr.base);
+    if (!container || !isBehind(networks.at(-1))) return networks;
+    return isBehind(networks[0]) ? [container] : networks.slice(0, networks.findIndex(isBehind));
   }
 
   /** What begins at an address or later; a container before the network that has all of it. */

@@ -12,6 +12,7 @@ import type { ContainersOptions } from './containers.ts';
 import type { Decision } from './decision.ts';
 import { newId } from './id.ts';
 import { gatewayOf } from './networks.ts';
+import { findFree } from './free-space.ts';
 import type { Scope } from './scope.ts';
 
 export type { BlockState };
@@ -44,8 +45,6 @@ export interface Carved {
 const NAME_LENGTH = 64;
 /** Blocks that a list visits between two turns of the event loop: about a millisecond of work. */
 const SLICE = 100;
-/** The same for children of a container whose free space is not known yet. */
-const CHILDREN = 500;
 
 /** Carves networks and containers from containers. */
 export class Carving {
@@ -83,7 +82,8 @@ export class Carving {
 
   async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
     const { pool, visibility, random, defaultGateway } = this.#options;
-    await this.#findFree(visibility.findBlock(scope, text, vrf));
+    const parent = visibility.findBlock(scope, text, vrf);
+    if (parent?.kind === 'container') await findFree(pool.tree, parent);
     return (origin: Origin, draft: CarveDraft): Decision<Carved> => {
       const container = visibility.resolveContainer(scope, text, vrf);
       visibility.requireVrf(scope, container.vrf);
@@ -126,6 +126,7 @@ export class Carving {
     if (filter.prefixLength !== undefined) refuseLength(container, filter.prefixLength);
     const starts = startsIn(container.cidr, filter, filter.prefixLength);
     if (!starts) return;
+    await findFree(pool.tree, container);
     const { from = starts.first } = filter;
     let slice: BlockState[] = [];
     let visited = 0;
@@ -144,13 +145,6 @@ export class Carving {
       await new Promise(setImmediate);
     }
     yield slice;
-  }
-
-  /** The first decision in a container would find its free space at once, which takes 0.2 s with 100,000 children. */
-  async #findFree(container: Block | undefined): Promise<void> {
-    if (container?.kind !== 'container') return;
-    const steps = this.#options.pool.tree.findFree(container);
-    for (let taken = 1; !steps.next().done; taken++) if (taken % CHILDREN === 0) await new Promise(setImmediate);
   }
 
   /** What an earlier request has carved. What the caller may not see is a conflict, as for any other addition. */

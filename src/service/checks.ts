@@ -84,7 +84,11 @@ export class Checks {
     const blocks = network === undefined ? visibility.blocks(scope, vrf) : this.#blocksAt(scope, network, vrf);
     const networks = blocks.filter((block) => block.kind === 'network');
     const found = new Findings(this.#settings.switches, severity);
-    const byId = new Map(blocks.map((block) => [block.id, tenants.nameOf(block)]));
+    const byId = new Map<string, string | undefined>();
+    for (const block of blocks) {
+      const tenant = tenants.nameOf(block);
+      if (tenant !== undefined) byId.set(block.id, tenant);
+    }
 
     for (const block of blocks) {
       found.add(checkBlock(block, this.#settings.names, transactions.now()), byId.get(block.id));

@@ -130,7 +130,7 @@ export class Containers {
     transactions.local();
     if ((scope.networks ?? scope.tenant) !== undefined) {
       const own = visibility.blocks(scope, vrf).filter((block) => !position || isFrom(position, block));
-      yield* this.#entries(scope, own.sort(byPosition));
+      yield* this.#entries(scope, singly(own.sort(byPosition)));
       return;
     }
     for (const name of vrf === undefined ? pool.tree.vrfs : [vrf]) {
@@ -146,7 +146,7 @@ export class Containers {
   async *children(scope: Scope, text: string, vrf?: string): AsyncGenerator<TreeEntry[]> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
-    yield* this.#entries(scope, this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf)));
+    yield* this.#entries(scope, singly(this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf))));
   }
 
   /** What is in a container that the caller may not see lies in the next larger one. */
@@ -158,23 +158,28 @@ export class Containers {
     }
   }
 
-  async *#entries(scope: Scope, blocks: Iterable<Block>): AsyncGenerator<TreeEntry[]> {
+  /** @param runs each a container, or networks between which none begins */
+  async *#entries(scope: Scope, runs: Iterable<readonly Block[]>): AsyncGenerator<TreeEntry[]> {
     const { visibility } = this.#options;
     let slice: TreeEntry[] = [];
     let visited = 0;
     /** The containers around the last entry that the caller may see, the largest first. */
     let around: Container[] | undefined;
-    for (const block of blocks) {
-      if (visibility.canSee(scope, block)) {
-        around = (around ?? this.#around(scope, block)).filter(
-          ({ vrf, cidr }) => vrf === block.vrf && contains(cidr, block.cidr),
-        );
-        slice.push({ block, parent: around.at(-1), depth: around.length });
+    for (const run of runs) {
+      let isSettled = false;
+      for (const block of run) {
+        if (!visibility.canSee(scope, block)) continue;
+        around ??= this.#around(scope, block);
+        if (!isSettled) {
+          while (!isIn(around.at(-1), block)) around.pop();
+          isSettled = isIn(around.at(-1), run.at(-1) ?? block); // then the rest has the same parent
+        }
+        slice.push({ block, parent: around[around.length - 1], depth: around.length });
         if (block.kind === 'container') around.push(block);
       }
-      if (++visited % SLICE !== 0) continue;
+      if ((visited += run.length) < SLICE) continue;
       yield slice;
-      slice = [];
+      [slice, visited] = [[], 0];
       await new Promise(setImmediate);
     }
     yield slice;
@@ -204,4 +209,13 @@ export class Containers {
       },
     );
   }
+}
+
+/** @param container undefined: the top of the tree */
+function isIn(container: Container | undefined, block: Block): boolean {
+  return !container || (container.vrf === block.vrf && contains(container.cidr, block.cidr));
+}
+
+function* singly(blocks: Iterable<Block>): Generator<Block[]> {
+  for (const block of blocks) yield [block];
 }

@@ -14,7 +14,7 @@ export interface Counted {
 
 /** A network as a whole. */
 export function wholeOf(network: Network): Counted[] {
-  return [{ key: network.id, network, present: () => presentOf(network, network.cooldown) }];
+  return [{ key: network.id, network, present: () => presentOf(network, network.released ?? { cooling: 0n }) }];
 }
 
 /** Each pool of a network. */

@@ -38,7 +38,7 @@ export class Expiry {
 
   /** Whether a lease of a network has ended and is not released yet. */
   hasExpired({ leases }: Network, now = this.#options.now()): boolean {
-    return (leases.next ?? Number.POSITIVE_INFINITY) <= now;
+    return leases.hasExpired(now);
   }
 
   /** Expired allocations of these owners: as many as one commit takes. @param now milliseconds since 1970 */

@@ -11,6 +11,7 @@ import type { Block } from '../pool/tree.ts';
 import { invalidAddress } from './address-errors.ts';
 import { type AddressReport, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
+import { isDescribedBy } from './network-filter.ts';
 import { mapOf, type MapView, type NetworkMap } from './network-map.ts';
 import { Pace, Turns } from './pace.ts';
 import { isLimited, type Scope } from './scope.ts';
@@ -114,7 +115,8 @@ export class Finding {
   }
 
   async *#allocations(scope: Scope, text: string, pace: Pace): Results {
-    const networks = this.#visibility.networks(scope);
+    const all = parseAddress(text) ? this.#visibility.containing(scope, text) : this.#visibility.networks(scope);
+    const networks = all.filter(({ count }) => count > 0);
     const exact = exactly(text);
     if (exact) {
       for (const network of networks) {
@@ -198,7 +200,11 @@ function blockTest(text: string): (block: Block) => boolean {
     : parseCidr(text);
   if (cidr) return (block) => overlaps(block.cidr, cidr);
   const folded = text.toLowerCase();
-  return (block) => hasText(textsOfBlock(block), folded);
+  return (block) => {
+    const { meta } = block.settings;
+    if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
+    return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+  };
 }
 
 function hasText(texts: Iterable<string | undefined>, folded: string): boolean {
@@ -215,12 +221,6 @@ function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[]
   const { hostname, description, mac, host, tags = [], meta } = attributes;
   const plain = [vm_id, nic, hostname, description, mac, host, ...tags];
   return meta ? [...plain, ...textsOfMetadata(meta)] : plain;
-}
-
-function* textsOfBlock({ id, cidrText, settings }: Block): Generator<string | undefined> {
-  const { name, description, tags = [], meta } = settings;
-  yield* [id, cidrText, name, description, ...tags];
-  if (meta) yield* textsOfMetadata(meta);
 }
 
 function* textsOfMetadata(meta: Metadata): Generator<string> {

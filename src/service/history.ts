@@ -200,10 +200,12 @@ export class HistoryService {
     };
     for await (const slice of this.#listing.list(scope, { ip, vrf, vmId }))
       for (const found of slice) add(found, undefined);
-    for (const network of this.#visibility.networks(scope, vrf)) {
+    const now = this.#transactions.now();
+    for (const network of this.#visibility.expiring(scope, vrf)) {
+      if (!network.leases.hasExpired(now)) continue;
       const offset = ip === undefined ? undefined : network.offsetOf(ip);
       if (ip !== undefined && offset === undefined) continue;
-      for (const allocation of network.leases.expired(this.#transactions.now(), Number.POSITIVE_INFINITY)) {
+      for (const allocation of network.leases.expired(now, Number.POSITIVE_INFINITY)) {
         const { offset: first, last, vm_id, attributes } = allocation;
         if (offset !== undefined && (offset < first || offset > last)) continue;
         if (vmId === undefined || isSameVm(vm_id, vmId)) add({ network, allocation }, attributes.expires_at);

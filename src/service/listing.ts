@@ -7,7 +7,6 @@ import type { Owner } from '../pool/events.ts';
 import { isSameHost, isSameVm, spellingsOf } from '../pool/spelling.ts';
 import { hasMetadata } from '../pool/metadata.ts';
 import type { Network } from '../pool/network.ts';
-import { byPosition } from '../pool/network-order.ts';
 import { PoolError } from '../errors.ts';
 import type { NetworkReference } from './allocation-request.ts';
 import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
@@ -110,7 +109,7 @@ export class Listing {
       const network = this.#visibility.networkAt(scope, ip, vrf);
       return network ? [network] : [];
     }
-    return this.#visibility.networks(scope, vrf).sort(byPosition);
+    return this.#visibility.ordered(scope, vrf);
   }
 
   async *#slices(

@@ -1,5 +1,5 @@
 import { isPlaced, type Placement, rangeOf } from '../net/placement.ts';
-import { hasMetadata, type Metadata, type MetadataQuery } from '../pool/metadata.ts';
+import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../pool/metadata.ts';
 import { statusOf } from '../pool/network-status.ts';
 import type { Block } from '../pool/tree.ts';
 
@@ -25,18 +25,20 @@ export interface NetworkFilter extends Placement, MetadataFilter {
 
 const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
 
-/** Returns the test of a filter. */
+/** Returns the test of a filter. It reads of a block only what the filter is about, because there may be 100,000. */
 export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
-  const { kind, status, has_room = false } = filter;
-  const words = filter.q?.toLowerCase().split(/\s+/);
-  const hasWantedMetadata = metadataMatcherOf(filter);
-  return (block) => {
-    if (kind !== undefined && block.kind !== kind) return false;
-    if (status !== undefined && statusOf(block.settings) !== status) return false;
-    if (has_room && block.kind === 'network' && block.available === 0n) return false;
-    if (words && !hasWords(block, words)) return false;
-    return hasWantedMetadata(block.settings.meta) && isPlaced(rangeOf(block.cidr), filter);
-  };
+  const { kind, status, has_room = false, within, containing } = filter;
+  const tests: ((block: Block) => boolean)[] = [];
+  if (kind !== undefined) tests.push((block) => block.kind === kind);
+  if (status !== undefined) tests.push(({ settings }) => statusOf(settings) === status);
+  if (has_room) tests.push((block) => block.kind !== 'network' || block.available !== 0n);
+  for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) tests.push((block) => hasWord(block, word));
+  if (isNarrowing(filter) || filter.region !== undefined || EXACT.some((name) => filter[name] !== undefined)) {
+    const hasWantedMetadata = metadataMatcherOf(filter);
+    tests.push(({ settings }) => hasWantedMetadata(settings.meta));
+  }
+  if (within ?? containing) tests.push(({ cidr }) => isPlaced(rangeOf(cidr), filter));
+  return (block) => tests.every((test) => test(block));
 }
 
 /** Returns the test of a filter for metadata alone, such as those of a network that is only planned. */
@@ -53,8 +55,13 @@ export function regionMatcherOf(list: string | undefined): (region: string | und
   return (region) => regions?.some((each) => each === region) ?? true;
 }
 
-function hasWords({ cidrText, vrf, settings }: Block, words: readonly string[]): boolean {
-  const { name = '', description = '', tags = [] } = settings;
-  const text = [cidrText, name, vrf, description, ...tags].join('\n').toLowerCase();
-  return words.every((word) => text.includes(word));
+function hasWord(block: Block, word: string): boolean {
+  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
+}
+
+/** Whether the CIDR, the name, the description, or a tag has a text. @param folded in lower case */
+export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
+  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
+  if (description?.toLowerCase().includes(folded) === true) return true;
+  return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
 }

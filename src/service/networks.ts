@@ -164,7 +164,9 @@ export class Networks {
       const text = 'stats counts the allocations of all hosts, and this token sees those of one: leave it out';
       throw new PoolError('forbidden', text, { field: 'stats' });
     }
-    await Promise.all(this.#visibility.networks(scope, vrf).map((network) => this.#transactions.settle(network)));
+    const now = this.#transactions.now();
+    const expired = this.#visibility.expiring(scope, vrf).filter((each) => each.leases.hasExpired(now));
+    await Promise.all(expired.map((network) => this.#transactions.settle(network)));
     return statsOf;
   }
 
@@ -194,9 +196,9 @@ export class Networks {
       conflicts.push(error);
     };
     const now = this.#transactions.now();
-    for (const network of this.#visibility.networks(scope)) {
+    for (const network of this.#visibility.expiring(scope)) {
       // This runs every second: a promise for each of 100,000 networks would hold up all requests.
-      if ((network.leases.next ?? Infinity) <= now) await this.#transactions.sweep(network).catch(goOn);
+      if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
       for (const { id, expires_at } of network.reservations.values()) {
         if (expires_at === undefined || expires_at > now) continue;
         const ended = this.#transactions.commitAlone(

@@ -3,6 +3,9 @@ import type { TenantTable } from '../access/tenant-table.ts';
 import { PoolError } from '../errors.ts';
 import type { PoolEvent } from '../pool/events.ts';
 import type { Metadata } from '../pool/metadata.ts';
+import type { Network } from '../pool/network.ts';
+import { byPosition } from '../pool/network-order.ts';
+import type { Pool } from '../pool/pool.ts';
 import type { Block } from '../pool/tree.ts';
 import type { Within } from '../store/history.ts';
 import type { Scope } from './scope.ts';
@@ -32,6 +35,19 @@ export function ownBlocks<T extends Block>(
     if (block) found.add(block);
   }
   return [...found].sort((a, b) => a.created_at - b.created_at);
+}
+
+/** As {@link ownBlocks}, but in the order of {@link byPosition}; for a scope that may see every network, from the index. */
+export function orderedNetworks(
+  pool: Pool,
+  tenants: TenantTable,
+  scope: Pick<Scope, 'networks' | 'tenant'>,
+): Network[] {
+  const own = ownBlocks(pool, tenants, scope);
+  if (own) return own.sort(byPosition);
+  const ordered: Network[] = [];
+  for (const vrf of pool.tree.vrfs) for (const network of pool.inVrf(vrf)) ordered.push(network);
+  return ordered;
 }
 
 /**

@@ -5,13 +5,12 @@ import { consolidations, furtherNetwork, type Recommendation, recommendationOf }
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../plan/steps.ts';
 import { formatCidr } from '../net/cidr.ts';
-import type { Container } from '../pool/container.ts';
 import type { Network } from '../pool/network.ts';
-import { byPosition } from '../pool/network-order.ts';
 import type { Pool } from '../pool/pool.ts';
 import type { DismissedRecommendation } from '../site/events.ts';
 import type { Site } from '../site/site.ts';
 import type { Checks } from './checks.ts';
+import { findFree } from './free-space.ts';
 import { isLimited, type Scope } from './scope.ts';
 import type { SerialChanges } from './serial-changes.ts';
 import type { Transactions } from './transactions.ts';
@@ -66,7 +65,7 @@ export class Recommendations {
     if (renumberings.all.has(first.id)) return []; // hooks may still name it
     await new Promise(setImmediate);
     const container = pool.tree.find(first.id);
-    if (container) await this.#findFree(container);
+    if (container) await findFree(pool.tree, container);
     return stepsOf(pool, recommendation, pinned, {
       at: transactions.now(),
       actor: scope.actor,
@@ -103,7 +102,7 @@ export class Recommendations {
     const { findings } = await checks.run(scope, {}, isAbandoned);
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
-    const networks = visibility.networks(scope).sort(byPosition);
+    const networks = visibility.ordered(scope);
     let steps = 0;
     for (const each of consolidations(networks, transactions.now())) {
       if (each) found.push(each);
@@ -115,16 +114,11 @@ export class Recommendations {
     return found;
   }
 
-  async #findFree(container: Container): Promise<void> {
-    const steps = this.#options.pool.tree.findFree(container);
-    for (let step = 1; !steps.next().done; step++) if (step % SLICE === 0) await new Promise(setImmediate);
-  }
-
   async #further(network: Network): Promise<Recommendation[]> {
     const { tree } = this.#options.pool;
     const container = tree.parent(network);
     if (!container) return [];
-    await this.#findFree(container);
+    await findFree(tree, container);
     const block = tree.free(container).choose(network.cidr.prefixLength, 'best', () => 0);
     return block ? [furtherNetwork(network, subjectOf(container), formatCidr(block))] : [];
   }

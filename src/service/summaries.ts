@@ -1,4 +1,5 @@
 import type { TenantTable } from '../access/tenant-table.ts';
+import { FirstFew } from '../collections/first-few.ts';
 import { sizeOf } from '../net/cidr.ts';
 import type { Container } from '../pool/container.ts';
 import { hasMetadata } from '../pool/metadata.ts';
@@ -85,12 +86,14 @@ export class Summaries {
     for await (const entries of containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
         if (block.kind === 'container') continue;
-        const { vrf, allocated, settings } = block;
+        const { vrf, settings } = block;
+        const allocated = Number(block.allocated);
         const tenant = tenants.nameOf(block);
         groups.vrf.add(vrf, allocated);
         groups.tenant.add(tenant, allocated);
         groups.account.add(settings.meta?.account, allocated);
-        for (const label of Object.entries(settings.meta?.labels ?? {})) groups.label.add(label.join('='), allocated);
+        const labels = settings.meta?.labels;
+        if (labels) for (const label of Object.entries(labels)) groups.label.add(label.join('='), allocated);
         if (isSelected(block, tenant, filter)) count.add(block, parent);
       }
     }
@@ -106,17 +109,18 @@ export class Summaries {
 export function isSelected({ vrf, settings }: Network, tenant: string | undefined, filter: SummaryFilter): boolean {
   if (filter.vrf !== undefined && filter.vrf !== vrf) return false;
   if (filter.tenant !== undefined && filter.tenant !== tenant) return false;
-  return hasMetadata(settings.meta, { account: filter.account, label: filter.label });
+  const { account, label } = filter;
+  return (account ?? label) === undefined || hasMetadata(settings.meta, { account, label });
 }
 
 class Groups {
   readonly #byName = new Map<string | undefined, NetworkGroup>();
 
-  add(name: string | undefined, allocated: bigint): void {
-    const group = this.#byName.get(name) ?? { name, networks: 0, allocated: 0 };
+  add(name: string | undefined, allocated: number): void {
+    let group = this.#byName.get(name);
+    if (!group) this.#byName.set(name, (group = { name, networks: 0, allocated: 0 }));
     group.networks++;
-    group.allocated += Number(allocated);
-    this.#byName.set(name, group);
+    group.allocated += allocated;
   }
 
   largest(): NetworkGroup[] {
@@ -130,8 +134,8 @@ class Count {
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
-  /** How full each network is; 1: completely. */
-  readonly #use = new Map<Network, number>();
+  /** `use` is 1 for a full one. */
+  readonly #fullest = new FirstFew<{ network: Network; use: number }>(MOST_FULL, (a, b) => b.use - a.use);
   #expiring = 0;
   #missing = 0n;
 
@@ -142,14 +146,12 @@ class Count {
 
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
-    const [total, allocated, available] = [sizeOf(network.cidr), network.allocated, network.available].map(Number) as [
-      number,
-      number,
-      number,
-    ];
-    const cooling = Number(network.cooldown.cooling);
-    const all = this.#families.get(family) ?? { family, networks: 0, ...NOTHING };
-    this.#families.set(family, all);
+    const total = Number(sizeOf(network.cidr));
+    const allocated = Number(network.allocated);
+    const available = Number(network.available);
+    const cooling = Number(network.released?.cooling ?? 0);
+    let all = this.#families.get(family);
+    if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
     all.networks++;
     all.total += total;
     all.allocated += allocated;
@@ -158,9 +160,10 @@ class Count {
     all.reserved += Math.max(0, total - allocated - available - cooling);
     const capacity = allocated + available + cooling;
     const use = capacity === 0 ? 0 : allocated / capacity;
-    this.#use.set(network, use);
+    this.#fullest.add({ network, use });
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, total, allocated);
+    if (allocated === 0) return;
     if (this.#expiring < MOST_EXPIRING) {
       this.#expiring += network.leases.countUntil(this.#until, MOST_EXPIRING - this.#expiring);
     }
@@ -168,20 +171,20 @@ class Count {
   }
 
   #addTo(container: Container, total: number, allocated: number): void {
-    const use = this.#containers.get(container) ?? { container, networks: 0, used: 0, allocated: 0 };
-    this.#containers.set(container, use);
+    let use = this.#containers.get(container);
+    if (!use) this.#containers.set(container, (use = { container, networks: 0, used: 0, allocated: 0 }));
     use.networks++;
     use.used += total;
     use.allocated += allocated;
   }
 
   result(): Omit<Summary, 'groups'> {
-    const fullest = largest(this.#use, ([, use]) => use, MOST_FULL);
+    const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
     return {
-      networks: this.#use.size,
-      addresses: [...this.#families.values()].sort((a, b) => a.family - b.family),
+      networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
+      addresses,
       levels: this.#levels,
-      fullest: fullest.map(([network]) => statsOf(network)),
+      fullest: this.#fullest.sorted().map(({ network }) => statsOf(network)),
       containers: largest(this.#containers.values(), ({ allocated }) => allocated, MOST_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),

@@ -1,3 +1,5 @@
+import { FirstFew } from '../collections/first-few.ts';
+import { capacityOf } from '../plan/check/finding.ts';
 import { statusOf } from '../pool/network-status.ts';
 import type { Block } from '../pool/tree.ts';
 import type { TreeEntry } from './containers.ts';
@@ -28,8 +30,8 @@ const KEYS = {
   available_ips: (block) => (block.kind === 'network' ? block.available : -1),
   utilization_percent: (block) => {
     if (block.kind === 'container') return -1;
-    const { allocated, available, released } = block;
-    return allocated === 0n ? 0 : Number(allocated) / Number(allocated + available + (released?.cooling ?? 0n));
+    const allocated = Number(block.allocated);
+    return allocated === 0 ? 0 : allocated / Number(capacityOf(block));
   },
 } as const satisfies Record<string, (block: Block) => Key>;
 
@@ -44,13 +46,11 @@ export async function sortTree(slices: AsyncIterable<TreeEntry[]>, order: Order,
   const keyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
   const sign = order.startsWith('-') ? -1 : 1;
   const collator = new Intl.Collator('en', { numeric: true });
-  const compare = (a: Key, b: Key) =>
-    typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
-  let found: { readonly key: Key; readonly entry: TreeEntry }[] = [];
-  const first = () => found.sort((a, b) => sign * compare(a.key, b.key)).slice(0, count);
-  for await (const slice of slices) {
-    for (const entry of slice) found.push({ key: keyOf(entry.block), entry });
-    if (found.length > 2 * count) found = first();
-  }
-  return first().map(({ entry }) => entry);
+  const compare = (a: Key, b: Key) => {
+    if (a === b) return 0;
+    return typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
+  };
+  const first = new FirstFew<{ key: Key; entry: TreeEntry }>(count, (a, b) => sign * compare(a.key, b.key));
+  for await (const slice of slices) for (const entry of slice) first.add({ key: keyOf(entry.block), entry });
+  return first.sorted().map(({ entry }) => entry);
 }

@@ -1,6 +1,6 @@
 import { type InNetwork, TenantTable } from '../access/tenant-table.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { type ErrorCode, PoolError } from '../errors.ts';
+import { PoolError } from '../errors.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import type { Allocation } from '../pool/allocation.ts';
 import type { Attributes, Owner, PoolEvent } from '../pool/events.ts';
@@ -14,12 +14,13 @@ import type { Pool } from '../pool/pool.ts';
 import { isPoolEvent } from '../pool/family.ts';
 import type { Block } from '../pool/tree.ts';
 import { findById } from '../pool/allocation-id.ts';
+import { CONCEALED, TAKEN } from './concealed-errors.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { isContainer, networkNotFound } from './network-errors.ts';
 import { onlyNetwork } from './only-network.ts';
 import type { DomainEvent } from '../store/families.ts';
 import type { Within } from '../store/history.ts';
-import { ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
+import { orderedNetworks, ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
 import { isLimited, type Scope } from './scope.ts';
 
 /** Finds networks or containers; see {@link ../pool/pool.ts}. */
@@ -98,6 +99,16 @@ export class Visibility {
     if (!own) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
     const visible = this.#visible(scope, own, vrf);
     return filter ? visible.filter(({ settings }) => hasMetadata(settings.meta, filter)) : visible;
+  }
+
+  /** As {@link networks}, in the order of their addresses. */
+  ordered(scope: Scope, vrf?: string): Network[] {
+    return this.#visible(scope, orderedNetworks(this.#pool, this.#tenants, scope), vrf);
+  }
+
+  /** The networks in which a lease or a reservation expires, and perhaps others. @param vrf undefined: of all VRFs */
+  expiring(scope: Scope, vrf?: string): Network[] {
+    return this.#visible(scope, ownBlocks(this.#pool, this.#tenants, scope) ?? this.#pool.timed.list(), vrf);
   }
 
   /** The networks and containers. @param vrf undefined: of all VRFs */
@@ -215,7 +226,7 @@ export class Visibility {
   conceal(scope: Scope, error: unknown): unknown {
     if (!(error instanceof PoolError)) return error;
     const { network, field, index } = error.details;
-    const held = scope.host === undefined ? undefined : HELD[error.code];
+    const held = scope.host === undefined ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });
     const message = CONCEALED[error.code];
     if (message === undefined) return error;
@@ -234,15 +245,3 @@ export class Visibility {
     return visible;
   }
 }
-
-/** See {@link Visibility.conceal}. */
-const CONCEALED: Readonly<Partial<Record<ErrorCode, string>>> = {
-  network_overlap: 'cidr overlaps a network that the caller may not see: choose another CIDR, or another VRF',
-  network_exists: 'name is in use already: choose another',
-};
-
-/** Of conflicts with an allocation, for a scope that does not see all of them. */
-const HELD: Readonly<Partial<Record<ErrorCode, string>>> = {
-  address_taken: 'ip is not free: choose another',
-  mac_taken: 'mac is in use: choose another',
-};

@@ -22,7 +22,7 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
   for (let round = 0; round < 150; round++) {
     const random = new Random(SEED + round);
     const pool = new Pool();
-    let finding: Generator<undefined>[] = [];
+    let finding: Generator<number>[] = [];
     for (let step = 0; step < 40; step++) {
       for (const event of attempt(() => change(pool, random, step))) {
         assert.equal(violation(pool, event), undefined);
@@ -102,11 +102,11 @@ function check(pool: Pool): void {
         .filter((block) => block.vrf === vrf && block.cidr.family === family)
         .sort((a, b) => Number(a.cidr.base - b.cidr.base) || (isIn(a, b) ? 1 : -1));
       assert.deepEqual(
-        [...pool.tree.from(vrf, family)].map(({ id }) => id),
+        [...pool.tree.from(vrf, family)].flat().map(({ id }) => id),
         all.map(({ id }) => id),
       );
       const [first, ...rest] = all;
-      const behind = first && [...pool.tree.from(vrf, family, placeAfter(first))].map(({ id }) => id);
+      const behind = first && [...pool.tree.from(vrf, family, placeAfter(first))].flat().map(({ id }) => id);
       if (behind)
         assert.deepEqual(
           behind,

@@ -197,7 +197,7 @@ export function creatorFor(scope: Scope, { created_by }: Block): { created_by: s
 function outsideOf(containers: readonly string[]): (entry: TreeEntry) => boolean {
   const hidden = new Set(containers);
   return ({ block, parent }) => {
-    if (!parent || !hidden.has(parent.id)) return true;
+    if (hidden.size === 0 || !parent || !hidden.has(parent.id)) return true;
     if (block.kind === 'container') hidden.add(block.id);
     return false;
   };

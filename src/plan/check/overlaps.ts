@@ -10,6 +10,7 @@ import { type Finding, findingOf, subjectOf } from './finding.ts';
  * @returns undefined for each step without a finding
  */
 export function* checkOverlaps(networks: readonly Network[]): Generator<Finding | undefined, void, void> {
+  if (networks.every(({ vrf }) => vrf === networks[0]?.vrf)) return;
   /** Each is around the next one, so they are of different VRFs. */
   const around: Network[] = [];
   for (const network of [...networks].sort(byAddress)) {

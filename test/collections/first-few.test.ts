@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { FirstFew } from '../../src/collections/first-few.ts';
+
+describe('FirstFew', () => {
+  it('has the beginning of a stable sort', () => {
+    const anyCount = fc.constantFrom(1, 2, 7, Infinity);
+    fc.assert(
+      fc.property(fc.array(fc.nat(9), { size: 'medium' }), anyCount, (keys, count) => {
+        const values = keys.map((key, index) => ({ key, index }));
+        const compare = (a: { key: number }, b: { key: number }) => a.key - b.key;
+        const first = new FirstFew(count, compare);
+        for (const value of values) first.add(value);
+        assert.deepEqual(first.sorted(), values.sort(compare).slice(0, count));
+      }),
+    );
+  });
+
+  it('compares most values once', (t) => {
+    const compare = t.mock.fn((a: number, b: number) => a - b);
+    const first = new FirstFew(10, compare);
+    for (let n = 0; n < 5000; n++) first.add((n * 7919) % 5003);
+    assert.ok(compare.mock.callCount() < 6000, `${compare.mock.callCount()} comparisons`);
+  });
+});
