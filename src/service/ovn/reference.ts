@@ -51,8 +51,9 @@ export function* referencesIn(
   cluster: string,
   workload?: string,
 ): Generator<Reference & { readonly allocation: Allocation }> {
-  for (const allocation of network.containing(new BytePattern(`${cluster}/${workload ?? ''}`))) {
-    if (!allocation) continue;
+  const pattern = new BytePattern(`${cluster}/${workload ?? ''}`);
+  for (const allocation of network.sift((glance) => glance.contains(pattern))) {
+    if (typeof allocation === 'number') continue;
     for (const found of referencesOf(allocation.attributes)) {
       if (isSameReference(found, { cluster, workload: workload ?? found.workload })) yield { ...found, allocation };
     }
