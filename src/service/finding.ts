@@ -1,17 +1,17 @@
 import { BytePattern } from '../collections/byte-pattern.ts';
 import { parseAddress } from '../net/address.ts';
 import { PoolError } from '../errors.ts';
-import { contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
+import { contains, formatCidr, parseCidr } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Allocation } from '../pool/allocation.ts';
+import type { Sieve } from '../pool/glance.ts';
 import type { Pool } from '../pool/pool.ts';
-import type { Metadata } from '../pool/metadata.ts';
 import type { Network } from '../pool/network.ts';
 import type { Block } from '../pool/tree.ts';
 import { invalidAddress } from './address-errors.ts';
 import { type AddressReport, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
-import { isDescribedBy } from './network-filter.ts';
+import { blockTest, mentions } from './mentions.ts';
 import { mapOf, type MapView, type NetworkMap } from './network-map.ts';
 import { Pace, Turns } from './pace.ts';
 import { isLimited, type Scope } from './scope.ts';
@@ -32,6 +32,8 @@ export interface Found {
 const PART = 250;
 /** Steps that it takes to read an allocation. */
 const READ = 4;
+/** To go through a network takes as long as to try this many, and one more for so many of its allocations. */
+const [TRIES, GLANCES] = [2, 64] as const;
 
 /**
  * Finds networks and allocations by what people know of them.
@@ -128,23 +130,34 @@ export class Finding {
     const pattern = new BytePattern(text);
     const folded = text.toLowerCase();
     const isFound = (allocation: Allocation) => this.#isLive(allocation) && mentions(allocation, folded);
-    yield* isLimited(scope) ? oneByOne(networks, pattern, isFound, pace) : this.#all(networks, pattern, isFound, pace);
+    if (isLimited(scope)) yield* oneByOne(networks, (glance) => glance.contains(pattern), isFound, pace);
+    else yield* this.#all(networks, pattern, isFound, pace);
   }
 
   async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, pace: Pace): Results {
     const { records } = this.#pool;
     const seen = new Set<string>(); // a change during the search moves an allocation to another record
+    const isNew = ({ network, allocation }: LocatedAllocation) => {
+      const key = `${network.id} ${allocation.offset}`;
+      if (seen.has(key)) return false;
+      seen.add(key);
+      return true;
+    };
+    // A record does not name its network. Networks are tried for as long as it would take to go through all of them once.
+    let tries = networks.reduce((sum, { count }) => sum + TRIES + count / GLANCES, 0);
+    let at = 0; // neighbors are often of the same network
     for (const part of records.containing(pattern)) {
-      // First without the networks: of ten thousand, to find that of a record takes a millisecond.
       const found = part.filter((record) => isFound(records.read(record)));
       if (pace.isDue(PART + part.length * READ)) await pace.pause();
       for (const record of found) {
-        const located = locate(networks, record);
-        if (located && !seen.has(keyOf(located)) && isFound(located.allocation)) {
-          seen.add(keyOf(located));
-          yield located;
-        }
-        if (pace.isDue(networks.length)) await pace.pause();
+        const { located, tried } = locate(networks, record, at);
+        if (located && isFound(located.allocation) && isNew(located)) yield located;
+        at = (at + tried - 1) % Math.max(1, networks.length);
+        if (pace.isDue(tried)) await pace.pause();
+        if ((tries -= tried - 1) >= 0) continue;
+        const sieve: Sieve = (glance) => glance.isNear(pattern) && glance.contains(pattern);
+        for await (const each of oneByOne(networks, sieve, isFound, pace)) if (isNew(each)) yield each;
+        return;
       }
     }
   }
@@ -157,26 +170,24 @@ export class Finding {
 type Test = (allocation: Allocation) => boolean;
 type Results = AsyncGenerator<LocatedAllocation>;
 
-async function* oneByOne(networks: readonly Network[], pattern: BytePattern, isFound: Test, pace: Pace): Results {
+async function* oneByOne(networks: readonly Network[], sieve: Sieve, isFound: Test, pace: Pace): Results {
   for (const network of networks) {
-    for (const step of network.sift((glance) => glance.contains(pattern))) {
+    for (const step of network.sift(sieve)) {
       if (typeof step !== 'number' && isFound(step)) yield { network, allocation: step };
-      if (pace.isDue(typeof step === 'number' ? step : READ)) await pace.pause();
+      if (pace.isDue(typeof step === 'number' ? step / 2 : READ)) await pace.pause();
     }
     if (pace.isDue(1)) await pace.pause();
   }
 }
 
-function keyOf({ network, allocation }: LocatedAllocation): string {
-  return `${network.id} ${allocation.offset}`;
-}
-
-function locate(networks: readonly Network[], record: number): LocatedAllocation | undefined {
-  for (const network of networks) {
-    const allocation = network.byRecord(record);
-    if (allocation) return { network, allocation };
+/** Finds the allocation of a record, beginning with the network at an index. */
+function locate(networks: readonly Network[], record: number, at: number) {
+  for (let tried = 1; tried <= networks.length; tried++) {
+    const network = networks[(at + tried - 1) % networks.length];
+    const allocation = network?.byRecord(record);
+    if (network && allocation) return { located: { network, allocation }, tried };
   }
-  return undefined;
+  return { located: undefined, tried: Math.max(1, networks.length) };
 }
 
 /** What finds an address or a MAC by an index; undefined: the text is neither, nor a CIDR. */
@@ -191,39 +202,4 @@ function exactly(text: string): ((network: Network) => readonly Allocation[]) | 
   if (parseCidr(text)) return () => [];
   const mac = parseMac(text);
   return mac === undefined ? undefined : (network) => network.byMac(mac);
-}
-
-function blockTest(text: string): (block: Block) => boolean {
-  const address = parseAddress(text);
-  const cidr = address
-    ? { family: address.family, base: address.value, prefixLength: address.family === 4 ? 32 : 128 }
-    : parseCidr(text);
-  if (cidr) return (block) => overlaps(block.cidr, cidr);
-  const folded = text.toLowerCase();
-  return (block) => {
-    const { meta } = block.settings;
-    if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
-    return meta !== undefined && hasText(textsOfMetadata(meta), folded);
-  };
-}
-
-function hasText(texts: Iterable<string | undefined>, folded: string): boolean {
-  for (const text of texts) if (text?.toLowerCase().includes(folded)) return true;
-  return false;
-}
-
-/** Whether a search for a text finds an allocation. @param folded in lower case */
-export function mentions(allocation: Allocation, folded: string): boolean {
-  return hasText(textsOf(allocation), folded);
-}
-
-function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {
-  const { hostname, description, mac, host, tags = [], meta } = attributes;
-  const plain = [vm_id, nic, hostname, description, mac, host, ...tags];
-  return meta ? [...plain, ...textsOfMetadata(meta)] : plain;
-}
-
-function* textsOfMetadata(meta: Metadata): Generator<string> {
-  for (const value of Object.values(meta)) if (typeof value === 'string') yield value;
-  for (const [key, value] of Object.entries(meta.labels ?? {})) yield `${key}=${value}`;
 }

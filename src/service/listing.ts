@@ -10,7 +10,7 @@ import type { Network } from '../pool/network.ts';
 import { PoolError } from '../errors.ts';
 import type { NetworkReference } from './allocation-request.ts';
 import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
-import { mentions } from './finding.ts';
+import { mentions } from './mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';

@@ -7,7 +7,7 @@ import type { IpAllocated } from '../../src/pool/events.ts';
 import { Glance } from '../../src/pool/glance.ts';
 import { hasMetadata } from '../../src/pool/metadata.ts';
 import { isSameHost, isSameVm } from '../../src/pool/spelling.ts';
-import { mentions } from '../../src/service/finding.ts';
+import { mentions } from '../../src/service/mentions.ts';
 import type { ListFilter } from '../../src/service/listing.ts';
 import type { Scope } from '../../src/service/scope.ts';
 import { createTestApp, NOW } from '../support/app.ts';
