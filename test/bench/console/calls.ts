@@ -13,6 +13,8 @@ export interface PageCalls {
   readonly name: string;
   /** Compressed bytes of the page, its scripts, and its style sheet. */
   readonly bytes: number;
+  /** CPU milliseconds of the server for the first load, with all calls: it fills the caches that later calls find. */
+  readonly firstMs: number;
   /** CPU milliseconds of the server for each call: on a busy machine, the time until its response says little. */
   readonly calls: readonly { readonly path: string; readonly time: Spread }[];
 }
@@ -35,16 +37,23 @@ export async function measureCalls(
   page.on('response', (response) => {
     if (!response.url().startsWith(url + API)) bytes += Number(response.headers()['content-length'] ?? 0);
   });
-  await page.goto(`${url}/${hash}`);
-  for (const selector of selectors) await page.locator(selector).first().waitFor();
-  await page.close();
   const door = new Door(server);
+  const first = await door.cpuOf(async () => {
+    await page.goto(`${url}/${hash}`);
+    for (const selector of selectors) await page.locator(selector).first().waitFor();
+  });
+  await page.close();
   const calls = [];
   for (const path of paths) {
     const times: number[] = [];
-    for (let round = 0; round < rounds; round++) times.push((await door.cpuOf(() => door.get(path))) / 1000);
+    for (let round = 0; round < rounds; round++) {
+      // No call may be fast only because nothing has changed since the last one.
+      await door.post('/ip/allocate', { vm_id: 'change' });
+      await door.call('DELETE', '/ip/release/change');
+      times.push((await door.cpuOf(() => door.get(path))) / 1000);
+    }
     calls.push({ path, time: spreadOf(times) });
   }
   door.close();
-  return { name, bytes, calls };
+  return { name, bytes, firstMs: first / 1000, calls };
 }

@@ -1,18 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
-import { formatAddress } from '../../../src/net/address.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { openPage, startChromium } from '../../support/chromium.ts';
 import { Door } from '../connection.ts';
 import type { Options } from '../options.ts';
-import { heldEvents } from '../restart/full-start.ts';
 import { type BenchServer, Servers } from '../servers.ts';
 import { formatNumber, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import { BATCH, measureConsoles } from './allocations.ts';
 import { measureCalls, type MeasuredPage } from './calls.ts';
 import { framesDuring } from './frames.ts';
+import { allocationEvents, networkEvents } from './sites.ts';
 import { type Frames, RATE, type Result, tables } from './tables.ts';
 
 const PAGE = '#/networks/default';
@@ -27,6 +26,10 @@ const PAGES: readonly MeasuredPage[] = [
   ['allocations', '#/allocations', 'tbody'],
   ['search for an address', '#/allocations?text=10.0.9.9', 'tbody'],
   ['search for a VM', '#/allocations?text=vm-00000000009999', 'tbody'],
+  ['search for two letters that nothing has', '#/allocations?text=zq', 'div.empty'],
+  ['all matches of a search', '#/allocations?text=vm-00000000009999&every=true', 'tbody'],
+  ['leases that expire', '#/allocations?expires_within=86400', 'tbody'],
+  ['leak suspects', '#/allocations?missing=true', 'tbody'],
   ['audit', '#/audit', '.list .empty, tbody'],
   ['plans', '#/plans', '.list'],
   ['health', '#/health', '.list'],
@@ -35,6 +38,7 @@ const PAGES: readonly MeasuredPage[] = [
 const LISTS: readonly MeasuredPage[] = [
   ['tree of networks', '#/networks', 'tbody'],
   ['table of networks, fullest first', '#/networks?view=table&sort=-utilization_percent', 'tbody'],
+  ['search for a network', '#/networks?view=table&text=rack-1', 'tbody'],
 ];
 
 async function measure(options: Options, progress: Progress): Promise<Result> {
@@ -57,7 +61,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const seconds = quick ? 1 : 10;
   try {
     progress(`writing ${formatNumber(allocations, 0)} allocations`);
-    const large = await start(heldEvents(allocations));
+    const large = await start(allocationEvents(allocations));
     const pages = await callsOf(large, PAGES);
     progress('time until a page can be used');
     const [overview, map]: [number[], number[]] = [[], []];
@@ -74,7 +78,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     progress(`writing ${formatNumber(networks, 0)} networks`);
     const many = await start(networkEvents(networks));
     const lists = await callsOf(many, LISTS);
-    for (const list of LISTS) frames.push(await measureFrames(browser, many, list, seconds));
+    for (const list of LISTS.slice(0, 2)) frames.push(await measureFrames(browser, many, list, seconds));
     await many.stop();
     return {
       allocations,
@@ -88,25 +92,6 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   } finally {
     await browser.close();
     servers.close();
-  }
-}
-
-/** The empty /8, and a container with `count` networks of /28. */
-function* networkEvents(count: number): Generator<PoolEvent> {
-  const origin = { at: 1_767_225_600_000, actor: 'bench', request_id: 'r' };
-  yield* heldEvents(0);
-  yield { type: 'container_added', network: 'net_racks', cidr: '100.64.0.0/10', ...origin };
-  for (let n = 0; n < count; n++) {
-    const cidr = `${formatAddress(4, 0x6440_0000n + 16n * BigInt(n))}/28`;
-    yield {
-      type: 'network_added',
-      network: `net_${n}`,
-      name: `rack-${n}`,
-      cidr,
-      excluded: [],
-      strategy: 'round-robin',
-      ...origin,
-    };
   }
 }
 

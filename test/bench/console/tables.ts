@@ -62,16 +62,18 @@ function callsTable(title: string, pages: readonly PageCalls[]): Table {
   const slow = pages.flatMap(({ calls }) => calls).filter(({ time }) => time.median > 50);
   return {
     title,
-    head: ['', 'calls', 'goal', 'slowest, CPU ms of the server', 'goal'],
-    rows: pages.map(({ name, calls }) => [
+    head: ['', 'calls', 'goal', 'slowest, CPU ms of the server', 'goal', 'first load, all calls'],
+    rows: pages.map(({ name, calls, firstMs }) => [
       name,
       String(calls.length),
       '3',
       formatNumber(Math.max(...calls.map(({ time }) => time.median)), 1),
       '50',
+      formatNumber(firstMs, 0),
     ]),
     notes: [
       'All calls that the browser makes, including those of side panels, except the session and the event stream.',
+      'Each call follows a change. The first load also fills caches, such as the filters of the search.',
       ...slow.map(({ path, time }) => `Above the goal: ${path}, ${formatSpread(time, 0)} ms.`),
     ],
   };
