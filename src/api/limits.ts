@@ -14,3 +14,6 @@ export const WAIT_LIMIT = 25;
 export const BODY_LIMIT = 64 * 1024;
 /** Maximum size of a request body that lists thousands of items, in bytes. */
 export const BULK_BODY_LIMIT = 8 * 1024 * 1024;
+
+/** Of a container whose free space is listed in the tree. With more, it is left out. */
+export const MOST_FREE_BLOCKS = 2500;

@@ -236,6 +236,7 @@ export const ListedNetwork = Type.Object({
   ),
   depth: Type.Optional(Type.Integer({ description: 'in a tree: the number of containers around it' })),
   stats: Type.Optional(NetworkStats),
+  free_ranges: Type.Optional(Type.Array(Type.String(), { description: 'of a container: what no child has' })),
   deleted_at: Type.Optional(Type.String({ format: 'date-time', description: 'of a deleted one' })),
   kept_until: Type.Optional(Type.String({ format: 'date-time', description: 'until then, it can be restored' })),
 });

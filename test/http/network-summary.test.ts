@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkSummary } from '../../src/api/network-summary.ts';
+import type { ListedNetwork } from '../../src/api/networks.ts';
 import type { Summary } from '../../src/api/summary.ts';
 import type { NetworkUse } from '../../src/api/usage.ts';
 import { PoolError } from '../../src/errors.ts';
+import { anonymous } from '../../src/http/access.ts';
 import { Cluster } from '../../src/service/cluster.ts';
 import { assertError } from '../support/error-response.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
@@ -36,6 +38,41 @@ describe('GET /api/v1/networks/{network}/summary', () => {
     await add('10.0.0.0/8', { name: 'site', kind: 'container' });
     const { body } = await get<NetworkSummary>('/networks/site/summary');
     assert.deepEqual(body, { network: (await get('/networks/site')).body });
+  });
+});
+
+describe('GET /api/v1/networks?free_ranges=true', () => {
+  it('adds the free space of each container to the tree', async () => {
+    const { add, get } = await startSite();
+    await add('10.0.0.0/16', { kind: 'container' });
+    await add('10.0.1.0/24', { kind: 'container' });
+    await add('10.0.1.0/24');
+    const { body } = await get<ListedNetwork[]>('/networks?tree=true&free_ranges=true&within=10.0.0.0/8');
+    assert.deepEqual(
+      body.map(({ free_ranges }) => free_ranges),
+      [['10.0.0.0-10.0.0.255', '10.0.2.0-10.0.255.255'], [], undefined],
+    );
+    assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
+  });
+
+  it('leaves it out if there are too many free blocks, or the caller may not list them', async () => {
+    const { add, api, get, post } = await startSite({
+      identify: (request, id) => ({
+        ...anonymous(request, id),
+        ...(request.headers['x-actor'] === 'hv-7' && { role: 'allocator', host: 'hv-7' }),
+      }),
+    });
+    await add('10.0.0.0/16', { kind: 'container' });
+    await add('fd00::/32', { kind: 'container' });
+    // Each leaves 64 free blocks.
+    await post('/import', { networks: Array.from({ length: 50 }, (_, n) => ({ cidr: `fd00:0:${n}::/112` })) });
+    const path = '/networks?tree=true&free_ranges=true&kind=container';
+    const { body } = await get<ListedNetwork[]>(path);
+    assert.deepEqual(
+      body.map(({ free_ranges }) => free_ranges?.length),
+      [1, undefined],
+    );
+    assert.doesNotMatch((await api.get(`/api/v1${path}`).set('X-Actor', 'hv-7').expect(200)).text, /free_ranges/);
   });
 });
 

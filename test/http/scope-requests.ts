@@ -94,6 +94,7 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/networks': () => [
     ...lists('/networks', { tree: ['true'], stats: ['true'], deleted: ['true'] }),
     at('/networks', { tree: 'true', stats: 'true', sort: '-allocated_ips', q: '10.', has_room: 'true' }),
+    at('/networks', { tree: 'true', free_ranges: 'true' }),
   ],
   'POST /api/v1/networks': () => [
     { at: '/networks', body: { cidr: '10.0.0.0/8', kind: 'container' } },

@@ -33,6 +33,7 @@ export const NETWORK_OPERATIONS = {
         query('deleted', 'instead, the deleted networks and containers that can be restored', FLAG),
         query('tree', 'also the containers, by address, each before what is in it; with pages', FLAG),
         query('stats', 'also how many addresses of each network are in use', FLAG),
+        query('free_ranges', 'with tree: also the free space of each container', FLAG),
         ...PLACEMENT,
         ...METADATA_QUERY,
         query('site', 'only with this site', NAME),

@@ -10,13 +10,14 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import type { Realized } from '../../service/realization/realizations.ts';
+import { type SpacedEntry, withFreeRanges } from '../free-ranges.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../network-body.ts';
 import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/tree-position.ts';
-import { scopeOf } from '../access.ts';
+import { canCall, scopeOf } from '../access.ts';
 import { containerSpecOf } from '../container-spec.ts';
 import { warnOfUse } from '../use-warning.ts';
 import { viewStats } from '../stats-view.ts';
@@ -28,7 +29,7 @@ const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, deleted, listing, realizations }: UseCases,
+  { networks, containers, carving, deleted, listing, realizations }: UseCases,
   templates: Templates,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
@@ -44,13 +45,16 @@ export function networkHandlers(
     'GET /api/v1/networks': async (ctx, { query }) => {
       const { vrf, tree = false, stats = false, limit, cursor } = query;
       const scope = scopeOf(ctx);
-      const { sort, collapsed, has_room = false } = query;
+      const { sort, collapsed, has_room = false, free_ranges = false } = query;
       if ((!tree || query.deleted) && (sort ?? collapsed) !== undefined) {
         throw invalid(sort === undefined ? 'collapsed' : 'sort', 'it works only with tree=true, and without deleted');
       }
       // Both reveal how full networks are, which not every caller may know.
       if (!stats && (has_room || /_(?:ips|percent)$/.test(sort ?? ''))) {
         throw invalid(has_room ? 'has_room' : 'sort', 'it depends on counts, so add stats=true');
+      }
+      if (free_ranges && (!tree || query.deleted || sort !== undefined)) {
+        throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');
       }
       const isWanted = matcherOf(query);
       if (query.deleted) {
@@ -70,12 +74,14 @@ export function networkHandlers(
       const isExpanded = outsideOf(collapsed?.split(',') ?? []);
       const entries = (after?: string) =>
         only(containers.tree(scope, { vrf, after }), (entry) => isExpanded(entry) && isWanted(entry.block));
-      const toEntry = (entry: TreeEntry) =>
-        Object.assign(view.entry(entry), statsIn(entry.block), realization(ctx, entry.block));
+      const toEntry = (entry: SpacedEntry) =>
+        Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
       const selection = selectionOf(ctx, limit);
       if (sort === undefined) {
         const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
-        await respondList(ctx, selection, entries(after), toEntry, ({ block }) => formatTreePosition(block));
+        const hasFree = free_ranges && canCall(scope, 'GET /api/v1/networks/{network}/blocks');
+        const listed = hasFree ? withFreeRanges(carving, scope, entries(after)) : entries(after);
+        await respondList(ctx, selection, listed, toEntry, ({ block }) => formatTreePosition(block));
         return;
       }
       const start = parseCursor(cursor, (text) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined)) ?? 0;

@@ -13,6 +13,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { viewMap } from '../map-view.ts';
+import { realizationFor } from '../realization.ts';
 import { respondJson } from '../respond.ts';
 import { viewStats } from '../stats-view.ts';
 import { Views } from '../view.ts';
@@ -41,7 +42,8 @@ export function summaryHandlers(
     'GET /api/v1/networks/{network}/summary': async (ctx, { params, query: { vrf, cells = MOST_CELLS, ...rest } }) => {
       const scope = scopeOf(ctx);
       const block = await useCases.containers.resolve(scope, params.network, vrf);
-      const network = Object.assign(view.block(block), creatorFor(scope, block));
+      const realization = realizationFor(useCases.realizations, scope, block);
+      const network = Object.assign(view.block(block), creatorFor(scope, block), realization);
       if (block.kind === 'container') {
         respondJson(ctx, 200, { network } satisfies NetworkSummary);
         return;
