@@ -6,7 +6,6 @@ import { Command, Problem } from '../parts.tsx';
 import { Carve } from './carve.tsx';
 import { pathOf, toQuery } from './filters.ts';
 import type { Selection } from './selection.ts';
-import { loadSpaces } from './space.ts';
 import { Tree } from './tree.tsx';
 
 const PAGE = 100;
@@ -26,10 +25,9 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
   const cursor = cursors.at(-1);
   // These two filters select whole containers. The others pick rows from anywhere, which are shown as a flat list.
   const isFlat = Object.keys(filters).some((name) => name !== 'vrf' && name !== 'within');
-  const load = async () => {
+  const load = () => {
     const collapsed = isFlat || closed.length === 0 ? undefined : closed.join(',');
-    const page = await client.networks.page({ ...toQuery(filters), collapsed, cursor, limit: PAGE });
-    return { ...page, spaces: await loadSpaces(client, page, (id) => isFlat || closed.includes(id)) };
+    return client.networks.page({ ...toQuery(filters), free_ranges: true, collapsed, cursor, limit: PAGE });
   };
   const { value, error } = useLoaded(live, load, [client, key, cursor, closed], ({ type }) =>
     /^(?:ip|network|container|reservation)/.test(type),
@@ -52,7 +50,6 @@ export function PagedTree({ client, live, filters, selection }: PagedTreeProps) 
       {value && value.rows.length > 0 && (
         <Tree
           networks={value.rows}
-          spaces={value.spaces}
           closed={isFlat ? undefined : closed}
           selection={selection}
           onToggle={toggle}

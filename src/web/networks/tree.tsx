@@ -4,12 +4,11 @@ import { linkTo } from '../route.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
 import type { Selection } from './selection.ts';
-import type { Space } from './space.ts';
+import { takenIn } from './space.ts';
 
 interface TreeProps {
   /** Each container comes before what is in it. */
   readonly networks: readonly ListedNetwork[];
-  readonly spaces: ReadonlyMap<string, Space>;
   /** The ids of collapsed containers. Undefined: the rows are a flat list. */
   readonly closed: readonly string[] | undefined;
   readonly selection: Selection;
@@ -45,12 +44,12 @@ export function Tree({ networks, ...props }: TreeProps) {
 
 type RowProps = Omit<TreeProps, 'networks'> & { readonly network: ListedNetwork };
 
-function Row({ network, spaces, closed, selection, onToggle, onCarve }: RowProps) {
+function Row({ network, closed, selection, onToggle, onCarve }: RowProps) {
   const { id, kind, cidr, name, vrf, status, stats } = network;
   const depth = closed ? (network.depth ?? 0) : 0;
   const isContainer = kind === 'container';
   const isOpen = closed?.includes(id) !== true;
-  const space = spaces.get(id);
+  const space = takenIn(network);
   return (
     <tr class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''}`}>
       <td class="pick">

@@ -57,7 +57,7 @@ export function Layout({ plan, isApplied = false }: { readonly plan: Plan; reado
               <td class="medium">{kind}</td>
               {container !== null && (
                 <td class="medium space">
-                  <PlaceBar space={spaceOf(container, [{ cidr }])} />
+                  <PlaceBar space={spaceOf(container, [cidr])} />
                 </td>
               )}
             </tr>
