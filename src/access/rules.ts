@@ -109,6 +109,12 @@ export const RULES = {
   'GET /api/v1/policies': READ,
   'POST /api/v1/policies': ADMIN,
   'DELETE /api/v1/policies/{policy}': ADMIN,
+  'GET /api/v1/freezes': READ,
+  'POST /api/v1/freezes': OPERATE,
+  'POST /api/v1/freezes/lift': ADMIN,
+  'GET /api/v1/providers/{provider}/limits': OPERATE,
+  'POST /api/v1/providers/{provider}/limits': ADMIN,
+  'POST /api/v1/proposals/{proposal}/retry': OPERATE,
 
   'GET /api/v1/history': AUDIT,
   'GET /api/v1/audit': AUDIT,

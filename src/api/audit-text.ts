@@ -63,6 +63,9 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   call_begun: (id, details) => `Calling ${callText(details)} for ${id}`,
   call_ended: (id, details) =>
     `Called ${callText(details)} for ${id}${text(': ', details.outcome)}${text(', request ', details.provider_request_id)}`,
+  freeze_set: (name, { reason }) => `Froze ${name ? `the provider ${name}` : 'all providers'}${text(': ', reason)}`,
+  freeze_lifted: (name) => (name ? `Lifted the freeze of the provider ${name}` : 'Lifted every freeze of providers'),
+  provider_limits_set: (name) => `Set the limits of the provider ${name}`,
   webhook_added: (url) => `Added webhook ${url}`,
   webhook_removed: (url) => `Removed webhook ${url}`,
   node_joined: (name) => `Node ${name} joined`,

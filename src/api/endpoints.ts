@@ -6,6 +6,7 @@ import { CHECK_OPERATIONS } from './operations/checks.ts';
 import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
 import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
+import { EXECUTION_OPERATIONS } from './operations/execution.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
@@ -48,6 +49,7 @@ export const NODE_ENDPOINTS = {
   ...CHECK_OPERATIONS,
   ...DRIFT_OPERATIONS,
   ...PROPOSAL_OPERATIONS,
+  ...EXECUTION_OPERATIONS,
   ...JOB_OPERATIONS,
   ...EVENT_OPERATIONS,
   ...TOKEN_OPERATIONS,

@@ -26,7 +26,7 @@ const SentCall = Type.Object({
   call: Type.Integer({ description: 'counts from 1' }),
   operation: Type.String(),
   at: Time,
-  outcome: nullable(Type.String(), 'ok, throttled, refused, or unknown; null: none is recorded'),
+  outcome: nullable(Type.String(), 'ok, throttled, refused, unsent, or unknown; null: none is recorded'),
   provider_request_id: nullable(Type.String(), "by which the provider's logs find it"),
   reason: OrNone,
 });
@@ -53,6 +53,7 @@ export const Proposal = Type.Object({
   policy: nullable(Type.String(), 'the policy that says so; null: none matches'),
   approvals: Type.Array(Type.Object(SIGNATURE)),
   cannot_approve: nullable(Type.String(), 'why the caller cannot approve it; null: it can'),
+  waiting: nullable(Type.String(), 'why it does not advance although it is approved; null: it does, or is not'),
   comments: Type.Array(Type.Object({ ...SIGNATURE, text: Type.String() })),
   sent: Type.Array(SentCall, { description: 'the calls so far' }),
   ended: nullable(Type.Object({ ...SIGNATURE, reason: OrNone, subnet: OrNone }), 'null: no end is recorded'),

@@ -27,7 +27,7 @@ const SHOWN_BY: readonly (readonly [types: RegExp, OperationId])[] = [
   [/^renumbering_/, 'GET /api/v1/renumberings'],
   [/^provider_(?:synced|removed)$/, 'GET /api/v1/discovery/resources'],
   [/^(?:drift|link|vrf)_/, 'GET /api/v1/drift'],
-  [/^(?:proposals?|call)_/, 'GET /api/v1/proposals'],
+  [/^(?:proposals?|call|freeze)_/, 'GET /api/v1/proposals'],
   [/^policy_/, 'GET /api/v1/policies'],
   [/^(?:node|member|leader)_/, 'GET /api/v1/cluster/status'],
 ];

@@ -23,6 +23,7 @@ import { backupHandlers } from './routes/backup.ts';
 import { clusterHandlers } from './routes/cluster.ts';
 import { driftHandlers } from './routes/drift.ts';
 import { eventHandlers } from './routes/events.ts';
+import { executionHandlers } from './routes/execution.ts';
 import { healthHandlers } from './routes/health.ts';
 import { historyHandlers } from './routes/history.ts';
 import { importHandlers } from './routes/imports.ts';
@@ -140,6 +141,7 @@ function nodeHandlers({
     ...checkHandlers(useCases),
     ...driftHandlers(useCases),
     ...proposalHandlers(useCases),
+    ...executionHandlers(useCases),
     ...jobHandlers(useCases),
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, ignoredNames, log),

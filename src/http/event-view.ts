@@ -95,8 +95,11 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   proposal_commented: ['proposal', 'text'],
   proposal_ended: ['proposal', 'status', 'reason', 'subnet'],
   proposals_tightened: [], // and the ids of the proposals
-  call_begun: CALL,
+  call_begun: [...CALL, 'undoes'],
   call_ended: [...CALL, 'outcome', 'provider_request_id', 'reason'],
+  freeze_set: ['provider', 'reason'],
+  freeze_lifted: ['provider'],
+  provider_limits_set: ['provider', 'changes_per_hour', 'quiet_hours'],
   webhook_added: ['webhook', 'types'],
   webhook_removed: ['webhook'],
   node_joined: ['name'],

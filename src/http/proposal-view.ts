@@ -30,6 +30,7 @@ export function viewProposal(reviews: Reviews, scope: Scope, proposal: Proposal)
     policy: made.policy ?? null,
     approvals: eventsOf(proposal, 'proposal_approved').map(signatureOf),
     cannot_approve: findLackOfRole(scope) ?? reviews.findHindrance(scope, proposal) ?? null,
+    waiting: reviews.findWait(proposal) ?? null,
     comments: eventsOf(proposal, 'proposal_commented').map((each) => ({ ...signatureOf(each), text: each.text })),
     sent: viewCalls(proposal),
     ended: end ? { ...signatureOf(end), reason: end.reason ?? null, subnet: end.subnet ?? null } : null,

@@ -27,7 +27,7 @@ import {
   type ProviderAccess,
 } from './discovery/use-cases.ts';
 import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './drift/use-cases.ts';
-import { type ExecutionUpkeep, executionUseCases } from './execution/use-cases.ts';
+import { type ExecutionUpkeep, type ExecutionUseCases, executionUseCases } from './execution/use-cases.ts';
 import { withoutCommit } from './dry-run.ts';
 import { Exports } from './exports.ts';
 import { Finding } from './finding.ts';
@@ -67,7 +67,8 @@ import { Waiting } from './waiting.ts';
 export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
-export interface UseCases extends DiscoveryUseCases, DriftUseCases, ProposalUseCases, RealizationUseCases {
+export interface UseCases
+  extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases {
   readonly allocations: Allocations;
   /** Says what these changes would do, and does nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
@@ -175,13 +176,15 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const { outcomes } = allocations;
   const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
   const { connections } = discovering;
-  const proposing = proposalUseCases({ table, observed, connections, changes, transactions, random });
+  const shared = { table, observed, connections, changes, transactions, random };
+  const proposing = proposalUseCases({ ...shared, findWait: (proposal) => executing.executor.findWait(proposal) });
   const comparing = { ...allocating, observed, records, changes, quotas, guard, keepDeletedMs, position };
   const { options: drift, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });
   const realizing = realizationUseCases(
     { ...drift, ...proposing, observed, table, renumberings, connections },
     drifting.drifts,
   );
+  const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   return {
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
@@ -214,7 +217,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     reclaim,
     ...discovering,
     ...proposing,
-    ...executionUseCases({ ...discovering, ...proposing, ...realizing, table, observed, changes, clock, random }),
+    ...executing,
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
     imports: new Imports({ ...allocating, atOnce, realized: table.realizations.all }),
     exports: new Exports({ families, transactions, visibility }),

@@ -8,6 +8,7 @@ import type { ProposalEvent } from '../../src/drift/proposals/events.ts';
 import type { DriftEvent } from '../../src/drift/records/events.ts';
 import { NOW } from '../support/app.ts';
 import { PROVIDER_CALLS, PROVIDER_CALLS_WHEN_FULL, PROVIDER_NAMES, PROVIDER_STATE } from './provider-calls.ts';
+import { EXECUTION_CALLS, EXECUTION_CALLS_WHEN_FULL } from './execution-calls.ts';
 import { PROPOSAL_CALLS, PROPOSAL_CALLS_WHEN_FULL, PROPOSAL_NAMES, PROPOSAL_STATE } from './proposal-calls.ts';
 import { DRIFT_CALLS, DRIFT_CALLS_WHEN_FULL, DRIFT_NAMES, DRIFT_STATE } from './drift-calls.ts';
 import { REALIZATION_CALLS, REALIZATION_CALLS_WHEN_FULL, REALIZATION_STATE } from './realization-calls.ts';
@@ -147,6 +148,7 @@ export const RUNNING: readonly Call[] = [
   ...DRIFT_CALLS,
   ...REALIZATION_CALLS,
   ...PROPOSAL_CALLS,
+  ...EXECUTION_CALLS,
   ['get /api/v1/health', 200],
   ['get /api/v1/openapi.json', 200],
   ['get /metrics', 200],
@@ -430,6 +432,7 @@ export const FULL: readonly Call[] = [
   ...DRIFT_CALLS_WHEN_FULL,
   ...REALIZATION_CALLS_WHEN_FULL,
   ...PROPOSAL_CALLS_WHEN_FULL,
+  ...EXECUTION_CALLS_WHEN_FULL,
   ['post /api/v1/jobs/{job}/run', 507],
   ['post /api/v1/recommendations/{recommendation}/dismiss', 507, '', { reason: 'kept' }],
   [`post ${IP}/allocate`, 507, '', { vm_id: 'vm-1', hostname: 'other' }],

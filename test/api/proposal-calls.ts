@@ -28,6 +28,7 @@ export const PROPOSAL_STATE: readonly (ProviderEvent | ProposalEvent)[] = [
     ...{ type: 'resources_observed', at: NOW, ...place, kind: 'subnet' },
     resources: [{ kind: 'subnet', id: 's', network: 'n', cidrs: ['10.202.0.0/24'] }],
   },
+  { type: 'freeze_set', provider: 'acting', ...origin },
   { type: 'policy_set', name: 'deletions', kind: 'delete_subnet', approvals: 'two', ...origin },
   ...['prop-1', 'prop-2', 'prop-failed'].map(made),
   { type: 'call_begun', ...call },

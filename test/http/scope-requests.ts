@@ -214,6 +214,12 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/policies': one('/policies'),
   'POST /api/v1/policies': () => [{ at: '/policies', body: { name: 'spy', approvals: 'none' } }],
   'DELETE /api/v1/policies/{policy}': one('/policies/spy'),
+  'GET /api/v1/freezes': one('/freezes'),
+  'POST /api/v1/freezes': one('/freezes'),
+  'POST /api/v1/freezes/lift': () => [{ at: '/freezes/lift', body: {} }],
+  'GET /api/v1/providers/{provider}/limits': one('/providers/lab/limits'),
+  'POST /api/v1/providers/{provider}/limits': () => [{ at: '/providers/lab/limits', body: {} }],
+  'POST /api/v1/proposals/{proposal}/retry': one('/proposals/prop-1/retry'),
   'GET /api/v1/check': ({ networks }) => lists('/check', { network: networks, severity: ['info'] }),
   'GET /api/v1/recommendations': one('/recommendations'),
   'POST /api/v1/recommendations/{recommendation}/dismiss': ({ networks }) =>

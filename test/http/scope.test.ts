@@ -69,10 +69,21 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
   const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
   const { backups, tokens, addressCounts, events, webhooks, containers, carving, finding, accounts } = cases;
   const { selection, usage, waiting, deleted, plans, reshaping, summaries, filling } = cases;
-  const { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery } = cases;
+  const { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery, interventions } =
+    cases;
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
   const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
-  const health = { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery };
+  const health = {
+    checks,
+    verification,
+    reports,
+    jobs,
+    recommendations,
+    renumberings,
+    providers,
+    discovery,
+    interventions,
+  };
   const { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals } = cases;
   const drift = { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals };
   return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
@@ -135,6 +146,7 @@ describe('a scope that is limited to one network', () => {
     // A limited scope is refused before these: see service/proposals/roles.test.ts.
     for (const name of ['proposals.propose', 'proposals.drafter', 'reviews.statusOf', 'reviews.findHindrance'])
       called.add(name);
+    called.add('reviews.findWait');
     // Only an admin calls these, and a delivery, for which webhooks.test.ts has the tests.
     for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
     called.add('jobs.runDue'); // by the service itself, which sees everything

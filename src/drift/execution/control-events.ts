@@ -6,8 +6,6 @@ export interface FreezeSet extends Origin {
   /** Absent: all providers, also those that are added later. */
   readonly provider?: string;
   readonly reason?: string;
-  /** A restore has set it, and `at` is when the backup was made. */
-  readonly is_restore?: true;
 }
 
 export interface FreezeLifted extends Origin {

@@ -3,11 +3,10 @@ import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';
 import { findPredecessor } from './neighbors.ts';
 import { isQuiet } from './quiet-hours.ts';
+import { HOUR_MS } from './timing.ts';
 
 /** Unless a provider has another limit: enough for a plan of a hundred subnets, and a brake on a program that runs wild. */
 export const DEFAULT_CHANGES_PER_HOUR = 100;
-
-const HOUR_MS = 3_600_000;
 
 /** What keeps approved proposals from sending a call, at one moment. It computes what concerns a provider once. */
 export class Holds {

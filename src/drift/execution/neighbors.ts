@@ -35,6 +35,20 @@ export function aftermathOf(
   return { isInDoubt, isSequel };
 }
 
+/** How many proposals are half done, without a comment since, and without a later one for their subnet that is done. */
+export function countUnattended({ all }: ProposalTable): number {
+  let unattended: Action[] = [];
+  for (const proposal of all.values()) {
+    const { made, events } = proposal;
+    const status = endOf(proposal)?.status;
+    if (status === 'done') unattended = unattended.filter((action) => !isSameSubnet(action, made.action));
+    if (status !== 'half_done') continue;
+    const last = events.findLast(({ type }) => type === 'proposal_ended' || type === 'proposal_commented');
+    if (last?.type === 'proposal_ended') unattended.push(made.action);
+  }
+  return unattended.length;
+}
+
 /** A subnet has no id until it is created. Two providers may reach the same account. */
 function isSameSubnet(first: Action, second: Action): boolean {
   if (first.account !== second.account || first.region !== second.region) return false;

@@ -71,7 +71,7 @@ export function abandon(attempts: readonly Attempt[], reason: string): End {
 export function waitAfter({ operation, outcome }: Attempt): string {
   if (outcome === 'ok') return `${operation} has succeeded, and no read shows that yet`;
   if (outcome === 'throttled' || outcome === 'unsent') return `${operation} was ${outcome}, and will be repeated`;
-  if (outcome === 'refused') return `${operation} was refused, perhaps because an earlier attempt has succeeded`;
+  if (outcome === 'refused') return `${operation} was refused: a read will show what is left`;
   return `The outcome of ${operation} is not known: unless a read shows its effect, it is repeated after ${UNKNOWN_MS / 60_000} minutes`;
 }
 

@@ -19,3 +19,6 @@ export const UNKNOWN_MS = 12 * 60_000;
 
 /** A proposal that cannot be read back for so long needs an operator. */
 export const READ_BACK_MS = 30 * 60_000;
+
+/** The time in which the changes of a provider are counted against its limit. */
+export const HOUR_MS = 3_600_000;

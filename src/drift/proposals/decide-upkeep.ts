@@ -1,3 +1,4 @@
+import { HOUR_MS } from '../execution/timing.ts';
 import type { Origin } from '../records/events.ts';
 import type { ProposalEvent } from './events.ts';
 import { endOf, hasBegun, isOverdue } from './proposal.ts';
@@ -40,6 +41,8 @@ function findSurplus(table: ProposalTable, now: number): string[] {
     .filter(({ end, group }) => {
       const count = (counts.get(group) ?? 0) + 1;
       counts.set(group, count);
+      // The limits of changes per hour count these, and so also bound them.
+      if (group !== 'unsent' && now - end.at < HOUR_MS) return false;
       // What is half done needs an operator, however long that takes.
       return count > MOST_KEPT || (end.status !== 'half_done' && end.at + KEEP_MS <= now);
     })

@@ -1,7 +1,8 @@
 import { attemptsOf } from '../../drift/execution/attempts.ts';
 import { Holds } from '../../drift/execution/holds.ts';
+import { countUnattended } from '../../drift/execution/neighbors.ts';
 import { waitAfter } from '../../drift/execution/step.ts';
-import { type Proposal, statusOf } from '../../drift/proposals/proposal.ts';
+import { type Proposal, statusAt } from '../../drift/proposals/proposal.ts';
 import type { SyncPlace } from '../discovery/syncs.ts';
 import type { ExecutionOptions } from './options.ts';
 import { Run } from './run.ts';
@@ -30,6 +31,8 @@ export class Executor {
     reads: this.#reads.signal,
     sends: this.#sends.signal,
   };
+  /** Shared by the proposals of one response. */
+  #shown: Holds | undefined;
   #place: SyncPlace | undefined;
 
   constructor(options: ExecutionOptions) {
@@ -62,15 +65,20 @@ export class Executor {
     while (this.#lanes.size > 0) await Promise.all(this.#lanes.values());
   }
 
-  /** Why each approved proposal waits, as of this moment; undefined: it does not. Only the node that acts knows of failed reads. */
-  reasonsToWait(): (proposal: Proposal) => string | undefined {
-    const holds = new Holds(this.#options.table, this.#options.clock.now());
-    return (proposal) => {
-      if (!['approved', 'running'].includes(statusOf(proposal))) return undefined;
-      const last = attemptsOf(proposal).at(-1);
-      const known = this.#fence.isTurn() ? this.#runs.get(proposal.made.proposal)?.waitsFor : undefined;
-      return holds.find(proposal) ?? known ?? (last && waitAfter(last));
-    };
+  /** Why an approved proposal does not advance; undefined: it does. Only the node that acts knows what its reads have shown. */
+  findWait(proposal: Proposal): string | undefined {
+    const { table, clock } = this.#options;
+    if (!['approved', 'running'].includes(statusAt(proposal, clock.now()))) return undefined;
+    if (!this.#shown) queueMicrotask(() => (this.#shown = undefined));
+    this.#shown ??= new Holds(table, clock.now());
+    const last = attemptsOf(proposal).at(-1);
+    const known = this.#fence.isTurn() ? this.#runs.get(proposal.made.proposal)?.waitsFor : undefined;
+    return this.#shown.find(proposal) ?? known ?? (last && waitAfter(last));
+  }
+
+  /** How many proposals are half done, and nobody has seen to them. */
+  countUnattended(): number {
+    return countUnattended(this.#options.table);
   }
 
   /** Call it while the store is open: it records the outcomes of the calls that are under way. */

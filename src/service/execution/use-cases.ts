@@ -1,11 +1,19 @@
 import { Executor } from './executor.ts';
+import { type InterventionOptions, Interventions } from './interventions.ts';
 import type { ExecutionOptions } from './options.ts';
+
+/** The use cases of carrying out proposals. */
+export interface ExecutionUseCases {
+  readonly interventions: Interventions;
+}
 
 export interface ExecutionUpkeep {
   readonly executor: Executor;
 }
 
-/** Wires what carries out proposals. */
-export function executionUseCases(options: ExecutionOptions): ExecutionUpkeep {
-  return { executor: new Executor(options) };
+/** Wires them to the proposals. */
+export function executionUseCases(
+  options: ExecutionOptions & InterventionOptions,
+): ExecutionUseCases & ExecutionUpkeep {
+  return { interventions: new Interventions(options), executor: new Executor(options) };
 }

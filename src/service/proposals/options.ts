@@ -1,4 +1,5 @@
 import type { Observed } from '../../drift/observed/observed.ts';
+import type { Proposal } from '../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
 import type { Connections } from '../discovery/connections.ts';
 import type { SerialChanges } from '../serial-changes.ts';
@@ -11,6 +12,8 @@ export interface ProposalOptions {
   readonly connections: Connections;
   readonly transactions: Transactions;
   readonly changes: SerialChanges;
+  /** Why an approved proposal does not advance; undefined: it does. */
+  readonly findWait: (proposal: Proposal) => string | undefined;
   /** Uniform in [0, 1). */
   readonly random: () => number;
 }

@@ -69,6 +69,11 @@ export class Reviews {
     return statusAt(proposal, this.#options.transactions.now());
   }
 
+  /** Why an approved proposal does not advance; undefined: it does. */
+  findWait(proposal: Proposal): string | undefined {
+    return this.#options.findWait(proposal);
+  }
+
   /** Why an approval by a caller would not count, whatever its role is; undefined: it would. */
   findHindrance(scope: Scope, proposal: Proposal): string | undefined {
     const origin = { at: this.#options.transactions.now(), actor: scope.actor, request_id: scope.requestId };

@@ -118,6 +118,7 @@ export async function startNode(world: World, connect: (name: string) => Provide
   };
   return {
     ...{ ...cases, ...states, families, life, calls, warnings, get, work, workFor },
+    catchUp: () => store.barrier(),
     /** Resolves with its id. */
     propose: async (action: Action) => (await cases.proposals.propose(SCOPE, { action }, false)).proposal.made.proposal,
     /** Works until the proposal has ended; undefined: the node was killed first. */

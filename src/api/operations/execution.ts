@@ -1,0 +1,68 @@
+import {
+  Freeze,
+  FreezeList,
+  FreezeRequest,
+  LimitsRequest,
+  ProviderLimits,
+  RetryRequest,
+  UnfreezeRequest,
+} from '../execution.ts';
+import { Proposed } from '../proposals.ts';
+import { ACTOR, CHANGE, type Operations } from './operation.ts';
+import { path, TEXT } from './parameter.ts';
+
+const PROVIDER = path('provider', 'the name of the provider', TEXT);
+
+/** How operators stop, slow down, and repeat the changes of providers. */
+export const EXECUTION_OPERATIONS = {
+  '/api/v1/freezes': {
+    get: {
+      summary: 'List the freezes of providers, the oldest first',
+      responses: { 200: FreezeList },
+      lines: Freeze,
+      errors: [400, 403, 503],
+    },
+    post: {
+      summary: 'Freeze a provider, or all: no further call that changes it begins',
+      parameters: [ACTOR],
+      body: FreezeRequest,
+      isBodyOptional: true,
+      responses: { 200: FreezeList },
+      errors: [400, 404, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/freezes/lift': {
+    post: {
+      summary: 'Lift the freeze of a provider, or every freeze',
+      parameters: [ACTOR],
+      body: UnfreezeRequest,
+      responses: { 200: FreezeList },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/providers/{provider}/limits': {
+    get: {
+      summary: 'Get how often, and when, a provider may be changed',
+      parameters: [PROVIDER],
+      responses: { 200: ProviderLimits },
+      errors: [400, 403, 404, 503],
+    },
+    post: {
+      summary: 'Replace the limits of a provider; what is left out has its default',
+      parameters: [PROVIDER, ACTOR],
+      body: LimitsRequest,
+      responses: { 200: ProviderLimits },
+      errors: [400, 404, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/proposals/{proposal}/retry': {
+    post: {
+      summary: 'Propose again what has failed or is half done; a dry run unless dry_run is false',
+      parameters: [path('proposal', 'its id', TEXT), ACTOR],
+      body: RetryRequest,
+      isBodyOptional: true,
+      responses: { 200: Proposed, 201: Proposed },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;

@@ -1,0 +1,93 @@
+import { PoolError } from '../../errors.ts';
+import { resolveSource } from '../observed/decide.ts';
+import type { Observed } from '../observed/observed.ts';
+import { textOf } from '../proposals/conflict.ts';
+import type { ProposalEvent } from '../proposals/events.ts';
+import { approvalsOf, statusOf } from '../proposals/proposal.ts';
+import type { ProposalTable } from '../proposals/table.ts';
+import type { Origin } from '../records/events.ts';
+import type { ChangeLimits, ControlEvent, FreezeSet } from './control-events.ts';
+import { checkQuietHours } from './quiet-hours.ts';
+
+interface State {
+  readonly table: ProposalTable;
+  readonly observed: Observed;
+}
+
+/** Freezes, and limits. Beyond so many, a new one displaces that of a provider that has been removed. */
+const MOST_NAMES = 1000;
+
+/** Freezes a provider, or all; no event if that freeze is set. @throws PoolError `provider_not_found` */
+export function decideFreeze(
+  { table, observed }: State,
+  request: Pick<FreezeSet, 'provider' | 'reason'>,
+  origin: Origin,
+): ControlEvent[] {
+  const { freezes } = table.controls;
+  if (request.provider !== undefined) resolveSource(observed, request.provider);
+  if (freezes.has(request.provider)) return [];
+  return [
+    ...findSurplus(freezes, observed).map((provider) => ({ type: 'freeze_lifted', provider, ...origin }) as const),
+    { type: 'freeze_set', ...request, ...origin },
+  ];
+}
+
+/**
+ * Lifts the freeze of a provider, or every freeze; no event if there is none.
+ *
+ * @throws PoolError `provider_not_found`; `provider_conflict` for one provider while all are frozen
+ */
+export function decideUnfreeze(
+  { table, observed }: State,
+  provider: string | undefined,
+  origin: Origin,
+): ProposalEvent[] {
+  const { freezes } = table.controls;
+  if (provider === undefined) return freezes.size > 0 ? [{ type: 'freeze_lifted', ...origin }] : [];
+  if (!freezes.has(provider)) resolveSource(observed, provider);
+  if (freezes.has(undefined)) {
+    const text = `All providers are frozen, and not only ${provider}: use ippool provider unfreeze without a name`;
+    throw new PoolError('provider_conflict', text, { provider });
+  }
+  return freezes.has(provider) ? [{ type: 'freeze_lifted', provider, ...origin }] : [];
+}
+
+/** Replaces the limits of a provider; no event if nothing is different. @throws PoolError `provider_not_found`, `invalid_request` */
+export function decideSetLimits(
+  { table, observed }: State,
+  provider: string,
+  limits: ChangeLimits,
+  origin: Origin,
+): ControlEvent[] {
+  resolveSource(observed, provider);
+  if (limits.quiet_hours) checkQuietHours(limits.quiet_hours);
+  const all = table.controls.limits;
+  const eventOf = (name: string) => ({ type: 'provider_limits_set', provider: name, ...origin }) as const;
+  const event = { ...eventOf(provider), ...limits };
+  if (textOf({ ...all.get(provider), ...eventOf(provider) }) === textOf(event)) return [];
+  return [...findSurplus(all, observed).map(eventOf), event];
+}
+
+/**
+ * What a restore adds to the state of a backup. The providers have moved on since: what was approved then may have been done and
+ * undone, and the plan is an old one. So no approval of the backup is acted on, and no new one until an admin has looked.
+ *
+ * @param at of the restore; milliseconds since 1970
+ */
+export function decideAfterRestore(table: ProposalTable, at: number): ProposalEvent[] {
+  if (table.all.size + table.policies.length + table.realizations.all.size === 0) return [];
+  const origin = { at, actor: 'ippool', request_id: 'restore' };
+  const ends = [...table.open.values()]
+    .filter((proposal) => statusOf(proposal) !== 'pending' || approvalsOf(proposal).length > 0)
+    .map(({ made: { proposal } }): ProposalEvent => {
+      const reason = 'It was approved before a backup that has been restored, and may have been carried out since';
+      return { type: 'proposal_ended', proposal, status: 'half_done', reason, ...origin };
+    });
+  const reason = 'a backup was restored; sync the providers, and look at the drift first';
+  return table.controls.freezes.has(undefined) ? ends : [...ends, { type: 'freeze_set', reason, ...origin }];
+}
+
+function findSurplus(byName: ReadonlyMap<string | undefined, unknown>, { sources }: Observed): string[] {
+  if (byName.size < MOST_NAMES) return [];
+  return [...byName.keys()].filter((name): name is string => name !== undefined && !sources.has(name)).slice(0, 1);
+}
