@@ -30,6 +30,7 @@ import { observe } from './commands/observe.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
 import { RENUMBER_COMMANDS } from './commands/renumber.ts';
 import { providerAdd, providerList, providerRemove, providerTest, providerTypes } from './commands/provider.ts';
+import { providerFreeze, providerFreezes, providerLimits, providerUnfreeze } from './commands/provider-control.ts';
 import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
@@ -119,6 +120,10 @@ export const COMMANDS: readonly Command[] = [
   providerSync,
   providerSyncs,
   providerCancel,
+  providerLimits,
+  providerFreeze,
+  providerUnfreeze,
+  providerFreezes,
   providerRemove,
   resourceList,
   observe,

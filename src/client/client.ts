@@ -43,6 +43,7 @@ export type {
   RemedyResult,
 } from '../api/drift.ts';
 export type { ProposalFilter } from './proposals.ts';
+export type { Freeze, LimitsRequest } from '../api/execution.ts';
 export type { Policy, Proposal, ProposalRequest, Proposed } from '../api/proposals.ts';
 export type { EventFilter, WatchOptions } from './events.ts';
 export type { Activity, Change } from '../api/activity.ts';

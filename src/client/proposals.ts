@@ -54,6 +54,11 @@ export class ProposalsClient {
     return this.#transport.json('POST', `${pathOf(id)}/comments`, { body: { text } });
   }
 
+  /** Proposes again what has failed or is half done. A dry run, unless the request says otherwise. */
+  retry(id: string, request: { readonly dry_run?: boolean } = {}): Promise<Proposed> {
+    return this.#transport.json('POST', `${pathOf(id)}/retry`, { body: request });
+  }
+
   /** By name. */
   policies(): Promise<Policy[]> {
     return this.#transport.json('GET', POLICIES);

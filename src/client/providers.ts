@@ -1,3 +1,4 @@
+import type { Freeze, FreezeRequest, LimitsRequest, ProviderLimits } from '../api/execution.ts';
 import type {
   Provider,
   ProviderListing,
@@ -9,6 +10,7 @@ import type {
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/providers';
+const FREEZES = '/api/v1/freezes';
 
 /** The clouds and hypervisors that ippool reads, and their syncs. */
 export class ProvidersClient {
@@ -64,6 +66,31 @@ export class ProvidersClient {
   /** When each kind in each account and region was last read completely. */
   listings(name: string): Promise<ProviderListing[]> {
     return this.#transport.json('GET', `${pathOf(name)}/listings`);
+  }
+
+  /** The oldest first. */
+  freezes(): Promise<Freeze[]> {
+    return this.#transport.json('GET', FREEZES);
+  }
+
+  /** Stops all changes of a provider, or of all. Resolves with all freezes. */
+  freeze(request: FreezeRequest = {}): Promise<Freeze[]> {
+    return this.#transport.json('POST', FREEZES, { body: request });
+  }
+
+  /** Without a name, it lifts every freeze. Resolves with those that remain. */
+  unfreeze(provider?: string): Promise<Freeze[]> {
+    return this.#transport.json('POST', `${FREEZES}/lift`, { body: { provider } });
+  }
+
+  /** How often, and when, it may be changed. */
+  limits(name: string): Promise<ProviderLimits> {
+    return this.#transport.json('GET', `${pathOf(name)}/limits`);
+  }
+
+  /** Replaces its limits: what the request leaves out has its default. */
+  setLimits(name: string, request: LimitsRequest): Promise<ProviderLimits> {
+    return this.#transport.json('POST', `${pathOf(name)}/limits`, { body: request });
   }
 }
 

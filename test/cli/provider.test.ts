@@ -34,6 +34,11 @@ describe('ippool provider', () => {
     const metrics = await (await fetch(`${server.url}/metrics`)).text();
     assert.match(metrics, /^ippool_provider_calls_total\{provider="lab",operation="ListSubnets",outcome="ok"\} 2$/m);
     assert.match(metrics, /^ippool_provider_lag_seconds\{provider="lab"\} \d/m);
+    assert.match(await output('provider freeze --reason incident'), /\(all\) .* incident/);
+    assert.match(await output('provider unfreeze lab', 1), /All providers are frozen/);
+    assert.equal(await output('provider unfreeze'), 'No provider is frozen.\n');
+    await output('provider limits lab --quiet-hours 22:00-06:00 --time-zone Europe/Berlin');
+    assert.match(await output('provider limits lab --per-hour 5'), /per hour: +5\n.*\n.*22:00-06:00 Europe\/Berlin/);
     await output('provider cancel lab');
     await output('provider remove lab');
     assert.equal(await output('resource list'), 'No resources found.\n');

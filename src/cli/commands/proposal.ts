@@ -1,5 +1,5 @@
 import { ACTION_KINDS, PROPOSAL_STATUSES } from '../../api/proposal-words.ts';
-import type { Proposal } from '../../client/client.ts';
+import type { Proposal, Proposed } from '../../client/client.ts';
 import type { Command } from '../command.ts';
 import type { Flag } from '../flag.ts';
 import { defined, type Input, missing, refused } from '../input.ts';
@@ -36,6 +36,7 @@ function print(out: Output, proposal: Proposal, value: object = proposal): Promi
   return out.value(value, proposal.description, [
     ['ID', id],
     ['Status', status],
+    ['Waiting', proposal.waiting ?? undefined],
     ...calls.map(({ operation, detail }) => ['Call', `${operation} ${detail}`] as const),
     ['Proposed', `${proposal.proposed_at} by ${proposal.proposed_by}`],
     ['Reason', proposal.reason ?? undefined],
@@ -105,14 +106,30 @@ const proposalAdd: Command = {
     if (kind === undefined) throw missing('a kind', `proposal add ${observation} --kind delete_subnet`);
     const more = defined({ tags: tagsOf(input), untags: input.list('untag'), reason: input.text('reason') });
     const request = { kind, observation, ...more, dry_run: !input.on('apply') };
-    const result = await (await client()).proposals.propose(request);
-    await print(out, result.proposal, result);
-    if (out.isJson) return 0;
-    if (!result.is_new) await out.line('This proposal was open already.');
-    else if (result.dry_run) await out.line('Nothing was proposed: add --apply.');
+    await printProposed(out, await (await client()).proposals.propose(request));
     return 0;
   },
 };
+
+const proposalRetry: Command = {
+  words: 'proposal retry',
+  group,
+  operand: '<id>',
+  help: 'Propose again what has failed or is half done; a dry run without --apply',
+  flags: [{ name: 'apply', kind: 'switch', help: 'Propose it, instead of showing what it would do' }],
+  run: async ({ input, out, client }) => {
+    const request = { dry_run: !input.on('apply') };
+    await printProposed(out, await (await client()).proposals.retry(input.operand ?? '', request));
+    return 0;
+  },
+};
+
+async function printProposed(out: Output, result: Proposed): Promise<void> {
+  await print(out, result.proposal, result);
+  if (out.isJson) return;
+  if (!result.is_new) await out.line('This proposal was open already.');
+  else if (result.dry_run) await out.line('Nothing was proposed: add --apply.');
+}
 
 function tagsOf(input: Input): Record<string, string> | undefined {
   const pairs = input.list('tag')?.map((text) => {
@@ -179,4 +196,5 @@ export const PROPOSAL_COMMANDS: readonly Command[] = [
   dropping('reject', 'Reject a proposal that has not begun, as an approver'),
   dropping('withdraw', 'Withdraw a proposal that has not begun, as an operator'),
   proposalComment,
+  proposalRetry,
 ];
