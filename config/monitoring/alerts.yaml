@@ -117,3 +117,11 @@ groups:
         annotations:
           summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolcertificateexpires
+
+      - alert: IppoolProposalHalfDone
+        expr: ippool_proposals_unattended > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Proposals that have left a provider half changed, and need an operator: {{ $value }}'
+          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolproposalhalfdone

@@ -62,6 +62,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
       ...parts.reach.metrics,
       driftMetric(cases),
       proposalMetric(cases),
+      unattendedMetric(cases),
       certificateMetric(config),
     ],
   });
@@ -96,6 +97,15 @@ function proposalMetric({ proposalUpkeep }: Upkeep): Metric {
     help: 'Proposals by status, including those that have ended and are not yet forgotten',
     type: 'gauge',
     read: () => [...proposalUpkeep.count()].map(([status, value]) => ({ labels: { status }, value })),
+  };
+}
+
+function unattendedMetric({ executor }: Upkeep): Metric {
+  return {
+    name: 'ippool_proposals_unattended',
+    help: 'Proposals that are half done, without a comment since, or a later one for their subnet that is done',
+    type: 'gauge',
+    read: () => [{ value: executor.countUnattended() }],
   };
 }
 
