@@ -48,6 +48,18 @@ export async function loadBackup(file: string, registry: Families, name = file):
 }
 
 /**
+ * Makes the state of a backup safe to serve; call it before a restore. Its summary stays that of the file.
+ *
+ * @param at milliseconds since 1970
+ * @returns whether that took a change
+ */
+export function disarm({ families }: LoadedBackup, at: number): boolean {
+  const events = families.afterRestore(at);
+  for (const event of events) families.apply(event);
+  return events.length > 0;
+}
+
+/**
  * Restores a backup into a new data folder, with its history.
  *
  * @param created milliseconds since 1970
@@ -60,10 +72,10 @@ export async function restoreFolder(
   created: number,
   keepIn: string | undefined,
 ): Promise<void> {
-  const { families, summary } = backup;
+  const { families } = backup;
   const past = pastOf(backup);
   await createFolder(dir, families.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
-  verify(summary, await load(dir, families));
+  verify(summaryOf(families), await load(dir, families));
 }
 
 /** Restores a backup into a cluster without data, with its history. @throws PoolError `data_mismatch` when it has data */

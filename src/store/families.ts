@@ -1,5 +1,5 @@
 import type { ClaimedState, PlaceSpan, Requirements } from '../claim.ts';
-import { PoolError } from '../errors.ts';
+import { unknownToThisBuild } from './unknown.ts';
 
 /**
  * An event of any family. Only its family knows its other fields. The fields below have the same meaning in every family,
@@ -75,6 +75,8 @@ export interface OfflineFamily<E extends DomainEvent = DomainEvent> {
    * written while the clock was ahead. Milliseconds since 1970.
    */
   notAfter(event: E, time: number): E;
+  /** What must be added to the state of a backup before it is served again. @param at milliseconds since 1970 */
+  afterRestore?(at: number): readonly E[];
   /** Applies an event that has a violation because records before it are lost: the later record is the true one. */
   overrule(event: E): void;
 }
@@ -195,6 +197,11 @@ export class Families implements ClaimedState {
     return this.#of(event).offline.afterMove(event);
   }
 
+  /** See {@link OfflineFamily.afterRestore}. */
+  afterRestore(at: number): DomainEvent[] {
+    return this.#families.flatMap(({ offline }) => offline.afterRestore?.(at) ?? []);
+  }
+
   /** See {@link OfflineFamily.notAfter}. */
   notAfter(event: DomainEvent, time: number): DomainEvent {
     return this.#of(event).offline.notAfter(event, time);
@@ -239,12 +246,4 @@ export class Families implements ClaimedState {
     this.#family = family;
     return family;
   }
-}
-
-function unknownToThisBuild(what: string, name: string): PoolError {
-  return new PoolError(
-    'data_mismatch',
-    `The data holds ${what} ${name}, which this ippool does not know. Nothing was changed. Start it with the newer ippool that wrote it`,
-    { name },
-  );
 }

@@ -7,8 +7,8 @@ import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
 
-/** A folder, and servers, that end with a test. */
-export function tools(t: TestContext) {
+/** A folder, and servers, that end with a test. @param env of the servers */
+export function tools(t: TestContext, env: Readonly<Record<string, string>> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-discovery-'));
   const kills: (() => Promise<unknown>)[] = [];
   t.after(async () => {
@@ -16,7 +16,7 @@ export function tools(t: TestContext) {
     rmSync(folder, { recursive: true });
   });
   const start = async (...args: string[]) => {
-    const server = await startServer({ args });
+    const server = await startServer({ args, env });
     const kill = () => server.kill('SIGKILL');
     kills.push(kill);
     return { ...server, kill, client: new Client({ server: server.url }) };

@@ -42,7 +42,7 @@ export const restore: Command = {
     }
     const [
       { emptyFamilies, withClusterState, withNewMember },
-      { loadBackup, restoreCluster, restoreFolder },
+      { disarm, loadBackup, restoreCluster, restoreFolder },
       { withFile },
     ] = await Promise.all([
       import('../../compose/offline.ts'),
@@ -66,6 +66,7 @@ export const restore: Command = {
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
       };
+      const isFrozen = disarm(loaded, now);
       if (place && !isDry) await restoreTo(place);
       const { created, position, application } = head;
       const title = place && !isDry ? `Restored ${file} to ${nameOf(place)}` : `${file} is sound`;
@@ -78,6 +79,10 @@ export const restore: Command = {
         await out.line(
           `Hint: what was allocated after ${created} is free now. Before new VMs start, allocate again what VMs use`,
         );
+        if (isFrozen)
+          await out.line(
+            'Hint: all providers are frozen. Sync them, look at the drift, then: ippool provider unfreeze',
+          );
       }
       return 0;
     });

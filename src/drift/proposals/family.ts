@@ -1,4 +1,5 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
+import { decideAfterRestore } from '../execution/decide-control.ts';
 import type { ProposalEvent } from './events.ts';
 import { ProposalTable } from './table.ts';
 
@@ -71,6 +72,7 @@ export class ProposalFamily {
       kindOf: ({ type }: ProposalEvent) => KINDS[type],
       afterReplay: (event: ProposalEvent) => event,
       afterMove: (event: ProposalEvent) => event,
+      afterRestore: (at: number) => decideAfterRestore(table, at),
       notAfter: (event: ProposalEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
       overrule: (event: ProposalEvent) => table.apply(event),
     };
