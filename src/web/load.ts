@@ -5,8 +5,8 @@ const SHORTEST_MS = 500;
 const LONGEST_MS = 8000;
 /** And each change of a message adds this to its pause: a busy service has better things to do; milliseconds. */
 const PER_CHANGE_MS = 20;
-/** Without a message for so long, the changes have ended. The service sends one every 500 ms; milliseconds. */
-const QUIET_MS = 800;
+/** Without a message for so long, the changes have ended. The service sends one every 500 ms, and one may be late; milliseconds. */
+const QUIET_MS = 1200;
 /** After a response, it rests so many times as long as that took: a long list is loaded less often. */
 const RESTS = 5;
 /** After a request without a response; milliseconds. */

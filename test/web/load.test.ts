@@ -44,14 +44,14 @@ describe('a load', () => {
     await change(1, 26_000);
     await pass(4000);
     await change(1, 500);
-    assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_300, 30_100]);
+    assert.deepEqual(times, [100, 1000, 2000, 4000, 8000, 16_000, 24_000, 26_700, 30_100]);
   });
 
   it('takes the longest pause from the start if there are very many changes', async (t) => {
     const { times, pass, change } = start(t);
     await change(1000, 10_000);
     await pass(10_000);
-    assert.deepEqual(times, [8000, 10_300]);
+    assert.deepEqual(times, [8000, 10_700]);
   });
 
   it('does not let a reader wait for their own change, whether the response or the message comes first', async (t) => {
