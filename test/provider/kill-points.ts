@@ -88,7 +88,7 @@ export async function runKillPoints(site: WritableSite, options: KillOptions = {
       assert.deepEqual([env, tier], ['prod', undefined]);
     }
     if (kinds.includes('add_range')) {
-      const cidr = site.cidr(++used);
+      const cidr = site.onlyRange ?? site.cidr(++used);
       await complete({ kind: 'add_range', ...target, cidr, name: 'pods' }, killAt);
       assert.equal((await having(cidr)).length, 1);
       await complete({ kind: 'remove_range', ...target, cidr }, killAt);

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { runKillPoints } from '../kill-points.ts';
+import { isChange, writableGoogle } from './writable.ts';
+
+describe('Google Cloud, with a node that is killed at every point', () => {
+  it('gets one insertion for each subnetwork, and deletes only those, in a fake that throttles', async (t) => {
+    const site = await writableGoogle();
+    t.after(site.close);
+    const arrived: string[] = [];
+    let changes = 0;
+    const begin = () => {
+      site.fake.intercept = (call) => {
+        if (!isChange(call)) return undefined;
+        if (++changes % 2 === 1) return 'throttled';
+        arrived.push(`${call.permission.split('.')[2]!} ${call.path.split('/')[4] ?? ''}`);
+        return undefined;
+      };
+    };
+    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin });
+    assert.ok(cidrs.length > 4);
+    const names = cidrs.map((cidr) => `w${cidr.split('.')[2]!}`);
+    assert.deepEqual(
+      arrived,
+      names.flatMap((name) => ['create ', `update ${name}`, `update ${name}`, `delete ${name}`]),
+    );
+  });
+});
