@@ -1,8 +1,8 @@
-// What the writers of clouds check in an action before it is proposed.
+// What clouds have in common: the addresses that they keep, and what their writers check in an action.
 import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
 import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
-import { type Cidr, parseCidr } from '../net/cidr.ts';
+import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
 import { ProviderError } from './error.ts';
 
 /** @throws PoolError `invalid_request`, which says what the member of the action must be, unless it is valid */
@@ -20,6 +20,16 @@ export function prefixOf({ cidr }: ProviderAction): Cidr {
 /** The router of a subnet in a cloud has its second address. */
 export function routerOf({ family, base }: Cidr): string {
   return formatAddress(family, base + 1n);
+}
+
+/**
+ * The first four addresses and the last one, which AWS keeps in both families, and Azure in IPv4.
+ * https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html
+ * https://learn.microsoft.com/azure/virtual-network/virtual-networks-faq
+ */
+export function fiveReservedIn(prefix: Cidr): string[] {
+  const { family, base } = prefix;
+  return [base, base + 1n, base + 2n, base + 3n, lastAddress(prefix)].map((value) => formatAddress(family, value));
 }
 
 /** @throws PoolError `invalid_request` if it asks for another gateway than {@link routerOf} */

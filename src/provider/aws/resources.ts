@@ -2,9 +2,10 @@
 import type { Address, IpamPool, IpamPoolCidr, NetworkInterface, Subnet, Tag, Vpc } from '@aws-sdk/client-ec2';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
 import { formatAddress } from '../../net/address.ts';
-import { type Cidr, enclosingNetwork, lastAddress } from '../../net/cidr.ts';
+import { enclosingNetwork } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { fiveReservedIn, routerOf } from '../cloud-rules.ts';
 
 /** A block stays in the description for a while after it has been removed, or has failed. */
 export const isAssociated = (state: { State?: string | undefined } | undefined) =>
@@ -32,15 +33,6 @@ export function toPool(pool: IpamPool, cidrs: readonly IpamPoolCidr[]): Observed
   };
 }
 
-/**
- * AWS keeps the first four addresses and the last one of each block, in both families; the second is the router.
- * https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html
- */
-export function reservedIn(block: Cidr): string[] {
-  const { family, base } = block;
-  return [base, base + 1n, base + 2n, base + 3n, lastAddress(block)].map((value) => formatAddress(family, value));
-}
-
 /** Undefined if its creation has failed, or it has no block yet. */
 export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([subnet.CidrBlock, ...ipv6CidrsOf(subnet)]);
@@ -52,8 +44,8 @@ export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
     ...tagged(subnet.SubnetId, subnet.Tags),
     network: subnet.VpcId,
     cidrs,
-    gateway: formatAddress(first.family, first.base + 1n),
-    reserved: blocks.flatMap(reservedIn).sort(),
+    gateway: routerOf(first),
+    reserved: blocks.flatMap(fiveReservedIn).sort(),
     ...(subnet.AvailabilityZone && { zone: subnet.AvailabilityZone }),
   };
 }

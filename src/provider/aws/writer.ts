@@ -1,12 +1,12 @@
 import type { NetworkInterface, Subnet } from '@aws-sdk/client-ec2';
 import { type AddRange, type CreateSubnet, MARK_TAG, type RemoveRange, type TagSubnet } from '../../drift/action.ts';
 import { canonicalCidrs } from '../canonical.ts';
-import { formatUsers, prefixOf, recheck, routerOf } from '../cloud-rules.ts';
+import { fiveReservedIn, formatUsers, prefixOf, recheck, routerOf } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
 import type { Inspection, Writer } from '../writer.ts';
 import { Region } from './region.ts';
 import { callsOf, creationOf, toTags } from './requests.ts';
-import { isAssociated, reservedIn, toSubnet } from './resources.ts';
+import { isAssociated, toSubnet } from './resources.ts';
 import type { Session } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
@@ -15,7 +15,10 @@ export function awsWriter(session: Session, settings: AwsSettings): Writer {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet', 'add_range', 'remove_range'],
     callsOf: (action) => callsOf(action, settings),
-    reservedIn: (action) => ({ gateway: routerOf(prefixOf(action)), reserved: reservedIn(prefixOf(action)).sort() }),
+    reservedIn: (action) => ({
+      gateway: routerOf(prefixOf(action)),
+      reserved: fiveReservedIn(prefixOf(action)).sort(),
+    }),
     async inspect(action, signal) {
       recheck(() => callsOf(action, settings));
       const region = await Region.open(session, { account: action.account, region: action.region, signal });
