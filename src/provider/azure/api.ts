@@ -1,0 +1,73 @@
+// https://learn.microsoft.com/rest/api/azure/
+import * as Type from 'typebox';
+import type { Static, TSchema } from 'typebox';
+import { ProviderError } from '../error.ts';
+import { type Explanation, type JsonRequest, type JsonResponse, requestJson } from '../json-request.ts';
+import type { ProviderContext } from '../provider.ts';
+import { withShape } from '../shape.ts';
+import type { Credentials } from './credentials.ts';
+
+/** Of Microsoft.Network. */
+const VERSION = '2024-10-01';
+/** By this, the activity log finds a request and all that follows from it. */
+export const REQUEST_ID = 'x-ms-correlation-request-id';
+
+interface ErrorBody {
+  readonly error?: { readonly code?: unknown; readonly message?: string };
+}
+
+/** The Resource Manager of Azure. Each method throws a `ProviderError`, or the reason of its signal. */
+export class Api {
+  readonly #credentials: Credentials;
+  readonly #context: ProviderContext;
+
+  constructor(credentials: Credentials, context: ProviderContext) {
+    this.#credentials = credentials;
+    this.#context = context;
+  }
+
+  /** @param target see {@link send} */
+  get<Schema extends TSchema>(operation: string, target: string, schema: Schema, signal: AbortSignal) {
+    return this.#context.call(operation, signal, async (attempt) =>
+      withShape(schema, (await this.send(target, { signal: attempt })).body, 'Azure'),
+    );
+  }
+
+  /** One page. The target of the next one is in `next`. */
+  async list<Item extends TSchema>(operation: string, target: string, item: Item, signal: AbortSignal) {
+    const nextLink = Type.Optional(Type.Union([Type.String(), Type.Null()]));
+    const page = await this.get(operation, target, Type.Object({ value: Type.Array<TSchema>(item), nextLink }), signal);
+    return { items: page.value as Static<Item>[], next: page.nextLink ?? undefined };
+  }
+
+  /**
+   * One request, which is not repeated.
+   *
+   * @param target a path without a query, or a link from a response. One to another origin is refused, as it would get the token
+   */
+  async send(target: string, request: Pick<JsonRequest, 'method' | 'body' | 'signal'>): Promise<JsonResponse> {
+    const { origin, token, ca } = await this.#credentials.access(request.signal);
+    const url = target.startsWith('/') ? `${origin}${target}?api-version=${VERSION}` : target;
+    if (!URL.canParse(url) || new URL(url).origin !== new URL(origin).origin) {
+      throw new ProviderError('denied', `A link in a response leads away from ${origin}, and is not followed`);
+    }
+    return requestJson(url, {
+      ...request,
+      headers: { authorization: `Bearer ${token}` },
+      ca,
+      explain: (status, body, headers) => {
+        if (status === 401) this.#credentials.forget();
+        return { ...explain(status, body), requestId: headers[REQUEST_ID]?.toString() };
+      },
+    });
+  }
+}
+
+function explain(status: number, body: unknown): Explanation {
+  const { code, message = '' } = (body as ErrorBody | null | undefined)?.error ?? {};
+  // A 404 without the body of Azure is from something else, and says nothing about a resource.
+  if (typeof code !== 'string') return status === 404 ? { failure: 'denied' } : {};
+  if (status === 401) return { message: `the token is refused (${code})` };
+  // A virtual network takes one change at a time.
+  return { failure: code === 'AnotherOperationInProgress' ? 'throttled' : undefined, message: `${code}: ${message}` };
+}

@@ -1,0 +1,121 @@
+// Translates what Azure describes into resources. The id of a network is `GROUP/NAME`, and that of a subnet `GROUP/NETWORK/NAME`,
+// in small letters: Azure ignores case, and does not keep to one spelling. https://learn.microsoft.com/rest/api/virtualnetwork/
+import * as Type from 'typebox';
+import type { Static } from 'typebox';
+import { MARK_TAG } from '../../drift/action.ts';
+import type { ObservedAddress, ObservedNetwork, ObservedSubnet } from '../../drift/resource.ts';
+import { enclosingNetwork } from '../../net/cidr.ts';
+import { parseMac } from '../../net/mac.ts';
+import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
+import { fiveReservedIn, routerOf } from '../cloud-rules.ts';
+import { present } from '../present.ts';
+
+const Text = Type.Optional(Type.String());
+const Texts = Type.Optional(Type.Array(Type.String()));
+const Reference = Type.Optional(Type.Object({ id: Type.String() }));
+const Users = Type.Optional(Type.Array(Type.Unknown()));
+const TRACKED = {
+  id: Type.String(),
+  name: Type.String(),
+  location: Type.String(),
+  tags: Type.Optional(Type.Union([Type.Record(Type.String(), Type.String()), Type.Null()])),
+} as const;
+
+const Subnet = Type.Object({
+  id: Type.String(),
+  name: Type.String(),
+  properties: Type.Object({
+    provisioningState: Text,
+    addressPrefix: Text,
+    addressPrefixes: Texts,
+    ipConfigurations: Users,
+    applicationGatewayIPConfigurations: Users,
+    ipConfigurationProfiles: Users,
+    resourceNavigationLinks: Users,
+    serviceAssociationLinks: Users,
+  }),
+});
+export const VirtualNetwork = Type.Object({
+  ...TRACKED,
+  properties: Type.Object({
+    addressSpace: Type.Optional(Type.Object({ addressPrefixes: Texts })),
+    subnets: Type.Optional(Type.Array(Subnet)),
+  }),
+});
+export const NetworkInterface = Type.Object({
+  ...TRACKED,
+  properties: Type.Object({
+    macAddress: Text,
+    virtualMachine: Reference,
+    ipConfigurations: Type.Array(
+      Type.Object({ properties: Type.Object({ privateIPAddress: Text, subnet: Reference }) }),
+    ),
+  }),
+});
+
+export type Subnet = Static<typeof Subnet>;
+export type VirtualNetwork = Static<typeof VirtualNetwork>;
+export type NetworkInterface = Static<typeof NetworkInterface>;
+
+const SEPARATOR = `_${MARK_TAG}_`;
+const MARKED = new RegExp(`^(.+)${SEPARATOR}([0-9a-f-]{36})$`);
+
+/**
+ * A subnet has neither tags nor a description, so its name has the mark. A name never changes. As it is new, the PUT that creates
+ * the subnet cannot replace another one.
+ */
+export const markedName = (name: string, mark: string): string => name + SEPARATOR + mark;
+
+/** From /subscriptions/ID/resourceGroups/GROUP/providers/NAMESPACE/TYPE/NAME, which may go on with /TYPE/NAME. */
+export function idOf(path: string): string {
+  const segments = path.toLowerCase().split('/');
+  return segments.filter((_, index) => index === 4 || (index >= 8 && index % 2 === 0)).join('/');
+}
+
+/** The reverse of {@link idOf}, for a network or a subnet. */
+export function pathOf(subscription: string, id: string): string {
+  const [group = '', network = '', subnet] = id.split('/').map(encodeURIComponent);
+  const path = `/subscriptions/${subscription}/resourceGroups/${group}/providers/Microsoft.Network/virtualNetworks/${network}`;
+  return subnet === undefined ? path : `${path}/subnets/${subnet}`;
+}
+
+/** The id of the network of a subnet. */
+export const parentOf = (id: string): string => id.slice(0, id.lastIndexOf('/'));
+
+export function toNetwork({ id, name, tags, properties }: VirtualNetwork): ObservedNetwork {
+  const cidrs = canonicalCidrs(properties.addressSpace?.addressPrefixes ?? []);
+  return { kind: 'network', ...named(idOf(id), name, tags ?? {}), cidrs };
+}
+
+/** Undefined if it has no prefix yet. */
+export function toSubnet({ id: path, name: fullName, properties }: Subnet): ObservedSubnet | undefined {
+  const cidrs = canonicalCidrs([properties.addressPrefix, ...(properties.addressPrefixes ?? [])]);
+  if (cidrs.length === 0) return undefined;
+  const [, name = fullName, mark] = MARKED.exec(fullName) ?? [];
+  const ipv4 = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []).filter(({ family }) => family === 4);
+  const id = idOf(path);
+  return {
+    kind: 'subnet',
+    ...named(id, name, mark === undefined ? {} : { [MARK_TAG]: mark }),
+    network: parentOf(id),
+    cidrs,
+    ...(ipv4[0] && { gateway: routerOf(ipv4[0]), reserved: ipv4.flatMap(fiveReservedIn).sort() }),
+  };
+}
+
+/** Its private addresses. */
+export function addressesOfInterface({ id, name, tags, properties }: NetworkInterface): ObservedAddress[] {
+  const { macAddress = '', virtualMachine, ipConfigurations } = properties;
+  return ipConfigurations.flatMap(({ properties: { privateIPAddress, subnet } }) => {
+    const ip = canonicalAddress(privateIPAddress);
+    if (ip === undefined) return [];
+    return {
+      kind: 'address',
+      ...named(`${idOf(id)}/${ip}`, name, tags ?? {}),
+      ip,
+      source: 'interface',
+      ...(subnet && { network: parentOf(idOf(subnet.id)), subnet: idOf(subnet.id) }),
+      ...present({ mac: parseMac(macAddress.replaceAll('-', ':')), vm: virtualMachine && idOf(virtualMachine.id) }),
+    };
+  });
+}

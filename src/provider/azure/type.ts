@@ -1,0 +1,66 @@
+import type { Static } from 'typebox';
+import type { Resource } from '../../drift/resource.ts';
+import { ProviderError } from '../error.ts';
+import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
+import { pagesOf } from '../steps.ts';
+import { Api } from './api.ts';
+import { Credentials } from './credentials.ts';
+import { addressesOfInterface, NetworkInterface, toNetwork, toSubnet, VirtualNetwork } from './resources.ts';
+import { type AzureSettings, parseSettings, SETTINGS } from './settings.ts';
+import { azureWriter } from './writer.ts';
+
+const NETWORKS = { name: 'virtualNetworks', operation: 'VirtualNetworks_ListAll', item: VirtualNetwork } as const;
+const INTERFACES = {
+  name: 'networkInterfaces',
+  operation: 'NetworkInterfaces_ListAll',
+  item: NetworkInterface,
+} as const;
+
+/** Microsoft Azure: the virtual networks of some subscriptions. */
+export const AZURE: ProviderType = {
+  name: 'azure',
+  settings: SETTINGS,
+  create: (settings, context) => azureProvider(parseSettings(settings), context),
+};
+
+function azureProvider(settings: AzureSettings, context: ProviderContext): Provider {
+  const { subscriptions, regions } = settings;
+  const credentials = new Credentials(settings, context);
+  const api = new Api(credentials, context);
+  const pathOf = (id: string, name: string) => `/subscriptions/${id}/providers/Microsoft.Network/${name}`;
+
+  /** Azure lists a whole subscription, of which a listing keeps one region. */
+  async function* list<Collection extends typeof NETWORKS | typeof INTERFACES, R extends Resource>(
+    { account, region, checkpoint, signal }: Listing,
+    { name, operation, item }: Collection,
+    translate: (item: Static<Collection['item']>) => R | R[],
+  ) {
+    const id = subscriptions.find((each) => account === `azure:${each}`);
+    if (id === undefined) throw new ProviderError('gone', `${account} is no subscription of this provider`);
+    const read = async (link: string | undefined) => {
+      const { items, next } = await api.list(operation, link ?? pathOf(id, name), item, signal);
+      const here = items.filter(({ location }) => location === region) as Static<Collection['item']>[];
+      return { resources: here.flatMap(translate), next };
+    };
+    yield* pagesOf([{ name, read }], checkpoint);
+  }
+
+  return {
+    name: 'azure',
+    capabilities: ['networks', 'subnets', 'addresses'],
+    async validate(signal) {
+      for (const id of subscriptions)
+        await api.list(NETWORKS.operation, pathOf(id, NETWORKS.name), NETWORKS.item, signal);
+      return `service principal ${(await credentials.access(signal)).clientId}`;
+    },
+    // eslint-disable-next-line @typescript-eslint/require-await -- the port asks for an asynchronous list
+    async *accounts() {
+      for (const id of subscriptions) yield { key: `azure:${id}`, regions };
+    },
+    listNetworks: (listing) => list(listing, NETWORKS, toNetwork),
+    listSubnets: (listing) =>
+      list(listing, NETWORKS, ({ properties: { subnets = [] } }) => subnets.flatMap((each) => toSubnet(each) ?? [])),
+    listAddresses: (listing) => list(listing, INTERFACES, addressesOfInterface),
+    writer: azureWriter(api, settings),
+  };
+}

@@ -1,0 +1,126 @@
+import { type CreateSubnet, type DeleteSubnet, type ProviderAction } from '../../drift/action.ts';
+import {
+  fiveReservedIn,
+  formatUsers,
+  prefixOf,
+  recheck,
+  requireRouter,
+  requireThat,
+  routerOf,
+} from '../cloud-rules.ts';
+import { ProviderError } from '../error.ts';
+import type { Inspection, PlannedCall, Writer } from '../writer.ts';
+import type { Api } from './api.ts';
+import { callOf } from './operations.ts';
+import { idOf, markedName, parentOf, pathOf, type Subnet, toSubnet, VirtualNetwork } from './resources.ts';
+import type { AzureSettings } from './settings.ts';
+
+// https://learn.microsoft.com/azure/azure-resource-manager/management/resource-name-rules
+/** Of the 80 characters of a name, the mark takes 44. */
+const NAME = /^[A-Za-z0-9][\w.-]{0,35}$/;
+/** No segment ends with a dot, so none can be `..`. */
+const ID = /^[\p{L}\p{N}_().-]+(?<!\.)(?:\/[\w.-]+(?<!\.))+$/u;
+const CREATE = 'Subnets_CreateOrUpdate';
+const DELETE = 'Subnets_Delete';
+
+/** Creates and deletes subnets of Azure. */
+export function azureWriter(api: Api, settings: AzureSettings): Writer {
+  return {
+    actions: ['create_subnet', 'delete_subnet'],
+    callsOf: (action) => callsOf(action, settings),
+    reservedIn: (action) => ({
+      gateway: routerOf(prefixOf(action)),
+      reserved: fiveReservedIn(prefixOf(action)).sort(),
+    }),
+    async inspect(action, signal) {
+      recheck(() => callsOf(action, settings));
+      if (action.kind === 'create_subnet') {
+        return inspectCreation(api, action, await readSubnets(api, action, action.parent ?? '', signal));
+      }
+      const subnets = await readSubnets(api, action, parentOf(action.subnet), signal).catch((error: unknown) => {
+        if (error instanceof ProviderError && error.failure === 'gone') return [];
+        throw error;
+      });
+      return inspectDeletion(api, action as DeleteSubnet, subnets);
+    },
+  };
+}
+
+function callsOf(action: ProviderAction, { subscriptions, regions }: AzureSettings): PlannedCall[] {
+  const { kind, account, region } = action;
+  // A provider changes nothing that it does not read.
+  const accounts = subscriptions.map((id) => `azure:${id}`);
+  requireThat(accounts.includes(account), 'account', `one that the provider reads, such as ${accounts[0] ?? ''}`);
+  requireThat(regions.includes(region), 'region', `a region that the provider reads, such as ${regions[0] ?? ''}`);
+  if (kind === 'delete_subnet') {
+    requireThat(isId(action.subnet, 3), 'subnet', 'GROUP/NETWORK/NAME in small letters, such as shop/main/web');
+    return [{ operation: DELETE, detail: `subnet=${action.subnet}` }];
+  }
+  requireThat(kind === 'create_subnet', 'kind', 'create_subnet or delete_subnet in Azure');
+  requireThat(isId(action.parent ?? '', 2), 'parent', 'GROUP/NETWORK in small letters, such as shop/main');
+  requireThat(
+    NAME.test(action.name),
+    'name',
+    'up to 36 letters, digits, and . _ - that begin with a letter or a digit',
+  );
+  const { family, prefixLength: length } = prefixOf(action);
+  requireThat(family === 4, 'cidr', 'IPv4: every subnet of Azure has such a prefix');
+  requireThat(length >= 2 && length <= 29, 'cidr', `a /2 to a /29 in Azure, not a /${length}`);
+  requireRouter(action, 'Azure');
+  requireThat(action.zone === undefined, 'zone', 'left out: a subnet is in all zones of its region');
+  return [{ operation: CREATE, detail: `subnet=${newIdOf(action)} addressPrefix=${action.cidr}` }];
+}
+
+/** Those of a virtual network. The path of that has no region, so the region is checked here. */
+async function readSubnets(api: Api, action: ProviderAction, network: string, signal: AbortSignal): Promise<Subnet[]> {
+  const { location, properties } = await api.get(
+    'VirtualNetworks_Get',
+    pathIn(action, network),
+    VirtualNetwork,
+    signal,
+  );
+  if (location === action.region) return properties.subnets ?? [];
+  throw new ProviderError('denied', `The network ${network} is in ${location}, not in ${action.region}`);
+}
+
+function inspectCreation(api: Api, action: CreateSubnet, subnets: readonly Subnet[]): Inspection {
+  const ours = subnets.find(({ name }) => name.endsWith(markedName('', action.mark)));
+  if (!ours) {
+    const body = { properties: { addressPrefix: action.cidr } };
+    return {
+      subnet: subnets.map(toSubnet).find((each) => each?.cidrs.includes(action.cidr)),
+      next: callOf(api, CREATE, pathIn(action, newIdOf(action)), { method: 'PUT', body }),
+    };
+  }
+  if (ours.properties.provisioningState === 'Failed') {
+    throw new ProviderError('denied', `Azure has created ${idOf(ours.id)}, but its state is Failed: delete it there`);
+  }
+  return { subnet: toSubnet(ours), ...(isChanging(ours) && { isPending: true }) };
+}
+
+function inspectDeletion(api: Api, action: DeleteSubnet, subnets: readonly Subnet[]): Inspection {
+  const found = subnets.find(({ id }) => idOf(id) === action.subnet);
+  if (!found) return {};
+  const subnet = toSubnet(found);
+  if (isChanging(found)) return { subnet, isPending: true };
+  const { ipConfigurations = [], applicationGatewayIPConfigurations = [], ...others } = found.properties;
+  const { ipConfigurationProfiles = [], resourceNavigationLinks = [], serviceAssociationLinks = [] } = others;
+  const usedBy = formatUsers(
+    [ipConfigurations.length + applicationGatewayIPConfigurations.length, 'IP configuration', 'IP configurations'],
+    [
+      ipConfigurationProfiles.length + resourceNavigationLinks.length + serviceAssociationLinks.length,
+      'service',
+      'services',
+    ],
+  );
+  return { subnet, usedBy, next: callOf(api, DELETE, pathIn(action, action.subnet), { method: 'DELETE' }) };
+}
+
+function isChanging({ properties: { provisioningState = 'Succeeded' } }: Subnet): boolean {
+  return !['Succeeded', 'Failed', 'Canceled'].includes(provisioningState);
+}
+
+const isId = (id: string, segments: number) =>
+  ID.test(id) && id === id.toLowerCase() && id.split('/').length === segments;
+const newIdOf = ({ parent = '', name, mark }: CreateSubnet) => `${parent}/${markedName(name, mark)}`;
+const pathIn = ({ account }: ProviderAction, id: string) => pathOf(account.slice('azure:'.length), id);
