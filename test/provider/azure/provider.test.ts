@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { AZURE } from '../../../src/provider/azure/type.ts';
+import { testContext } from '../context.ts';
+import { describeProvider } from '../provider.conformance.ts';
+import { type Located, never, pagesOf, readSite } from '../reading.ts';
+import { PRINCIPAL, SUBSCRIPTION } from './fake.ts';
+import { EUROPE, openSite, providerOfFake } from './site.ts';
+
+const network = 'shop-(eu)/main';
+const SITE: Located[] = [
+  {
+    ...EUROPE,
+    resources: [
+      ...['10.1.1.4', 'fd00:0:0:1::4'].map((ip) => ({
+        ...({ kind: 'address', id: `shop-(eu)/web-nic/${ip}`, name: 'web-nic', ip, source: 'interface' } as const),
+        ...{ network, subnet: `${network}/web`, mac: '00:0d:3a:1b:c7:21', vm: 'shop-(eu)/web-1' },
+      })),
+      { kind: 'network', id: network, name: 'Main', tags: { team: 'web' }, cidrs: ['10.0.0.0/15', 'fd00::/48'] },
+      { kind: 'network', id: 'shop-(eu)/spare', name: 'spare', cidrs: ['10.9.0.0/16'] },
+      {
+        ...{ kind: 'subnet', id: `${network}/sql`, name: 'sql', network, cidrs: ['10.1.2.0/29'], gateway: '10.1.2.1' },
+        reserved: ['10.1.2.0', '10.1.2.1', '10.1.2.2', '10.1.2.3', '10.1.2.7'],
+      },
+      {
+        ...{ kind: 'subnet', id: `${network}/web`, name: 'Web', network, cidrs: ['10.1.1.0/24', 'fd00:0:0:1::/64'] },
+        gateway: '10.1.1.1',
+        reserved: ['10.1.1.0', '10.1.1.1', '10.1.1.2', '10.1.1.255', '10.1.1.3'],
+      },
+    ],
+  },
+  {
+    ...EUROPE,
+    region: 'eastus',
+    resources: [{ kind: 'network', id: 'shop-(eu)/far', name: 'far', cidrs: ['10.8.0.0/16'] }],
+  },
+];
+
+describeProvider('a fake of Azure', async () => ({ ...(await openSite()), expected: SITE }));
+
+describe('listings of Azure', () => {
+  it('have each resource in its region, and nothing that has no address yet', async (t) => {
+    const { provider } = await providerOfFake(t);
+    assert.deepEqual(await readSite(provider), SITE);
+  });
+
+  it('follow no link to another origin, neither from a page nor from a checkpoint', async (t) => {
+    const [{ provider, fake }, other] = [await providerOfFake(t), await providerOfFake(t)];
+    fake.origin = other.fake.origin;
+    const refusal = { failure: 'denied', message: /leads away/ };
+    await assert.rejects(pagesOf(provider, 'network', EUROPE), refusal);
+    await assert.rejects(pagesOf(provider, 'network', EUROPE, `virtualNetworks:${fake.origin}/`), refusal);
+  });
+
+  it('do not take the response of something else for an empty list, or for a deleted subscription', async (t) => {
+    const { provider, fake } = await providerOfFake(t);
+    await provider.validate(never());
+    for (const status of [200, 404]) {
+      fake.intercept = () => ({ status, headers: {}, body: '{}' });
+      await assert.rejects(pagesOf(provider, 'subnet', EUROPE), { failure: 'denied' });
+    }
+  });
+});
+
+describe('tokens of Azure', () => {
+  it('are kept until shortly before they expire, or until one is refused', async (t) => {
+    let now = 0;
+    const { provider, fake, calls } = await providerOfFake(t, { now: () => now });
+    const issuedBy = async (minutes: number) => {
+      now = minutes * 60_000;
+      await provider.validate(never());
+      return calls.filter(({ permission }) => permission === 'token').length;
+    };
+    assert.deepEqual([await issuedBy(0), await issuedBy(54), await issuedBy(56)], [1, 1, 2]);
+    fake.token = 'another';
+    await assert.rejects(issuedBy(57), { failure: 'denied', message: /refused \(InvalidAuthenticationToken\)$/ });
+    assert.equal(await issuedBy(57), 3);
+  });
+
+  it('come from the secret as it is now, which is never shown and never sent without TLS', async (t) => {
+    const { provider, secrets, fake } = await providerOfFake(t);
+    assert.equal(await provider.validate(never()), `service principal ${PRINCIPAL.clientId}`);
+    secrets.principal = secrets.principal.replace(PRINCIPAL.clientSecret, 'outdated');
+    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /no token \(AADSTS7000215\)$/ });
+    secrets.principal = secrets.principal.replace(fake.origin, fake.origin.replace('https', 'http'));
+    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /must begin with https/ });
+  });
+});
+
+describe('settings of Azure', () => {
+  const valid = { subscriptions: SUBSCRIPTION, regions: 'westeurope', credentials: 'principal' };
+  for (const name of Object.keys(valid)) {
+    it(`need ${name}, which cannot be a path`, () => {
+      const others = Object.fromEntries(Object.entries(valid).filter(([each]) => each !== name));
+      for (const settings of [others, { ...others, [name]: '../x' }]) {
+        assert.throws(() => AZURE.create(settings, testContext()), { details: { field: `settings.${name}` } });
+      }
+    });
+  }
+});

@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { describe, it, type TestContext } from 'node:test';
+import type { ProviderAction } from '../../../src/drift/action.ts';
+import { runKillPoints } from '../kill-points.ts';
+import { never, readSite } from '../reading.ts';
+import { describeWriter } from '../writer.conformance.ts';
+import { carryOut, creationIn, targetOf } from '../writing.ts';
+import { isChange, openSite, providerOfFake } from './site.ts';
+
+describeWriter('a fake of Azure', openSite, { tags: 'a subnet has none', ranges: 'the writer changes no subnet' });
+
+async function open(t: TestContext) {
+  const site = await providerOfFake(t);
+  const writer = site.provider.writer!;
+  const creation = creationIn(site, 1);
+  return { ...site, writer, creation, inspect: (action: ProviderAction) => writer.inspect(action, never()) };
+}
+
+describe('the writer of Azure', () => {
+  it('does not replace a subnet that has the name of a creation', async (t) => {
+    const { writer, fake, creation } = await open(t);
+    const { properties } = fake.networks[2]!;
+    const before = structuredClone(properties.subnets!);
+    const { subnet } = await carryOut(writer, { ...creation, name: 'sql' });
+    assert.deepEqual([subnet?.id, subnet?.name], [`shop-(eu)/main/sql_ippool_${creation.mark}`, 'sql']);
+    assert.deepEqual(properties.subnets!.slice(0, -1), before);
+  });
+
+  it('reports a creation as pending after a lost response, and another one as throttled meanwhile', async (t) => {
+    const { writer, inspect, fake, creation } = await open(t);
+    const { next } = await inspect(creation);
+    fake.intercept = () => 'cut';
+    await assert.rejects(next!.send(randomUUID(), never()), { failure: 'transient' });
+    fake.intercept = () => undefined;
+    assert.equal((await inspect(creation)).isPending, true);
+    const second = { ...creation, cidr: '10.0.2.0/24', mark: randomUUID() };
+    await assert.rejects(carryOut(writer, second), { failure: 'throttled', requestId: /^request-/ });
+    fake.settle();
+    assert.deepEqual((await carryOut(writer, creation)).sent, []);
+  });
+
+  it('passes on the error of an operation, and can delete what that has left', async (t) => {
+    const { writer, inspect, fake, creation } = await open(t);
+    fake.failure = { code: 'InternalServerError', message: 'It has gone wrong' };
+    const failure = { failure: 'transient', message: /InternalServerError: It has gone wrong/, requestId: /^request-/ };
+    await assert.rejects(carryOut(writer, creation), failure);
+    await assert.rejects(inspect(creation), { failure: 'denied', message: /its state is Failed/ });
+    const target = targetOf(creation, { id: `shop-(eu)/main/w1_ippool_${creation.mark}` });
+    assert.equal((await carryOut(writer, { kind: 'delete_subnet', ...target })).sent.length, 1);
+  });
+
+  it('does not follow an operation to another origin', async (t) => {
+    const [{ writer, fake, creation }, other] = [await open(t), await open(t)];
+    fake.origin = other.fake.origin;
+    await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /leads away/ });
+  });
+
+  it('counts interfaces and services as users, and finds no subnet in a network that is deleted', async (t) => {
+    const { inspect, creation } = await open(t);
+    const deletion = (id: string) => inspect({ kind: 'delete_subnet', ...targetOf(creation, { id }) });
+    assert.equal((await deletion('shop-(eu)/main/web')).usedBy, '1 IP configuration');
+    assert.equal((await deletion('shop-(eu)/main/sql')).usedBy, '1 service');
+    assert.deepEqual(await deletion('shop-(eu)/deleted/web'), {});
+  });
+
+  it('changes no network in another region than that of the action', async (t) => {
+    const { inspect, creation } = await open(t);
+    await assert.rejects(inspect({ ...creation, region: 'eastus' }), { failure: 'denied', message: /in westeurope/ });
+  });
+
+  it('refuses what Azure would, and what the provider does not read, with the field and without a request', async (t) => {
+    const { writer, inspect, calls, creation } = await open(t);
+    const deletion = (id: string) => ({ kind: 'delete_subnet', ...targetOf(creation, { id }) }) as const;
+    const rows: [string, ProviderAction][] = [
+      ['cidr', { ...creation, cidr: '10.0.1.0/30' }],
+      ['cidr', { ...creation, cidr: 'fd00::/64' }],
+      ['gateway', { ...creation, gateway: '10.0.1.254' }],
+      ['account', { ...creation, account: `azure:${randomUUID()}` }],
+      ['region', { ...creation, region: 'northeurope' }],
+      ['parent', { ...creation, parent: 'main' }],
+      ['zone', { ...creation, zone: '1' }],
+      ['name', { ...creation, name: 'n'.repeat(37) }],
+      ['kind', { ...deletion('shop/main/web'), kind: 'tag_subnet' }],
+      // These would name the network itself.
+      ['subnet', deletion('shop/main')],
+      ['subnet', deletion('shop/main/..')],
+      ['subnet', deletion('shop/main/Web')],
+    ];
+    for (const [field, action] of rows) {
+      assert.throws(() => writer.callsOf(action), { code: 'invalid_request', details: { field } });
+      await assert.rejects(inspect(action), { failure: 'denied' });
+    }
+    writer.callsOf({ ...creation, cidr: '10.0.1.0/29', name: 'n'.repeat(36) });
+    assert.deepEqual(calls, []);
+  });
+
+  it('uses exactly the permissions of the two roles', async (t) => {
+    const { provider, writer, calls, creation } = await open(t);
+    const actionsOf = (file: string) => {
+      const text = readFileSync(new URL(`../../../config/providers/${file}`, import.meta.url), 'utf8');
+      return (JSON.parse(text) as { Actions: string[] }).Actions;
+    };
+    const used = () => new Set(calls.map(({ permission }) => permission).filter((each) => each !== 'token'));
+    await readSite(provider);
+    const reading = actionsOf('azure-read-role.json');
+    assert.deepEqual(used(), new Set(reading));
+    await carryOut(writer, {
+      kind: 'delete_subnet',
+      ...targetOf(creation, (await carryOut(writer, creation)).subnet!),
+    });
+    assert.deepEqual(used(), new Set([...reading, ...actionsOf('azure-write-role.json')]));
+  });
+
+  it('gets one PUT for each subnet, and deletes only those, with a node that is killed at every point', async (t) => {
+    const site = await providerOfFake(t);
+    const arrived: string[] = [];
+    let changes = 0;
+    const begin = () => {
+      site.fake.intercept = (call) => {
+        if (!isChange(call)) return undefined;
+        if (++changes % 2 === 1) return 'throttled';
+        arrived.push(`${call.permission.split('/').at(-1)!} ${/(\w+)_ippool_/.exec(call.path)?.[1] ?? call.path}`);
+        return undefined;
+      };
+    };
+    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin });
+    assert.ok(cidrs.length > 4);
+    const names = cidrs.map((cidr) => `w${cidr.split('.')[2]!}`);
+    assert.deepEqual(
+      arrived,
+      names.flatMap((name) => [`write ${name}`, `delete ${name}`]),
+    );
+  });
+});
