@@ -35,7 +35,7 @@ export async function writableAws() {
     cidr,
     onlyRange: '2001:db8:0:ff::/64',
     credentials: [KEY.SecretAccessKey, SESSION_TOKEN],
-    occupy({ id: SubnetId }: { id: string }) {
+    occupy: ({ id: SubnetId }: { id: string }) => {
       // One that a service manages, which is listed only on request.
       content.NetworkInterfaces = [{ NetworkInterfaceId: 'eni-nat', SubnetId, Operator: { Managed: true } }];
       return () => (content.NetworkInterfaces = []);
