@@ -42,6 +42,14 @@ describe('a node that comes late', () => {
     });
   }
 
+  it('does not act on what it read before the call of its successor', async () => {
+    const { id, start, resume, log, fake, status } = await pausedAt('before call_begun');
+    fake.control.faults.staleMs = () => MINUTE;
+    await (await start()).work();
+    await resume();
+    assert.deepEqual([status(id), log()], ['running', 'CreateSubnet']);
+  });
+
   it('still records the request id of its call', async () => {
     const { id, start, resume, outcomes } = await pausedAt('after CreateSubnet');
     await (await start()).finish(id);

@@ -42,7 +42,7 @@ describe('a freeze', () => {
     ['after call_ended', 'CreateSubnet'],
   ]) {
     it(`that another node acknowledges ${point} lets no further call begin, however long it lasts`, async () => {
-      const { life, creation, propose, start, work, workFor, finish, log } = await startLab();
+      const { life, creation, propose, start, work, workFor, finish, log, outcomes } = await startLab();
       const pause = gate();
       life.at = (reached) => reached === point && pause.pass();
       const id = await propose(creation(1, TAGGED));
@@ -54,7 +54,7 @@ describe('a freeze', () => {
       pause.open();
       await working;
       await workFor(60 * MINUTE, 5 * MINUTE);
-      assert.equal(log(), sent);
+      assert.deepEqual([log(), outcomes(id)], [sent, sent ? ['ok'] : []]);
       await interventions.unfreeze(SCOPE, undefined);
       assert.deepEqual([(await finish(id))?.status, log()], ['done', 'CreateSubnet AddTags']);
     });
