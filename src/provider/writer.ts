@@ -39,7 +39,7 @@ export interface Inspection {
   readonly subnet?: ObservedSubnet | undefined;
   /** For a deletion or a removal: what uses the subnet or the range, in words, such as `2 interfaces`. Absent: it is empty. */
   readonly usedBy?: string | undefined;
-  /** The provider is still working on an earlier call. */
+  /** The provider is still working on an earlier call, or cannot take the next one yet. */
   readonly isPending?: boolean;
   /** With `isPending`, for an operator: what has to happen first, such as `the task 42`. It may be up to somebody else. */
   readonly waitsFor?: string;

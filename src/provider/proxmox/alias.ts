@@ -1,6 +1,6 @@
 // The alias of a vnet is the only free text in SDN. That of a vnet which ippool creates has the name, the CIDR, and the tags of its
 // subnet: `web (10.1.0.0/24 ippool=MARK team=shop)`. Vnets keep it, so its form never changes.
-import { type CreateSubnet, MARK_TAG } from '../../drift/action.ts';
+import { MARK_TAG } from '../../drift/action.ts';
 import type { Tags } from '../tags.ts';
 
 export interface Alias {
@@ -9,6 +9,9 @@ export interface Alias {
   readonly cidr?: string;
   readonly tags?: Tags;
 }
+
+/** Characters. */
+export const MAX_ALIAS = 256;
 
 const OWN = new RegExp(String.raw`^(.+) \((\S+) (${MARK_TAG}=[^()]+)\)$`);
 
@@ -20,8 +23,8 @@ export function parseAlias(text: string): Alias {
   return { name, cidr, tags: Object.fromEntries(pairs) };
 }
 
-/** The name and the tags must have no parentheses, and the tags no spaces. */
-export function formatAlias({ name, cidr, mark, tags = {} }: CreateSubnet): string {
+/** The tags include the mark. Neither they nor the name may have parentheses, and the tags no spaces. */
+export function formatAlias({ name, cidr, tags: { [MARK_TAG]: mark, ...tags } = {} }: Alias): string {
   const words = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
   return `${name} (${[cidr, `${MARK_TAG}=${mark}`, ...words].join(' ')})`;
 }

@@ -1,17 +1,17 @@
 // The requests that change SDN, and what Proxmox accepts in them.
-import type { CreateSubnet, ProviderAction } from '../../drift/action.ts';
+import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import { requireThat } from '../cloud-rules.ts';
 import { gatewayOf } from '../gateway.ts';
-import { requireTags } from '../tags.ts';
+import { formatTagging, requireTags } from '../tags.ts';
 import type { PlannedCall } from '../writer.ts';
-import { formatAlias } from './alias.ts';
+import { formatAlias, MAX_ALIAS } from './alias.ts';
 import { type Change, subnetsPath } from './cluster.ts';
 
 /** The id of a zone. */
 const ZONE = /^[a-z][a-z0-9]{1,7}$/i;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-export const APPLY: Change = { operation: 'ApplySdn', method: 'PUT', path: '/cluster/sdn' };
+export const APPLY = { operation: 'ApplySdn', method: 'PUT', path: '/cluster/sdn' } as const;
 
 /** The id of the vnet of a mark. It has 8 characters, of which 7 are the mark modulo 36^7: one of 78 billion. */
 export function vnetOf(mark: string): string {
@@ -26,7 +26,7 @@ export function subnetIdOf({ zone, cidr }: CreateSubnet): string {
 /** A zone of VLANs, QinQ, VXLAN, or EVPN needs a number for each vnet, which comes from the tag `vlan`. */
 export function createVnet(action: CreateSubnet): Change {
   const { zone = '', mark, tags: { vlan } = {} } = action;
-  const form = { vnet: vnetOf(mark), zone, alias: formatAlias(action), ...(vlan && { tag: vlan }) };
+  const form = { vnet: vnetOf(mark), zone, alias: aliasOf(action), ...(vlan && { tag: vlan }) };
   return { operation: 'CreateVnet', method: 'POST', path: '/cluster/sdn/vnets', form };
 }
 
@@ -34,6 +34,10 @@ export function createVnet(action: CreateSubnet): Change {
 export function createSubnet(action: CreateSubnet): Change {
   const form = { type: 'subnet', subnet: action.cidr, gateway: gatewayOf(action) };
   return { operation: 'CreateSubnet', method: 'POST', path: subnetsPath(vnetOf(action.mark)), form };
+}
+
+export function updateVnet(vnet: string, alias: string): Change {
+  return { operation: 'UpdateVnet', method: 'PUT', path: `/cluster/sdn/vnets/${vnet}`, form: { alias } };
 }
 
 export function deleteSubnet(vnet: string, subnet: string): Change {
@@ -53,8 +57,12 @@ export function callsOf(action: ProviderAction): PlannedCall[] {
 }
 
 function changesOf(action: ProviderAction): Change[] {
-  const { kind, mark } = action;
-  requireThat(kind === 'create_subnet' || kind === 'delete_subnet', 'kind', 'a creation or a deletion in Proxmox VE');
+  const { mark } = action;
+  requireThat(
+    action.kind !== 'add_range' && action.kind !== 'remove_range',
+    'kind',
+    'about a subnet: Proxmox VE has no ranges',
+  );
   requireThat(mark === undefined || UUID.test(mark), 'mark', 'a UUID in lower case');
   if (action.kind === 'delete_subnet') {
     requireThat(
@@ -65,16 +73,26 @@ function changesOf(action: ProviderAction): Change[] {
     if (mark === undefined) return [deleteSubnet('VNET', action.subnet), APPLY];
     return [deleteSubnet(vnetOf(mark), action.subnet), deleteVnet(vnetOf(mark)), APPLY];
   }
+  requireTags(action, /^[\w.:/=@-]+$/, 'letters, digits, and . _ : / = @ - in Proxmox VE');
+  if (action.kind === 'tag_subnet') {
+    requireThat(mark !== undefined, 'subnet', 'one that ippool has created: Proxmox VE has tags only in an alias');
+    const namesVlan = action.tags?.vlan !== undefined || action.untags?.includes('vlan');
+    requireThat(!namesVlan, 'tags.vlan', 'as it was at the creation: another number would cut the guests off');
+    return [updateVnet(vnetOf(mark), `(${formatTagging(action)})`), APPLY];
+  }
   requireThat(ZONE.test(action.zone ?? ''), 'zone', 'the id of the zone of SDN that gets the vnet');
   requireThat(action.parent === undefined, 'parent', 'left out: in Proxmox VE, each subnet gets a vnet of its own');
   requireThat(/^\w[\w.-]*$/.test(action.name), 'name', 'letters, digits, and . _ - in Proxmox VE');
-  requireTags(action, /^[\w.:/=@-]+$/, 'letters, digits, and . _ : / = @ - in Proxmox VE');
   const { vlan = '1' } = action.tags ?? {};
   requireThat(/^[1-9]\d*$/.test(vlan) && Number(vlan) < 2 ** 24, 'tags.vlan', 'a number from 1 to 16777215');
   requireThat(
-    formatAlias(action).length <= 256,
+    aliasOf(action).length <= MAX_ALIAS,
     'tags',
-    'shorter: the alias of a vnet has 256 characters for them, the name, and the mark',
+    `shorter: an alias has ${MAX_ALIAS} characters for them, the name, and the mark`,
   );
   return [createVnet(action), createSubnet(action), APPLY];
+}
+
+function aliasOf({ name, cidr, mark, tags }: CreateSubnet): string {
+  return formatAlias({ name, cidr, tags: { ...tags, [MARK_TAG]: mark } });
 }

@@ -11,13 +11,15 @@ export type Staged<T> = T & {
 };
 
 export interface StagedVnet extends Staged<Vnet> {
+  /** The names of the members that differ from those that run. */
+  readonly differences: readonly string[];
   /** None if it is being deleted. */
   readonly subnets: readonly Staged<Subnet>[];
 }
 
 const Text = Type.Optional(Type.String());
 /** With `pending=1`, an object has the members that run, and in `pending` those that differ. */
-const VNET = { alias: Text, zone: Text };
+const VNET = { alias: Text, zone: Text } as const;
 const Vnets = Type.Array(
   Type.Object({ vnet: Type.String(), state: Text, ...VNET, pending: Type.Optional(Type.Object(VNET)) }),
 );
@@ -43,7 +45,9 @@ export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<
       vnet.state === 'deleted'
         ? []
         : await cluster.get('subnets', `${subnetsPath(vnet.vnet)}?pending=1`, Subnets, signal);
-    vnets.push({ ...vnet, ...pending, subnets: subnets.map((each) => ({ ...each, ...each.pending })) });
+    // Proxmox also has a member there, as null, that is 0 in both configurations.
+    const differences = Object.entries<unknown>(pending ?? {}).flatMap(([name, value]) => (value === null ? [] : name));
+    vnets.push({ ...vnet, ...pending, differences, subnets: subnets.map((each) => ({ ...each, ...each.pending })) });
   }
   return vnets;
 }

@@ -1,34 +1,44 @@
-import { type CreateSubnet, type DeleteSubnet, MARK_TAG } from '../../drift/action.ts';
+import { type CreateSubnet, type DeleteSubnet, MARK_TAG, type TagSubnet } from '../../drift/action.ts';
 import { formatUsers, recheck } from '../cloud-rules.ts';
 import { ProviderError } from '../error.ts';
 import { gatewayOf } from '../gateway.ts';
+import { retagged } from '../tags.ts';
 import type { Inspection, Writer } from '../writer.ts';
-import { parseAlias } from './alias.ts';
+import { formatAlias, MAX_ALIAS, parseAlias } from './alias.ts';
 import type { Change, Cluster } from './cluster.ts';
-import { APPLY, callsOf, createSubnet, createVnet, deleteSubnet, deleteVnet, subnetIdOf, vnetOf } from './requests.ts';
+import {
+  APPLY,
+  callsOf,
+  createSubnet,
+  createVnet,
+  deleteSubnet,
+  deleteVnet,
+  subnetIdOf,
+  updateVnet,
+  vnetOf,
+} from './requests.ts';
 import { bridgesOf, toSubnets } from './resources.ts';
 import { findOpenApply, readLaggingNodes, readOtherChanges, readVnets, type StagedVnet } from './sdn.ts';
 
 /** The vnet and the subnet that an action may have pending, and the state that they then have. */
 interface Own {
   readonly vnet: string | undefined;
-  readonly subnet: string;
-  readonly state: 'new' | 'deleted';
+  readonly subnet?: string;
+  readonly state: 'new' | 'changed' | 'deleted';
 }
 
 /** Gives each subnet a vnet of its own, whose id follows from the mark, and applies SDN while nobody else has a change pending. */
 export function proxmoxWriter(cluster: Cluster): Writer {
   return {
-    actions: ['create_subnet', 'delete_subnet'],
+    actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
     isParentless: true,
     callsOf,
     reservedIn: (action) => ({ gateway: gatewayOf(action) }),
     async inspect(action, signal) {
       recheck(() => callsOf(action));
       const sdn = new StagedSdn(cluster, await readVnets(cluster, signal), signal);
-      return action.kind === 'create_subnet'
-        ? sdn.inspectCreation(action)
-        : sdn.inspectDeletion(action as DeleteSubnet);
+      if (action.kind === 'create_subnet') return sdn.inspectCreation(action);
+      return action.kind === 'tag_subnet' ? sdn.inspectTagging(action) : sdn.inspectDeletion(action as DeleteSubnet);
     },
   };
 }
@@ -67,6 +77,27 @@ class StagedSdn {
     return nodes.length === 0 ? { subnet } : { subnet, ...waitingFor(`the vnet on ${nodes.join(', ')}`) };
   }
 
+  /** Changes the alias, and nothing else. */
+  async inspectTagging(action: TagSubnet): Promise<Inspection> {
+    const vnet = this.#vnets.find((each) => hasMark(each, action.mark));
+    const staged = vnet?.subnets.find((each) => each.subnet === action.subnet);
+    if (!vnet || !staged) throw new ProviderError('denied', `No vnet with the mark has the subnet ${action.subnet}`);
+    const [subnet] = toSubnets(vnet, staged);
+    const current = parseAlias(vnet.alias ?? '');
+    const tags = retagged(current.tags ?? {}, action);
+    if (!tags && !vnet.state) return { subnet, ...(await this.#whileApplying()) };
+    const alias = formatAlias({ ...current, ...(tags && { tags }) });
+    if (alias.length > MAX_ALIAS) {
+      throw new ProviderError(
+        'denied',
+        `The alias of ${vnet.vnet} would exceed ${MAX_ALIAS} characters: use fewer tags`,
+      );
+    }
+    const isOwn = !tags && vnet.differences.every((name) => name === 'alias');
+    const own = { vnet: isOwn ? vnet.vnet : undefined, state: 'changed' } as const;
+    return { subnet, ...(await this.#unlessBlocked(tags ? updateVnet(vnet.vnet, alias) : APPLY, own)) };
+  }
+
   /** The vnet goes, too, only if it has the mark. */
   async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<Inspection> {
     const marked = this.#vnets.find((each) => hasMark(each, mark));
@@ -76,7 +107,7 @@ class StagedSdn {
     const [subnet] = toSubnets(vnet, staged ?? { subnet: id, cidr, ...(vnet.zone && { zone: vnet.zone }) });
     const hasOthers = marked?.subnets.some((each) => each !== staged);
     const usedBy = hasOthers ? 'other subnets of its vnet' : await this.#readUsers(vnet.vnet);
-    let change = APPLY;
+    let change: Change = APPLY;
     if (staged && staged.state !== 'deleted') change = deleteSubnet(vnet.vnet, id);
     else if (marked && marked.state !== 'deleted') change = deleteVnet(vnet.vnet);
     // Taking back a creation that was never applied needs no apply, and so waits for nobody.

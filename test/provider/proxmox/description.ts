@@ -19,6 +19,7 @@ const RUNNING = exactly({ running: Flag, pending: Flag });
 const State = Type.Optional(Type.Enum(['new', 'changed', 'deleted']));
 const Id = Type.String({ pattern: '^[a-zA-Z][a-zA-Z0-9]{1,7}$' });
 const VNET = { zone: Text, alias: Text, tag: Type.Optional(Type.Integer()) };
+const Alias = Type.Optional(Type.String({ pattern: String.raw`^[()-_.\w\s]{0,256}$` }));
 const Nothing = Type.Null();
 
 export const CALLS = {
@@ -108,9 +109,15 @@ export const CALLS = {
     parameters: exactly({
       vnet: Id,
       zone: Type.String(),
-      alias: Type.Optional(Type.String({ pattern: String.raw`^[()-_.\w\s]{0,256}$` })),
+      alias: Alias,
       tag: Type.Optional(Type.String({ pattern: String.raw`^\d+$` })),
     }),
+    returns: Nothing,
+  },
+  updateVnet: {
+    method: 'PUT',
+    path: /^\/cluster\/sdn\/vnets\/(\w+)$/,
+    parameters: exactly({ alias: Alias }),
     returns: Nothing,
   },
   deleteVnet: { method: 'DELETE', path: /^\/cluster\/sdn\/vnets\/(\w+)$/, parameters: exactly({}), returns: Nothing },

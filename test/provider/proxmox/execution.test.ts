@@ -27,7 +27,7 @@ describe('the executor, with a fake of Proxmox VE', () => {
   }
 
   it('sends each request once, at whichever point it is killed', async () => {
-    const { cidrs } = await runKillPoints(site, { begin: () => fake.changes.splice(0) });
+    const { cidrs } = await runKillPoints(site, { begin: () => fake.changes.splice(0), kinds: [] });
     assert.deepEqual(
       fake.changes.map((change) => change.split(' ')[0]),
       cidrs.flatMap(() => ['POST', 'POST', 'PUT', 'DELETE', 'DELETE', 'PUT']),

@@ -15,6 +15,8 @@ interface FakeVnet {
   readonly alias?: string | undefined;
   readonly tag?: number | undefined;
   subnets: FakeSubnet[];
+  /** What differs while it is `changed`. */
+  update?: Pick<FakeVnet, 'alias' | 'tag'> | undefined;
   pending?: Pending | undefined;
 }
 
@@ -38,8 +40,8 @@ export class FakeSdn {
       query.pending && this.changed.has(kind) ? 'changed' : undefined;
     switch (call) {
       case CALLS.vnets:
-        return [...this.vnets].flatMap(([vnet, { zone, alias, tag, pending }]) =>
-          view({ type: 'vnet', vnet }, { zone, alias, tag }, pending, query),
+        return [...this.vnets].flatMap(([vnet, { zone, alias, tag, pending, update }]) =>
+          view({ type: 'vnet', vnet }, { zone, alias, tag }, pending, query, update),
         );
       case CALLS.subnets:
         return this.#subnets(first, query);
@@ -77,6 +79,7 @@ export class FakeSdn {
   apply(): string {
     for (const [id, vnet] of this.vnets) {
       if (vnet.pending === 'deleted') this.vnets.delete(id);
+      Object.assign(vnet, vnet.update, { update: undefined });
       vnet.subnets = vnet.subnets.filter(({ pending }) => pending !== 'deleted');
       for (const each of [vnet, ...vnet.subnets]) each.pending = undefined;
     }
@@ -103,7 +106,10 @@ export class FakeSdn {
     if (call === CALLS.createVnet) return this.#createVnet(query);
     const vnet = this.#vnet(id);
     const subnet = vnet.subnets.find(({ cidr }) => idOf(vnet.zone, cidr) === subnetId);
-    if (call === CALLS.createSubnet) {
+    if (call === CALLS.updateVnet) {
+      vnet.update = { ...vnet.update, alias: query.alias };
+      vnet.pending ??= 'changed';
+    } else if (call === CALLS.createSubnet) {
       const { subnet: cidr = '', gateway } = query;
       if (
         [...this.vnets.values()].some(
@@ -153,11 +159,18 @@ function idOf(zone: string, cidr: string): string {
 }
 
 /** An object as a list shows it, if it does. With `pending=1`, the members of a new one are all in `pending`. */
-function view(identity: object, members: object, state: Pending | undefined, { running, pending }: Query): object[] {
-  if (!pending) return state === (running ? 'new' : 'deleted') ? [] : [{ ...identity, ...members }];
+function view(
+  identity: object,
+  members: object,
+  state: Pending | undefined,
+  { running, pending }: Query,
+  update = {},
+): object[] {
+  if (!pending)
+    return state === (running ? 'new' : 'deleted') ? [] : [{ ...identity, ...members, ...(!running && update) }];
   return [
     state === 'new'
       ? { ...identity, state, pending: members }
-      : { ...identity, ...members, state, pending: state && {} },
+      : { ...identity, ...members, state, pending: state && update },
   ];
 }

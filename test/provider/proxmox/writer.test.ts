@@ -19,7 +19,6 @@ import { FakeProxmox } from './fake.ts';
 import { writableProxmox } from './writable.ts';
 
 describeWriter('a fake of Proxmox VE', async () => writableProxmox(await FakeProxmox.start()), {
-  tags: 'they are set only with the creation',
   ranges: 'Proxmox has none',
   requestIds: 'only an apply has one',
 });
@@ -104,6 +103,16 @@ describe('the writer of Proxmox VE, against a fake', () => {
       await assertWaits(deletion);
     });
   }
+
+  it('does not apply a change of its vnet by somebody else together with a tag', async () => {
+    await complete(creation);
+    const tagging = { ...deletion, kind: 'tag_subnet', tags: { env: 'prod' } } as const;
+    await assert.rejects(read({ ...tagging, tags: { env: 'x'.repeat(200) } }), { failure: 'denied', message: /256/ });
+    await sendNext(site, tagging);
+    assert.equal((await listedIn(site))[0]?.tags?.env, undefined);
+    Object.assign(fake.vnets.get(vnet)?.update ?? {}, { tag: 7 });
+    assert.match((await read(tagging)).waitsFor ?? '', new RegExp(`: vnet ${vnet}$`));
+  });
 
   it('works without fabrics, but not with a token that sees a part of SDN', async () => {
     fake.sdn.hasFabrics = false;
@@ -196,7 +205,8 @@ describe('the writer of Proxmox VE, against a fake', () => {
       ['tags', { ...creation, tags: { a: 'b'.repeat(200) } }],
       ['tags.vlan', { ...creation, tags: { vlan: '0' } }],
       ['subnet', { ...deletion, subnet: '..' }],
-      ['kind', { ...deletion, kind: 'tag_subnet' }],
+      ['tags.vlan', { ...deletion, kind: 'tag_subnet', untags: ['vlan'] }],
+      ['kind', { ...deletion, kind: 'remove_range' }],
     ] as const)
       await assertInvalid(site, action, field);
   });
