@@ -123,7 +123,11 @@ export class Keystone {
       if (status !== 401)
         return { ...receiptOf(headers), message: Check(Refusal, body) ? body.NeutronError.message : undefined };
       this.#tokens.delete(scope);
-      return { ...receiptOf(headers), failure: 'throttled', message: 'the token has expired or is revoked' };
+      return {
+        ...receiptOf(headers),
+        failure: 'throttled',
+        message: 'the token has expired, or its access rules lack this call',
+      };
     };
     return receiptOf((await requestJson(url, { ...token.request, ...change, explain })).headers);
   }

@@ -22,7 +22,7 @@ interface Connection {
 
 const ID = /^[0-9a-f-]{32,36}$/;
 /** Neutron takes these ports out of a subnet that it deletes (AUTO_DELETE_PORT_OWNERS): its DHCP agent, and the metadata of OVN. */
-const OWN_PORTS = ['network:dhcp', 'network:distributed'];
+const OWN_PORTS: readonly string[] = ['network:dhcp', 'network:distributed'];
 
 /** Creates subnets in networks that exist. Neutron has no idempotency token, but refuses a second subnet with the same CIDR. */
 export function neutronWriter(

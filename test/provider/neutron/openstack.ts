@@ -47,6 +47,7 @@ quota_driver = neutron.db.quota.driver_null.DbQuotaDriverNull
 www_authenticate_uri = ${keystone}
 auth_url = ${keystone}
 interface = public
+service_type = network
 auth_type = password
 username = admin
 password = admin

@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { afterEach, before, describe, it } from 'node:test';
 import type { ProviderAction } from '../../../src/drift/action.ts';
+import { Keystone } from '../../../src/provider/neutron/keystone.ts';
+import { NEUTRON } from '../../../src/provider/neutron/type.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
-import { never } from '../reading.ts';
+import { never, readSite } from '../reading.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableSite, writerOf } from '../writing.ts';
 import type { OpenStack } from './openstack.ts';
 import type { Proxy } from './proxy.ts';
 import { writableNeutron } from './writable.ts';
+
+const RULES = new URL('../../../config/providers/openstack-write-rules.json', import.meta.url);
 
 /** The tests of the writer. They share the OpenStack of those that read, which takes long to start, and add projects to it. */
 export function describeNeutronWriter(started: () => { readonly openStack: OpenStack; readonly proxy: Proxy }): void {
@@ -105,6 +110,35 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         [deletion, { ...admin, settings: { regions: 'Two' } }, /settings/],
       ] as const)
         await assert.rejects(read(refused, as), { failure: 'denied', message });
+    });
+
+    it('needs no more than the access rules in config/providers, which protect networks', async () => {
+      const { token } = await openStack.logIn('writing', 'writing');
+      const users = await openStack.send('GET', `${openStack.keystone}/users?name=writing`);
+      const [user] = ((await users.json()) as { users: { id: string }[] }).users;
+      const members = {
+        name: 'ippool',
+        secret: 's3',
+        access_rules: JSON.parse(readFileSync(RULES, 'utf8')) as unknown,
+      };
+      const id = await openStack.create(
+        `${openStack.keystone}/users/${user?.id}`,
+        'application_credential',
+        members,
+        token,
+      );
+      const environment = {
+        OS_AUTH_URL: openStack.keystone,
+        OS_APPLICATION_CREDENTIAL_ID: id,
+        OS_APPLICATION_CREDENTIAL_SECRET: 's3',
+      };
+      const limited = { ...site, environment, settings: { regions: 'One' } };
+      const action = { ...creationIn(site, 8), tags: { a: 'b' } };
+      await complete({ kind: 'delete_subnet', ...targetOf(action, await complete(action, limited)) }, limited);
+      await readSite(NEUTRON.create(limited.settings, testContext(limited)));
+      const url = `${openStack.neutron}/networks/${site.place.parent}`;
+      const deleting = new Keystone(undefined, testContext(limited)).send({ method: 'DELETE', url, signal: never() });
+      await assert.rejects(deleting, { message: /responds with 401/ });
     });
 
     it('creates and deletes each subnet with one request, at whichever point the executor is killed', async () => {
