@@ -14,7 +14,7 @@ import { newUuid } from '../id.ts';
 import { DEFAULT_NETWORK_ID } from '../networks.ts';
 import type { Batch } from './batch.ts';
 import { invalid, missing, type Placement } from './destinations.ts';
-import type { RealizationOptions } from './options.ts';
+import { type RealizationOptions, SELF } from './options.ts';
 
 /** How a network is to be realized. What is undefined is as in its last attempt, or follows from the plan. */
 export interface RealizationRequest extends Placement {
@@ -126,7 +126,7 @@ function decideRange(
   known: Realization | undefined,
 ): NetworkSpec {
   const { realizations } = options.table;
-  const base = options.visibility.resolveNetwork(WHOLE_SITE, text, vrf);
+  const base = options.visibility.resolveNetwork(SELF, text, vrf); // the caller sees everything, too
   const id = base.id === block ? undefined : findSubnet(options, base.id);
   if (!id) throw invalid('range_of', `network ${base.id} has no subnet; realize or link it, and wait until it has one`);
   const mark = realizations.findMark(id);
@@ -137,9 +137,6 @@ function decideRange(
   );
   return { meta: metaOf(id) };
 }
-
-/** Only such a caller gets as far as a decision. */
-const WHOLE_SITE = { actor: '', requestId: '' } as const;
 
 function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
   const address = parseAddress(ip ?? '');

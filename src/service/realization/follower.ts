@@ -10,11 +10,9 @@ import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
-import type { Scope } from '../scope.ts';
 import { intentOf, RealizationChange, type Step } from './decide-change.ts';
-import type { RealizationOptions } from './options.ts';
+import { type RealizationOptions, SELF } from './options.ts';
 
-const SELF: Scope = { actor: 'ippool', requestId: 'realization' };
 /** How often it looks for marks to forget; milliseconds. */
 const FORGET_EVERY_MS = 86_400_000;
 /** Of those, in one commit. */

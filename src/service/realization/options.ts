@@ -4,6 +4,10 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Connections } from '../discovery/connections.ts';
 import type { DriftOptions } from '../drift/options.ts';
 import type { Proposals } from '../proposals/proposals.ts';
+import type { Scope } from '../scope.ts';
+
+/** The service itself, which sees everything. */
+export const SELF: Scope = { actor: 'ippool', requestId: 'realization' };
 
 /** What the use cases of realization share. */
 export interface RealizationOptions extends DriftOptions {

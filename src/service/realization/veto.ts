@@ -1,11 +1,11 @@
 import type { Proposal } from '../../drift/proposals/proposal.ts';
 import { subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
-import type { RealizationOptions } from './options.ts';
+import { type RealizationOptions, SELF } from './options.ts';
 
 /** Why a proposal must not begin, because the plan no longer wants it; undefined: it may. */
 export function findVeto(
-  { pool, records, table }: Pick<RealizationOptions, 'pool' | 'records' | 'table'>,
+  { pool, records, table, visibility }: RealizationOptions,
   { made }: Proposal,
 ): string | undefined {
   const { action, proposal } = made;
@@ -26,9 +26,7 @@ export function findVeto(
     each.block === owner ? [] : (pool.find(each.block) ?? []),
   );
   // One that has come since has no link yet. Its VRF may be another one, but to withdraw is the safe mistake.
-  const newer = pool
-    .networksAt(cidr.split('/')[0] ?? '')
-    .filter(({ cidrText, updated_at }) => owner === undefined && cidrText === cidr && updated_at >= made.at);
+  const newer = visibility.named(SELF, cidr).filter(({ updated_at }) => owner === undefined && updated_at >= made.at);
   const user = [...users, ...newer].find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
   return (
     user && `The network ${user.id} stands for ${user.cidrText} of this subnet: decommission or delete that instead`
