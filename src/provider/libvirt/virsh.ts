@@ -79,7 +79,8 @@ export class Virsh {
   /** Defines a network, once. virsh reads it from a file: it cannot open the socket that Node makes its standard input. */
   async define(xml: string, signal: AbortSignal): Promise<void> {
     const [folder, file] = [this.#context.environment.TMPDIR ?? tmpdir(), `ippool-${randomUUID()}.xml`];
-    await writeFile(join(folder, file), xml, { flag: 'wx', mode: 0o600 }).catch(({ code }: NodeJS.ErrnoException) => {
+    await writeFile(join(folder, file), xml, { flag: 'wx', mode: 0o600 }).catch((error: unknown) => {
+      const { code } = error as NodeJS.ErrnoException;
       throw new ProviderError('denied', `The definition cannot be written to ${folder} (${code}): set TMPDIR`);
     });
     try {

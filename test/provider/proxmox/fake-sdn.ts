@@ -70,7 +70,8 @@ export class FakeSdn {
       case CALLS.apply:
         return this.apply();
       default:
-        this.#change(call, first, second, query);
+        if (call === CALLS.createVnet) this.#createVnet(query);
+        else this.#change(call, first, second, query);
         return null;
     }
   }
@@ -103,7 +104,6 @@ export class FakeSdn {
   }
 
   #change(call: Call, id: string, subnetId: string, query: Query): void {
-    if (call === CALLS.createVnet) return this.#createVnet(query);
     const vnet = this.#vnet(id);
     const subnet = vnet.subnets.find(({ cidr }) => idOf(vnet.zone, cidr) === subnetId);
     if (call === CALLS.updateVnet) {
