@@ -55,13 +55,20 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
     assertError(await get('/networks?free_ranges=true'), 400, 'invalid_request', 'free_ranges');
   });
 
-  it('leaves it out if there are too many free blocks, or the caller may not list them', async () => {
-    const { add, api, get, post } = await startSite({
-      identify: (request, id) => ({
-        ...anonymous(request, id),
-        ...(request.headers['x-actor'] === 'hv-7' && { role: 'allocator', host: 'hv-7' }),
-      }),
+  it('shows a limited caller the gaps between its own networks', async () => {
+    const networks = new Set<string>();
+    const { add, api } = await startSite({
+      identify: (request, id) => ({ ...anonymous(request, id), ...('x-actor' in request.headers && { networks }) }),
     });
+    networks.add((await add('10.0.0.0/16', { kind: 'container' })).id).add((await add('10.0.1.0/24')).id);
+    await add('10.0.3.0/24');
+    const response = await api.get('/api/v1/networks?tree=true&free_ranges=true').set('X-Actor', 'limited');
+    const [container] = response.body as ListedNetwork[];
+    assert.deepEqual(container?.free_ranges, ['10.0.0.0-10.0.0.255', '10.0.2.0-10.0.255.255']);
+  });
+
+  it('leaves it out if there are too many free blocks', async () => {
+    const { add, get, post } = await startSite();
     await add('10.0.0.0/16', { kind: 'container' });
     await add('fd00::/32', { kind: 'container' });
     // Each leaves 64 free blocks.
@@ -72,7 +79,6 @@ describe('GET /api/v1/networks?free_ranges=true', () => {
       body.map(({ free_ranges }) => free_ranges?.length),
       [1, undefined],
     );
-    assert.doesNotMatch((await api.get(`/api/v1${path}`).set('X-Actor', 'hv-7').expect(200)).text, /free_ranges/);
   });
 });
 

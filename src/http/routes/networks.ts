@@ -17,7 +17,7 @@ import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../network-body.ts';
 import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/tree-position.ts';
-import { canCall, scopeOf } from '../access.ts';
+import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../container-spec.ts';
 import { warnOfUse } from '../use-warning.ts';
 import { viewStats } from '../stats-view.ts';
@@ -79,8 +79,7 @@ export function networkHandlers(
       const selection = selectionOf(ctx, limit);
       if (sort === undefined) {
         const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
-        const hasFree = free_ranges && canCall(scope, 'GET /api/v1/networks/{network}/blocks');
-        const listed = hasFree ? withFreeRanges(carving, scope, entries(after)) : entries(after);
+        const listed = free_ranges ? withFreeRanges({ carving, containers }, scope, entries(after)) : entries(after);
         await respondList(ctx, selection, listed, toEntry, ({ block }) => formatTreePosition(block));
         return;
       }
