@@ -2,7 +2,7 @@
 export const ROLES = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'] as const;
 export type Role = (typeof ROLES)[number];
 /** Only people approve. */
-export const TOKEN_ROLES = ROLES.filter((role) => role !== 'approver');
+export const TOKEN_ROLES: readonly Exclude<Role, 'approver'>[] = ROLES.filter((role) => role !== 'approver');
 
 /** Names of other products for three of them. */
 const ALIASES: Readonly<Record<string, Role>> = { read: 'viewer', write: 'operator' };

@@ -11,7 +11,7 @@ import { viewFlags } from '../view.ts';
 const group = 'Discovery';
 const REASON: Flag = { name: 'reason', short: 'd', kind: 'text', help: 'Why, for your colleagues and the audit log' };
 const CHANGES = ['delete_subnet', 'tag_subnet'] as const;
-const COLORS: Partial<Record<Proposal['status'], Color>> = { pending: 'yellow', failed: 'red', half_done: 'red' };
+const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = { pending: 'yellow', failed: 'red', half_done: 'red' };
 
 const PROPOSALS: Listed<Proposal> = {
   none: 'No proposals found.',
