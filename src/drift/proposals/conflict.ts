@@ -10,6 +10,7 @@ export function isSameTarget({ target }: Pick<ProposalMade, 'target'>, spec: Tar
 
 /** Whether two actions do the same. The marks of two creations do not count, because each draws a new one. */
 export function isSameAction(first: Action, second: Action): boolean {
+  if (first.cidr !== second.cidr) return false; // spares nearly all pairs the comparison of their texts
   const essence = (action: Action) => textOf(action.kind === 'create_subnet' ? { ...action, mark: undefined } : action);
   return essence(first) === essence(second);
 }

@@ -29,10 +29,11 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
   const open = [...table.open.values()].filter((proposal) => !isOverdue(proposal, origin.at));
   const events: ProposalMade[] = [];
   const proposals = drafts.map((draft) => {
-    const rivals = open.filter((proposal) => !isOutdated(proposal, draft));
-    const equal = rivals.find(({ made }) => isSameAction(made.action, draft.action));
+    const find = (test: typeof isSameAction) =>
+      open.find((proposal) => test(proposal.made.action, draft.action) && !isOutdated(proposal, draft));
+    const equal = find(isSameAction);
     if (equal) return equal;
-    const rival = rivals.find(({ made }) => isContradiction(made.action, draft.action));
+    const rival = find(isContradiction);
     if (rival) throw contradiction(rival.made);
     if (open.length >= MOST_OPEN) {
       const text = `There are ${MOST_OPEN} open proposals: approve, reject, or withdraw some first (ippool proposal list)`;

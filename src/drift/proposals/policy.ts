@@ -22,8 +22,9 @@ const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
  * @param at when it was made; milliseconds since 1970
  */
 export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
+  const matching = policies.filter((policy) => matches(policy, action));
   const bySeverity = (severity ? [severity] : SEVERITIES).map((each) =>
-    policies.filter((policy) => (policy.severity ?? each) === each && matches(policy, action)),
+    matching.filter((policy) => (policy.severity ?? each) === each),
   );
   const seconds = Math.min(...bySeverity.map(lifetimeOf));
   return { ...bySeverity.map(approvalsOf).reduce(stricter), expires_at: at + seconds * 1000 };

@@ -27,7 +27,7 @@ export function propose(table: ProposalTable, ids: readonly string[], at = 0): v
     table,
     decidePropose(
       table,
-      ids.map((id) => draftOf(id)),
+      ids.map((id, n) => draftOf(id, deletionOf(id, { cidr: `10.${n >> 8}.${n & 255}.0/24` }))),
       originAt(at),
     ).events,
   );
