@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { allFamilies } from '../../src/compose/families.ts';
+import { decideSetPolicy } from '../../src/drift/proposals/decide-policy.ts';
+import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
 import { PoolFamily } from '../../src/pool/family.ts';
 import { Families } from '../../src/store/families.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { load } from '../../src/store/journal/offline.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
+import { commit, originAt, propose } from '../drift/proposals/drafts.ts';
 import { added, allocated } from '../store/journal/history.ts';
 import { Place } from '../store/journal/place.ts';
 import { NoteFamily, noted } from '../store/note-family.ts';
@@ -24,6 +28,18 @@ describe('a migration of several event families', () => {
     const [before, after] = await Promise.all([load(from.dir, registry), load(to.dir, registry)]);
     assert.deepEqual([...after.snapshot().events], [...before.snapshot().events]);
     assert.ok([...after.snapshot().events].some(({ type }) => type === 'note_added'));
+  });
+
+  it('moves proposals with their approvals, and with the terms that a policy has tightened', async (t) => {
+    const [from, to, table] = [await Place.make(t), await Place.make(t), new ProposalTable()];
+    propose(table, ['p']);
+    table.apply({ type: 'proposal_approved', proposal: 'p', person: 'bea', ...originAt(1) });
+    commit(table, decideSetPolicy(table, { name: 'careful', approvals: 'two' }, originAt(2)));
+    await createFolder(from.dir, { families: ['proposal'], events: table.snapshot() }, '2026-01-01T00:00:00.000Z');
+    const engine = new MemoryEngine();
+    await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), allFamilies());
+    await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, allFamilies(), 0);
+    assert.deepEqual([...(await load(to.dir, allFamilies())).snapshot().events], table.snapshot());
   });
 
   it('is refused by a build that does not know one of them, which changes nothing', async (t) => {
