@@ -39,6 +39,8 @@ const ALLOWED: ReadonlyMap<string, string> = new Map([
   ['src/store/memory.ts', 'RAM: the store that writes nothing'],
   ['src/store/memory.ts MemoryStore', 'RAM: the store that writes nothing'],
   ['src/provider/aws/sdk.ts loadOrganizations', 'AWS Organizations, the name of a service'],
+  ['src/drift/proposals/events.ts ProposalEnded', 'the event proposal_ended: any end, of which expiry is one'],
+  ['src/drift/proposals/events.ts CallEnded', 'the event call_ended: the outcome of a call'],
   ['src/api/history.ts Tenure', 'history: the time for which an owner had an address'],
   ['src/api/history.ts TenureList', 'history: the time for which an owner had an address'],
   ['src/service/tenure.ts', 'history: the time for which an owner had an address'],
