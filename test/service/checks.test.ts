@@ -80,6 +80,13 @@ describe('checks.run', () => {
     );
   });
 
+  it('finds a second VM behind many addresses of the first one', async () => {
+    const { add, found } = await startSite();
+    for (let n = 1; n < 30; n += 2) add(1, n, { vm_id: 'a', nic: `eth${n}`, hostname: 'db' });
+    add(1, 31, { vm_id: 'b', hostname: 'db' });
+    assert.deepEqual(await found('duplicate_name'), ['duplicate_name:default:db']);
+  });
+
   it('reads hardly any allocation that is not in a finding', async (t) => {
     const { add, found } = await startSite();
     add(0, 1, { hostname: 'host-0-1398' });

@@ -27,7 +27,8 @@ export class NameCheck {
     const key = `${network.vrf}:${name}`;
     const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [] };
     if (known.objects.length === 0 && this.#names.size < MOST_NAMES) this.#names.set(key, known);
-    if (known.objects.length >= MOST_SUBJECTS) return;
+    // One VM may have more addresses than a finding lists.
+    if (known.objects.length >= MOST_SUBJECTS && (known.vms.size > 1 || known.vms.has(allocation.vm_id))) return;
     known.vms.add(allocation.vm_id);
     known.objects.push(subjectOf(allocation));
   }
