@@ -25,6 +25,7 @@ export type ErrorCode =
   | 'rule_not_found'
   | 'proposal_not_found'
   | 'proposal_conflict'
+  | 'approval_required'
   | 'policy_not_found'
   | 'plan_not_found'
   | 'plan_outdated'

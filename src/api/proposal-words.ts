@@ -12,7 +12,16 @@ export const PROPOSAL_STATUSES = [
   'expired',
 ] as const;
 
-export const ACTION_KINDS = ['create_subnet', 'delete_subnet', 'tag_subnet', 'add_range', 'remove_range'] as const;
+export const ACTION_KINDS = [
+  'create_subnet',
+  'delete_subnet',
+  'tag_subnet',
+  'add_range',
+  'remove_range',
+  'delete_network',
+  'purge_network',
+  'release_addresses',
+] as const;
 
 /** The index is the number of people. */
 export const APPROVALS = ['none', 'one', 'two'] as const;

@@ -59,3 +59,19 @@ export interface RemoveRange extends OnSubnet {
 
 /** None of them creates or deletes a VPC. */
 export type ProviderAction = CreateSubnet | DeleteSubnet | TagSubnet | AddRange | RemoveRange;
+
+export const DESTRUCTIONS = ['delete_network', 'purge_network', 'release_addresses'] as const;
+
+/** What ippool can destroy of its own state. Approving it only permits it: it happens when its request is repeated. */
+export interface Destruction {
+  readonly kind: (typeof DESTRUCTIONS)[number];
+  /** No provider takes part. */
+  readonly provider?: undefined;
+  /** What the request names: the id of a network or container, or how it selects addresses. */
+  readonly subject: string;
+  /** How many allocations it takes at most. Absent: unknown, so that policies of all sizes apply. */
+  readonly size?: number;
+  /** Of the network, if there is one. */
+  readonly account?: string;
+  readonly cidr?: string;
+}

@@ -46,6 +46,7 @@ export const STATUS = {
   rule_not_found: 404,
   proposal_not_found: 404,
   proposal_conflict: 409,
+  approval_required: 409,
   policy_not_found: 404,
   plan_not_found: 404,
   plan_outdated: 409,

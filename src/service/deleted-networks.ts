@@ -1,16 +1,14 @@
-import { PoolError } from '../errors.ts';
 import { type Deletion, isDeletion } from '../pool/deleted.ts';
-import { restoreAllocation, restoreReleased } from '../pool/decide/restore.ts';
 import { decideRestoreDeleted } from '../pool/decide/restore-deleted.ts';
-import type { IpAllocated, IpCooling, IpReleased, Origin, PoolEvent } from '../pool/events.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../pool/events.ts';
 import { isPoolEvent } from '../pool/family.ts';
 import { violation } from '../pool/invariants.ts';
-import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
 import { networkAdded, stateOf } from '../pool/snapshot.ts';
 import type { Block } from '../pool/tree.ts';
 import type { History } from '../store/history.ts';
 import { networkNotFound } from './network-errors.ts';
+import { coolingAgain, fitting } from './restore-released.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -92,13 +90,15 @@ export class DeletedNetworks {
   /**
    * Forgets a deleted network or container, so that nothing can restore it.
    *
+   * @param before may refuse
    * @returns false: there is none, or something that exists has this id, name, or CIDR
    */
-  async purge(scope: Scope, text: string, vrf?: string): Promise<boolean> {
+  async purge(scope: Scope, text: string, vrf?: string, before?: (id: string, cidr: string) => void): Promise<boolean> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
     const deletion = visibility.findBlock(scope, text, vrf) ? undefined : this.#find(scope, text, vrf);
     if (!deletion) return false;
+    before?.(deletion.network, deletion.cidr);
     return transactions.commitAlone(
       scope,
       () => deletion.network,
@@ -213,37 +213,4 @@ function coolingMs({ kept }: Deletion): number {
     'sticky_seconds' in each ? (each.sticky_seconds ?? 0) : 0,
   ]);
   return Math.max(0, ...seconds) * 1000;
-}
-
-/** Undefined: the network knows something newer, or it is over. */
-function coolingAgain(network: Network, event: IpReleased, origin: Origin): IpCooling | undefined {
-  const { cooling_until = 0, sticky_until = 0 } = event;
-  const isSuperseded = (network.byOwner(event) ?? network.cooldown.of(event)) !== undefined;
-  if (cooling_until <= origin.at && (isSuperseded || sticky_until <= origin.at)) return undefined;
-  return restoreReleased(network, { ...event, ...(isSuperseded && { superseded: true }) }, origin);
-}
-
-/** What a restored network gets again of what it has released, as far as it still fits; it is added to the network. */
-function fitting(
-  state: Pool,
-  network: Network,
-  released: readonly IpReleased[],
-  origin: Origin,
-): (IpAllocated | IpCooling)[] {
-  return released.flatMap((event) => {
-    const { at, allocated_at = at, expires_at = Number.POSITIVE_INFINITY } = event;
-    const isAllocated = event.reason === 'network_removed';
-    if (isAllocated && expires_at <= origin.at) return [];
-    try {
-      const again = isAllocated
-        ? restoreAllocation(network, { ...event, allocated_at }, origin)
-        : coolingAgain(network, event, origin);
-      if (!again) return [];
-      state.apply(again);
-      return [again];
-    } catch (error) {
-      if (error instanceof PoolError) return []; // its owner has got another address of the network since
-      throw error;
-    }
-  });
 }

@@ -6,7 +6,8 @@ import { PoolError } from '../errors.ts';
 import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
-import type { Scope } from './scope.ts';
+import { describeRelease, type Destructions, type Permit } from './proposals/destructions.ts';
+import { isLimited, type Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 import { ownerSubject } from './inflight.ts';
@@ -61,6 +62,7 @@ export class Reclaim {
   readonly #pool: Pool;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #destructions: Destructions;
   readonly #atOnce: number;
 
   /** @param options `atOnce`: the most allocations that one commit may change */
@@ -68,9 +70,11 @@ export class Reclaim {
     readonly pool: Pool;
     readonly transactions: Transactions;
     readonly visibility: Visibility;
+    readonly destructions: Destructions;
     readonly atOnce?: number | undefined;
   }) {
-    const { pool, transactions, visibility, atOnce = SLICE } = options;
+    const { pool, transactions, visibility, destructions, atOnce = SLICE } = options;
+    this.#destructions = destructions;
     this.#visibility = visibility;
     this.#atOnce = atOnce;
     this.#pool = pool;
@@ -84,15 +88,37 @@ export class Reclaim {
    * Without `force`, a list that is empty, or from which more than half would be missing, records nothing. A dry run then only
    * reports, so that a broken list does not start the grace period.
    *
-   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run
+   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; as {@link Destructions.run}
    */
-  async run(scope: Scope, request: ReclaimRequest): Promise<ReclaimResult> {
+  run(scope: Scope, request: ReclaimRequest): Promise<ReclaimResult> {
+    return this.#destructions.run(scope, (permit) => {
+      const now = this.#transactions.now();
+      // What becomes due after it is counted, or while its proposal waits, is left to the next run.
+      const proposedAt =
+        request.dryRun || isLimited(scope) ? undefined : this.#destructions.proposedAt(releaseOf(request));
+      const listedAt = Math.min(request.listedAt ?? now, proposedAt ?? now);
+      return this.#run(scope, { ...request, listedAt }, permit);
+    });
+  }
+
+  async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
     const { live, dryRun, force } = request;
-    await this.#transactions.latest();
     const { checked, missing, back } = await this.#compare(scope, request);
     const unsafe = force ? undefined : whyUnsafe(live.size, missing.length, checked);
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, { field: 'live', checked, missing: missing.length });
+    }
+    if (!dryRun) {
+      const now = this.#transactions.now();
+      const due = missing.filter((one) => judge(one, request, now).due);
+      const action = { ...releaseOf(request), size: due.length };
+      permit(
+        action,
+        describeRelease(
+          'whose VMs no longer exist',
+          due.map(({ network, allocation }) => network.ipAt(allocation.offset)),
+        ),
+      );
     }
     const found: Missing[] = [];
     for (let i = 0; i < missing.length; i += this.#atOnce) {
@@ -167,6 +193,19 @@ export class Reclaim {
     const now = network.byOffset(offset);
     return now?.offset === offset && now.allocated_at === allocated_at ? now : undefined;
   }
+}
+
+/** The destruction of a request, which only a request with the same selection shares. */
+function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: ReclaimRequest) {
+  const selection = {
+    network,
+    vrf,
+    vm_id_prefix: vmIdPrefix,
+    tag,
+    hosts: hosts && [...hosts],
+    grace_seconds: graceSeconds,
+  };
+  return { kind: 'release_addresses', subject: `reconcile ${JSON.stringify(selection)}` } as const;
 }
 
 function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {

@@ -20,6 +20,8 @@ import { Checks, type CheckSettings } from './checks.ts';
 import { Selection } from './selection.ts';
 import { Containers } from './containers.ts';
 import { DeletedNetworks } from './deleted-networks.ts';
+import { Deletions } from './deletions.ts';
+import { Destructions } from './proposals/destructions.ts';
 import {
   discoveryCases,
   type DiscoveryUpkeep,
@@ -77,6 +79,7 @@ export interface UseCases
   readonly networks: Networks;
   readonly containers: Containers;
   readonly deleted: DeletedNetworks;
+  readonly deletions: Deletions;
   readonly carving: Carving;
   readonly plans: Plans;
   readonly renumberings: Renumberings;
@@ -172,13 +175,15 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const checks = new Checks({ transactions, visibility, tenants: tokens.tenants, settings, random });
   const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
-  const reclaim = new Reclaim({ pool, transactions, visibility, atOnce });
+  const destructions = new Destructions({ table, transactions, changes, random });
+  const deleted = new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce });
+  const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce });
   const { outcomes } = allocations;
   const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
   const { connections } = discovering;
   const shared = { table, observed, connections, changes, transactions, random };
   const proposing = proposalUseCases({ ...shared, findWait: (proposal) => executing.executor.findWait(proposal) });
-  const comparing = { ...allocating, observed, records, changes, quotas, guard, keepDeletedMs, position };
+  const comparing = { ...allocating, observed, records, changes, quotas, guard, destructions, keepDeletedMs, position };
   const { options: drift, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });
   const realizing = realizationUseCases(
     { ...drift, ...proposing, observed, table, renumberings, connections },
@@ -194,7 +199,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     bulk: new Bulk({ ...allocating, allocations, atOnce }),
     networks,
     containers,
-    deleted: new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce }),
+    deleted,
+    deletions: new Deletions({ networks, containers, deleted, destructions }),
     selection: new Selection(allocating, outcomes),
     waiting: new Waiting({ feed, visibility }),
     carving: new Carving({ pool, transactions, visibility, random, defaultGateway }),

@@ -86,7 +86,20 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
   };
   const { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals } = cases;
   const drift = { drifts, remedies, links, driftRules, proposals, reviews, policies, realizations, driftProposals };
-  return { ...of, ...drift, backups, tokens, addressCounts, events, webhooks, summaries, filling, ...more, ...health };
+  return {
+    ...of,
+    ...drift,
+    backups,
+    tokens,
+    addressCounts,
+    events,
+    webhooks,
+    summaries,
+    filling,
+    ...more,
+    ...health,
+    deletions: cases.deletions,
+  };
 }
 
 /** Records every use case that is called, such as `networks.list`. */

@@ -1,4 +1,4 @@
-import { callsOf, type Proposal } from '../proposals/proposal.ts';
+import { callsOf, type ProviderProposal } from '../proposals/proposal.ts';
 import type { ProposalTable } from '../proposals/table.ts';
 import { mayHaveChanged } from './attempts.ts';
 import { findPredecessor } from './neighbors.ts';
@@ -21,7 +21,7 @@ export class Holds {
   }
 
   /** Why a proposal may send no call now; undefined: it may. Only a freeze stops one that has begun, and so leaves it half way. */
-  find(proposal: Proposal): string | undefined {
+  find(proposal: ProviderProposal): string | undefined {
     const { controls } = this.#table;
     const { provider } = proposal.made.action;
     const freeze = controls.findFreeze(provider);

@@ -51,6 +51,7 @@ export function countUnattended({ all }: ProposalTable): number {
 
 /** A subnet has no id until it is created. Two providers may reach the same account. */
 function isSameSubnet(first: Action, second: Action): boolean {
+  if (first.provider === undefined || second.provider === undefined) return false;
   if (first.account !== second.account || first.region !== second.region) return false;
   if (first.kind !== 'create_subnet' && second.kind !== 'create_subnet') return first.subnet === second.subnet;
   if (first.mark === second.mark) return true;

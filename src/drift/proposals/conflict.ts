@@ -1,5 +1,5 @@
 import { overlaps, parseCidr } from '../../net/cidr.ts';
-import type { TagSubnet } from '../action.ts';
+import type { ProviderAction, TagSubnet } from '../action.ts';
 import type { Action, ProposalMade, Target } from './events.ts';
 
 /** Whether a provider is still the one that a proposal was made for. @param spec undefined: it has been removed */
@@ -17,6 +17,7 @@ export function isSameAction(first: Action, second: Action): boolean {
 
 /** Whether the result of two different actions would depend on their order. Two providers may reach the same account. */
 export function isContradiction(first: Action, second: Action): boolean {
+  if (first.provider === undefined || second.provider === undefined) return false;
   if (first.account !== second.account || first.region !== second.region) return false;
   if (first.kind === 'create_subnet' || second.kind === 'create_subnet') {
     if (first.kind !== 'create_subnet' || second.kind !== 'create_subnet') return false;
@@ -40,7 +41,7 @@ export function textOf(value: object): string {
 }
 
 /** Whether the CIDRs of two actions have an address in common. */
-export function isOverlap(first: Action, second: Action): boolean {
+export function isOverlap(first: ProviderAction, second: ProviderAction): boolean {
   const [a, b] = [parseCidr(first.cidr), parseCidr(second.cidr)];
   return a !== undefined && b !== undefined && overlaps(a, b);
 }

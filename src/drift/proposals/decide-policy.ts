@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { DESTRUCTIONS } from '../action.ts';
 import type { Origin } from '../records/events.ts';
 import { textOf } from './conflict.ts';
 import type { Policy, PolicyEvent, PolicySet, ProposalsTightened, Terms } from './policy-events.ts';
@@ -57,6 +58,11 @@ function refuseMistake(policy: Policy): void {
   if ((approvals ?? expires_seconds ?? may_delete) === undefined)
     throw refuse('approvals', 'The policy sets nothing: add approvals, expires_seconds, or may_delete');
   if (min_size > max_size) throw refuse('max_size', `max_size is invalid: it must be at least min_size, ${min_size}`);
+  const idle = (['provider', 'severity'] as const).find((field) => policy[field] !== undefined);
+  if (idle && DESTRUCTIONS.some((kind) => kind === policy.kind))
+    throw refuse(idle, `${idle} is invalid: a ${policy.kind} has none; leave it out`);
+  if (policy.kind === 'release_addresses' && policy.account !== undefined)
+    throw refuse('account', 'account is invalid: a release_addresses may span several; leave it out');
   if (may_delete === undefined) return;
   if (policy.provider === undefined)
     throw refuse('provider', 'provider is missing: may_delete needs it, because two providers may have the same ids');

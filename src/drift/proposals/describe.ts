@@ -1,13 +1,12 @@
-import type { TagSubnet } from '../action.ts';
-import type { Action } from './events.ts';
+import type { ProviderAction, TagSubnet } from '../action.ts';
 
 /** What an action does, as a sentence for those who approve it. */
-export function descriptionOf(action: Action): string {
+export function descriptionOf(action: ProviderAction): string {
   const place = [action.account, action.region].filter(Boolean).join(' ');
   return `${changeOf(action)} in ${place}, through the provider ${action.provider}`;
 }
 
-function changeOf(action: Action): string {
+function changeOf(action: ProviderAction): string {
   switch (action.kind) {
     case 'create_subnet':
       return `Create the subnet ${action.name} (${action.cidr})${action.parent === undefined ? '' : ` of ${action.parent}`}`;

@@ -1,4 +1,4 @@
-import type { ProviderAction } from '../action.ts';
+import type { Destruction, ProviderAction } from '../action.ts';
 import type { ControlEvent } from '../execution/control-events.ts';
 import type { Severity } from '../kind.ts';
 import type { ProviderSpec } from '../observed/events.ts';
@@ -7,7 +7,7 @@ import type { Origin } from '../records/events.ts';
 import type { PolicyEvent, Terms } from './policy-events.ts';
 
 /** What a proposal would do. */
-export type Action = ProviderAction;
+export type Action = ProviderAction | Destruction;
 
 /** What decides which cloud a provider reaches. */
 export type Target = Pick<ProviderSpec, 'provider_type' | 'settings'>;
@@ -18,9 +18,9 @@ interface OfProposal extends Origin {
 }
 
 /** Its terms are those of the time when it was made; in the state and in a snapshot, as they have been tightened since. */
-export interface ProposalMade extends OfProposal, Terms {
+export interface ProposalMade<A extends Action = Action> extends OfProposal, Terms {
   readonly type: 'proposal_made';
-  readonly action: Action;
+  readonly action: A;
   /** The provider as it was then. The action is not carried out against another one with that name. */
   readonly target?: Target;
   /** What it does, in words. */

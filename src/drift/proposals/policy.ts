@@ -23,11 +23,16 @@ const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
  */
 export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
   const matching = policies.filter((policy) => matches(policy, action));
+  if (action.provider === undefined) {
+    // ippool's own operations need approval only by a policy that names their kind.
+    const named = matching.filter(({ kind }) => kind !== undefined);
+    return { ...approvalsOf(named, 0), expires_at: at + lifetimeOf(named) * 1000 };
+  }
   const bySeverity = (severity ? [severity] : SEVERITIES).map((each) =>
     matching.filter((policy) => (policy.severity ?? each) === each),
   );
   const seconds = Math.min(...bySeverity.map(lifetimeOf));
-  return { ...bySeverity.map(approvalsOf).reduce(stricter), expires_at: at + seconds * 1000 };
+  return { ...bySeverity.map((some) => approvalsOf(some, 1)).reduce(stricter), expires_at: at + seconds * 1000 };
 }
 
 /** The first policy that lets a subnet be deleted, or lose a range, although it lacks our mark or is not empty; undefined: there is none. */
@@ -37,11 +42,11 @@ export function findPermit(policies: readonly Policy[], action: DeleteSubnet | R
 
 type Approvals = Omit<Terms, 'expires_at'>;
 
-function approvalsOf(policies: readonly Policy[]): Approvals {
+function approvalsOf(policies: readonly Policy[], byDefault: Terms['required']): Approvals {
   const all = policies.flatMap(({ name, approvals }): Approvals[] =>
     approvals ? [{ required: APPROVALS.indexOf(approvals) as Terms['required'], policy: name }] : [],
   );
-  return all.length > 0 ? all.reduce(stricter) : { required: 1 };
+  return all.length > 0 ? all.reduce(stricter) : { required: byDefault };
 }
 
 function stricter(first: Approvals, second: Approvals): Approvals {
@@ -56,8 +61,14 @@ function lifetimeOf(policies: readonly Policy[]): number {
 function matches({ provider, account, kind, min_size = 0, max_size = Infinity }: Policy, action: Action): boolean {
   if ((provider ?? action.provider) !== action.provider) return false;
   if ((account ?? action.account) !== action.account) return false;
-  if ((kind ?? action.kind) !== action.kind) return false;
-  const cidr = parseCidr(action.cidr);
-  const size = cidr ? Number(sizeOf(cidr)) : 0;
-  return size >= min_size && size <= max_size;
+  // Otherwise, a purge would be a way around a policy on deletions.
+  const isDeletion = action.kind === 'purge_network' && (action.size ?? 0) > 0;
+  if ((kind ?? action.kind) !== action.kind && !(isDeletion && kind === 'delete_network')) return false;
+  const size = action.provider === undefined ? action.size : addressesIn(action.cidr);
+  return size === undefined || (size >= min_size && size <= max_size);
+}
+
+function addressesIn(text: string): number {
+  const cidr = parseCidr(text);
+  return cidr ? Number(sizeOf(cidr)) : 0;
 }

@@ -1,11 +1,20 @@
-import type { CallBegun, Ending, ProposalApproved, ProposalEnded, ProposalEvent, ProposalMade } from './events.ts';
+import type { ProviderAction } from '../action.ts';
+import type {
+  Action,
+  CallBegun,
+  Ending,
+  ProposalApproved,
+  ProposalEnded,
+  ProposalEvent,
+  ProposalMade,
+} from './events.ts';
 
 /** What happens to a proposal after it is made. */
 export type LaterEvent = Exclude<Extract<ProposalEvent, { readonly proposal: string }>, ProposalMade>;
 
 /** A change that waits for approval, is being carried out, or has ended. A later event replaces the object. */
-export interface Proposal {
-  readonly made: ProposalMade;
+export interface Proposal<A extends Action = Action> {
+  readonly made: ProposalMade<A>;
   /** In their order. */
   readonly events: readonly LaterEvent[];
 }
@@ -15,6 +24,13 @@ export const PROPOSAL_STATUSES: readonly ProposalStatus[] = [
   ...(['pending', 'approved', 'running'] as const),
   ...(['done', 'failed', 'half_done', 'rejected', 'withdrawn', 'expired'] as const),
 ];
+
+/** One for the executor. */
+export type ProviderProposal = Proposal<ProviderAction>;
+
+export function isAtProvider(proposal: Proposal): proposal is ProviderProposal {
+  return proposal.made.action.provider !== undefined;
+}
 
 /** Its events of one type, in their order. */
 export function eventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {

@@ -2,7 +2,7 @@ import { Controls } from '../execution/controls.ts';
 import { isRealizationEvent, RealizationTable } from '../realizations/table.ts';
 import type { ProposalEvent } from './events.ts';
 import type { PolicySet, Terms } from './policy-events.ts';
-import { endOf, type Proposal } from './proposal.ts';
+import { endOf, isAtProvider, type Proposal, type ProviderProposal } from './proposal.ts';
 
 /** The proposals and the policies of a site. */
 export class ProposalTable {
@@ -17,6 +17,17 @@ export class ProposalTable {
   /** By name. */
   get policies(): readonly PolicySet[] {
     return this.#policies;
+  }
+
+  /** The open ones that change a provider, the oldest first. */
+  get atProviders(): ProviderProposal[] {
+    return [...this.open.values()].filter(isAtProvider);
+  }
+
+  /** One of {@link atProviders}. */
+  findAtProvider(id: string): ProviderProposal | undefined {
+    const proposal = this.open.get(id);
+    return proposal && isAtProvider(proposal) ? proposal : undefined;
   }
 
   apply(event: ProposalEvent): void {

@@ -45,6 +45,7 @@ export class RealizationTable {
 
   /** Notes what a proposal has come to, as a part of its last event, so that no crash can come in between. */
   applyEnd({ action }: ProposalMade, ended: ProposalEnded): void {
+    if (action.provider === undefined) return;
     const { proposal, status, reason, subnet, at, actor, request_id } = ended;
     const { provider, account, region } = action;
     if (action.kind === 'delete_subnet' && status === 'done') this.marks.delete(subnetKey(action));

@@ -29,7 +29,7 @@ const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, carving, deleted, listing, realizations }: UseCases,
+  { networks, containers, carving, deleted, deletions, listing, realizations }: UseCases,
   templates: Templates,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
@@ -149,17 +149,7 @@ export function networkHandlers(
     },
 
     'DELETE /api/v1/networks/{network}': async (ctx, { params, query }) => {
-      const { force = false, purge = false, vrf } = query;
-      const scope = scopeOf(ctx);
-      // A precondition is one for what exists.
-      if (purge && ctx.get('If-Match') === '' && (await deleted.purge(scope, params.network, vrf))) {
-        respondEmpty(ctx);
-        return;
-      }
-      const keepMs = purge ? 0 : undefined;
-      const { kind } = await containers.resolve(scope, params.network, vrf);
-      if (kind === 'container') await containers.remove(scope, params.network, vrf, ifMatch(ctx, view.block), keepMs);
-      else await networks.remove(scope, params.network, force, vrf, ifMatch(ctx, view.network), keepMs);
+      await deletions.delete(scopeOf(ctx), { ...query, ...params, precondition: ifMatch(ctx, view.block) });
       respondEmpty(ctx);
     },
 

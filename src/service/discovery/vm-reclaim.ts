@@ -52,6 +52,7 @@ export class VmReclaim {
       );
       return { reclaimed: missing.filter(({ released }) => released).length };
     } catch (error) {
+      if (error instanceof PoolError && error.code === 'approval_required') return { refusal: error.message };
       if (!(error instanceof PoolError) || error.code !== 'unsafe_reconcile') throw error;
       const { checked, missing } = error.details as { checked: number; missing: number };
       if (missing === 0) return {};

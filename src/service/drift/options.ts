@@ -1,6 +1,7 @@
 import type { DriftRecords } from '../../drift/records/records.ts';
 import type { ObservedState } from '../../drift/resource.ts';
 import type { Pool } from '../../pool/pool.ts';
+import type { Destructions } from '../proposals/destructions.ts';
 import type { Quotas } from '../quotas.ts';
 import type { RealizationGuard } from '../realization/guard.ts';
 import type { SerialChanges } from '../serial-changes.ts';
@@ -20,6 +21,7 @@ export interface DriftOptions {
   readonly changes: SerialChanges;
   readonly visibility: Visibility;
   readonly quotas: Quotas;
+  readonly destructions: Destructions;
   readonly guard: RealizationGuard;
   /** Uniform in [0, 1). */
   readonly random: () => number;

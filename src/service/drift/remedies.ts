@@ -1,5 +1,6 @@
 import type { Unplanned } from '../../drift/diff/addresses.ts';
 import type { Drift } from '../../drift/diff/drift.ts';
+import { digestOf } from '../../drift/digest.ts';
 import type { Remedy } from '../../drift/kind.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
@@ -7,6 +8,7 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { violation } from '../../pool/invariants.ts';
 import { Pool } from '../../pool/pool.ts';
 import { type Affected, type Decision, hasEvents } from '../decision.ts';
+import { describeRelease, type Permit } from '../proposals/destructions.ts';
 import type { Scope } from '../scope.ts';
 import { AddressRemedy } from './decide-address.ts';
 import { BlockRemedies } from './decide-block.ts';
@@ -61,9 +63,14 @@ export class Remedies {
   /**
    * Containers and networks come first. An import then looks again, and finds the addresses that are in use in its new networks.
    *
-   * @throws PoolError as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was applied until then in effect
+   * @throws PoolError as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was applied until then in effect;
+   *   as `Destructions.run` for a release
    */
-  async apply(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
+  apply(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
+    return this.#options.destructions.run(scope, (permit) => this.#apply(scope, request, permit));
+  }
+
+  async #apply(scope: Scope, request: RemedyRequest, permit: Permit): Promise<RemedyReport> {
     const { remedy, limit, ids } = request;
     const { transactions } = this.#options;
     const report = new RemedyReport(limit);
@@ -72,6 +79,7 @@ export class Remedies {
     for (let applied = -1; applied < report.applied && report.remaining === 0;) {
       applied = report.applied;
       const drifts = (await this.#select(scope, request, report)).filter(({ id }) => !tried.has(id));
+      if (remedy === 'release') permitRelease(permit, drifts);
       deadline ??= transactions.now() + BUDGET_MS;
       for (let next = 0; next < drifts.length;) {
         if (report.applied >= limit || (report.applied > 0 && transactions.now() > deadline)) {
@@ -147,6 +155,22 @@ export class Remedies {
     const { id, subject } = drift;
     return { ...change, result: { id, subject, outcome: 'applied', description: change.result } };
   }
+}
+
+/** An approval is for exactly these drifts. */
+function permitRelease(permit: Permit, drifts: readonly Drift[]): void {
+  const unseen = drifts.filter(({ kind }) => kind === 'unseen');
+  const subject = `drift ${digestOf(
+    unseen
+      .map(({ id }) => id)
+      .sort()
+      .join(),
+  )}`;
+  const addresses = unseen.map((drift) => drift.subject);
+  permit(
+    { kind: 'release_addresses', subject, size: unseen.length },
+    describeRelease('that no provider has seen in use', addresses),
+  );
 }
 
 /** A gateway that is free belongs to its subnet. */

@@ -2,7 +2,7 @@ import { attemptsOf } from '../../drift/execution/attempts.ts';
 import { Holds } from '../../drift/execution/holds.ts';
 import { countUnattended } from '../../drift/execution/neighbors.ts';
 import { waitAfter } from '../../drift/execution/step.ts';
-import { type Proposal, statusAt } from '../../drift/proposals/proposal.ts';
+import { isAtProvider, type Proposal, type ProviderProposal, statusAt } from '../../drift/proposals/proposal.ts';
 import type { SyncPlace } from '../discovery/syncs.ts';
 import type { ExecutionOptions } from './options.ts';
 import { Run } from './run.ts';
@@ -50,7 +50,7 @@ export class Executor {
     for (const id of this.#runs.keys()) if (!table.open.has(id)) this.#runs.delete(id);
     if (table.open.size === 0 || !this.#fence.isTurn()) return;
     const holds = new Holds(table, clock.now());
-    for (const proposal of table.open.values()) {
+    for (const proposal of table.atProviders) {
       const { provider } = proposal.made.action;
       if (this.#lanes.has(provider) || !this.#runOf(proposal).isReady(proposal, holds)) continue;
       this.#lanes.set(
@@ -69,6 +69,7 @@ export class Executor {
   findWait(proposal: Proposal): string | undefined {
     const { table, clock } = this.#options;
     if (!['approved', 'running'].includes(statusAt(proposal, clock.now()))) return undefined;
+    if (!isAtProvider(proposal)) return 'It happens when its request is repeated';
     if (!this.#shown) queueMicrotask(() => (this.#shown = undefined));
     this.#shown ??= new Holds(table, clock.now());
     const last = attemptsOf(proposal).at(-1);
@@ -89,8 +90,12 @@ export class Executor {
     clearTimeout(timer);
   }
 
-  async #work(provider: string, first: Proposal): Promise<void> {
-    for (let next: Proposal | undefined = first; next && this.#fence.isTurn(); next = this.#findReady(provider)) {
+  async #work(provider: string, first: ProviderProposal): Promise<void> {
+    for (
+      let next: ProviderProposal | undefined = first;
+      next && this.#fence.isTurn();
+      next = this.#findReady(provider)
+    ) {
       const run = this.#runOf(next);
       try {
         await run.step();
@@ -102,16 +107,16 @@ export class Executor {
   }
 
   /** That which has waited longest, and of new ones the oldest: so none starves, and few are half way at any time. */
-  #findReady(provider: string): Proposal | undefined {
+  #findReady(provider: string): ProviderProposal | undefined {
     const { table, clock } = this.#options;
     const holds = new Holds(table, clock.now());
-    return [...table.open.values()]
+    return table.atProviders
       .filter(({ made }) => made.action.provider === provider)
       .sort((a, b) => this.#runOf(a).notBefore - this.#runOf(b).notBefore)
       .find((proposal) => this.#runOf(proposal).isReady(proposal, holds));
   }
 
-  #runOf({ made: { proposal: id } }: Proposal): Run {
+  #runOf({ made: { proposal: id } }: ProviderProposal): Run {
     let run = this.#runs.get(id);
     if (!run) this.#runs.set(id, (run = new Run(this.#options, this.#fence, id)));
     return run;

@@ -95,7 +95,7 @@ export class Interventions {
     const { action, drift, severity, plan } = proposal.made;
     const conflict = (text: string) => new PoolError('proposal_conflict', text, { proposal: id });
     const status = statusOf(proposal);
-    if (status !== 'failed' && status !== 'half_done') {
+    if (action.provider === undefined || (status !== 'failed' && status !== 'half_done')) {
       throw conflict(`The proposal ${id} is ${status}: only one that has failed or is half done can be retried`);
     }
     // A network follows only a proposal of its own.

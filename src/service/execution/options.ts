@@ -1,5 +1,5 @@
 import type { Observed } from '../../drift/observed/observed.ts';
-import type { Proposal } from '../../drift/proposals/proposal.ts';
+import type { ProviderProposal } from '../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../drift/proposals/table.ts';
 import type { Clock } from '../clock.ts';
 import type { Connections } from '../discovery/connections.ts';
@@ -20,5 +20,5 @@ export interface ExecutionOptions {
    * Why a proposal that has not changed anything yet is no longer wanted; undefined: it is. It is then withdrawn. Called every
    * second for each approved one, and on the newest state when its first call is decided.
    */
-  readonly veto: (proposal: Proposal) => string | undefined;
+  readonly veto: (proposal: ProviderProposal) => string | undefined;
 }

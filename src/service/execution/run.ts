@@ -7,7 +7,7 @@ import { LAG_MS, READ_BACK_MS } from '../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../drift/observed/events.ts';
 import { isSameTarget } from '../../drift/proposals/conflict.ts';
 import type { ProposalEnded } from '../../drift/proposals/events.ts';
-import { type Proposal, statusOf } from '../../drift/proposals/proposal.ts';
+import { type ProviderProposal, statusOf } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../errors.ts';
 import { isTemporary, ProviderError } from '../../provider/error.ts';
 import type { Call } from '../../provider/writer.ts';
@@ -51,7 +51,7 @@ export class Run {
   }
 
   /** Whether a step would do something now. */
-  isReady(proposal: Proposal, holds: Holds): boolean {
+  isReady(proposal: ProviderProposal, holds: Holds): boolean {
     if (this.#options.clock.elapsed() < this.notBefore) return false;
     if (this.#sender.hasUnrecorded || this.#findEnd(proposal)) return true;
     if (statusOf(proposal) === 'pending') return false;
@@ -68,7 +68,7 @@ export class Run {
   async step(): Promise<void> {
     const { table, observed, clock } = this.#options;
     await this.#sender.record();
-    const proposal = table.open.get(this.#id);
+    const proposal = table.findAtProvider(this.#id);
     if (!proposal) return;
     const spec = observed.sources.get(proposal.made.action.provider)?.spec;
     if (!spec || this.#findEnd(proposal)) return this.#end(proposal, (newest) => this.#findEnd(newest));
@@ -80,13 +80,13 @@ export class Run {
     );
     this.waitsFor = step.to === 'wait' ? step.reason : undefined;
     if (step.to === 'end') return this.#end(proposal, () => step.end);
-    const isWanted = (newest: Proposal) => countCallEvents(newest) === count && !this.#findEnd(newest);
+    const isWanted = (newest: ProviderProposal) => countCallEvents(newest) === count && !this.#findEnd(newest);
     const sent = step.to === 'send' && call ? await this.#sender.send({ spec, call, undoes, isWanted }) : undefined;
     if (!sent) this.postpone(Math.min(MAX_READ_WAIT_MS, Math.max(MIN_WAIT_MS, ageMs / 4)));
     else if (sent.outcome === 'throttled' || sent.outcome === 'unsent') this.#backOff(sent.call, sent.retryAfterMs);
   }
 
-  async #plan(proposal: Proposal, spec: ProviderSpec, ageMs: number): Promise<Plan> {
+  async #plan(proposal: ProviderProposal, spec: ProviderSpec, ageMs: number): Promise<Plan> {
     const { table, connections, clock } = this.#options;
     const { writer } = await connections.of(spec);
     if (!writer) throw new ProviderError('denied', `The provider ${spec.provider} can only be read`);
@@ -117,7 +117,7 @@ export class Run {
   }
 
   /** After a read has failed. What has begun is given time, because a permission or a certificate may soon be mended. */
-  #planAfter(error: unknown, proposal: Proposal): Plan {
+  #planAfter(error: unknown, proposal: ProviderProposal): Plan {
     if (!(error instanceof ProviderError || error instanceof PoolError)) throw error;
     const now = this.#options.clock.elapsed();
     this.#failingSince ??= now;
@@ -127,7 +127,7 @@ export class Run {
   }
 
   /** The end that follows from the state alone. */
-  #findEnd(proposal: Proposal): End | undefined {
+  #findEnd(proposal: ProviderProposal): End | undefined {
     const { observed, clock, veto } = this.#options;
     const { made } = proposal;
     const { provider } = made.action;
@@ -143,10 +143,10 @@ export class Run {
   }
 
   /** Records an end, unless a call has been recorded since the proposal was looked at. */
-  async #end(proposal: Proposal, endOf: (newest: Proposal) => End | undefined): Promise<void> {
+  async #end(proposal: ProviderProposal, endOf: (newest: ProviderProposal) => End | undefined): Promise<void> {
     const { table, changes, syncs } = this.#options;
     const events = await changes.run(scopeOf(this.#id), (origin): ProposalEnded[] => {
-      const newest = table.open.get(this.#id);
+      const newest = table.findAtProvider(this.#id);
       const end = newest && countCallEvents(newest) === countCallEvents(proposal) ? endOf(newest) : undefined;
       return end ? [{ type: 'proposal_ended', proposal: this.#id, ...end, ...origin }] : [];
     });

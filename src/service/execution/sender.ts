@@ -2,7 +2,7 @@ import { Holds } from '../../drift/execution/holds.ts';
 import { INTENT_MS } from '../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../drift/observed/events.ts';
 import type { CallBegun, CallEnded } from '../../drift/proposals/events.ts';
-import { callsOf, eventsOf, type Proposal, statusOf } from '../../drift/proposals/proposal.ts';
+import { callsOf, eventsOf, type ProviderProposal, statusOf } from '../../drift/proposals/proposal.ts';
 import { ProviderError } from '../../provider/error.ts';
 import { present } from '../../provider/present.ts';
 import type { Call } from '../../provider/writer.ts';
@@ -25,7 +25,7 @@ interface Intent {
   readonly call: Call;
   readonly undoes: string | undefined;
   /** Whether the read that has led to the call still holds for the newest state of its proposal. */
-  readonly isWanted: (newest: Proposal) => boolean;
+  readonly isWanted: (newest: ProviderProposal) => boolean;
 }
 
 type Outcome = Pick<CallEnded, 'outcome' | 'provider_request_id' | 'reason'> & { readonly retryAfterMs?: number };
@@ -65,7 +65,7 @@ export class Sender {
     const validUntil = clock.now() + INTENT_MS;
     let token = '';
     const [begun] = await changes.run(scopeOf(this.#id), (origin): CallBegun[] => {
-      const newest = table.open.get(this.#id);
+      const newest = table.findAtProvider(this.#id);
       if (!newest || statusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isTurn()) return [];
       if (new Holds(table, origin.at).find(newest) !== undefined) return [];
       token = newUuid(numbersFrom(`${newest.made.token} ${operation} ${undoes ?? ''}`));

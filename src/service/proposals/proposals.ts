@@ -1,4 +1,4 @@
-import { MARK_TAG } from '../../drift/action.ts';
+import { MARK_TAG, type ProviderAction } from '../../drift/action.ts';
 import { resolveSource } from '../../drift/observed/decide.ts';
 import { decidePropose, type Draft } from '../../drift/proposals/decide-proposal.ts';
 import { descriptionOf } from '../../drift/proposals/describe.ts';
@@ -11,7 +11,7 @@ import type { ProposalOptions } from './options.ts';
 import { resolveAction, type SubnetChange } from './subnet-change.ts';
 
 /** An action, and where it comes from. */
-export type ProposalRequest = Pick<ProposalMade, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
+export type ProposalRequest = Pick<ProposalMade<ProviderAction>, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
 
 export interface ProposalResult {
   /** Of a dry run, unless an equal one is open: as it would be, with an id that means nothing. */

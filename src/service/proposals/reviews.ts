@@ -110,7 +110,8 @@ export class Reviews {
     const events = decideApprove(proposal, person, origin);
     const { made } = proposal;
     const { provider } = made.action;
-    if (events.length === 0 || isSameTarget(made, this.#options.observed.sources.get(provider)?.spec)) return events;
+    if (events.length === 0 || provider === undefined) return events;
+    if (isSameTarget(made, this.#options.observed.sources.get(provider)?.spec)) return events;
     const text = `The provider ${provider} has been changed or removed since ${made.proposal} was made: withdraw it, and propose it again`;
     throw new PoolError('proposal_conflict', text, { proposal: made.proposal });
   }

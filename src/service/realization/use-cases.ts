@@ -1,4 +1,4 @@
-import type { Proposal } from '../../drift/proposals/proposal.ts';
+import type { ProviderProposal } from '../../drift/proposals/proposal.ts';
 import type { Drifts } from '../drift/drifts.ts';
 import { DriftProposals } from './drift-proposals.ts';
 import { RealizationFollower } from './follower.ts';
@@ -14,7 +14,7 @@ export interface RealizationUseCases {
 
 export interface RealizationUpkeep {
   readonly follower: RealizationFollower;
-  readonly veto: (proposal: Proposal) => string | undefined;
+  readonly veto: (proposal: ProviderProposal) => string | undefined;
 }
 
 /** Wires them to the drift, and to the proposals. */

@@ -1,4 +1,4 @@
-import type { Proposal } from '../../drift/proposals/proposal.ts';
+import type { ProviderProposal } from '../../drift/proposals/proposal.ts';
 import { subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
 import { type RealizationOptions, SELF } from './options.ts';
@@ -6,7 +6,7 @@ import { type RealizationOptions, SELF } from './options.ts';
 /** Why a proposal must not begin, because the plan no longer wants it; undefined: it may. */
 export function findVeto(
   { pool, records, table, visibility }: RealizationOptions,
-  { made }: Proposal,
+  { made }: ProviderProposal,
 ): string | undefined {
   const { action, proposal } = made;
   const { realizations } = table;

@@ -43,6 +43,16 @@ describe('reclaim by the VMs of a provider', () => {
     assert.deepEqual([(await sync()).counts.reclaimed, owners()], [1, 'a b c other unknown']);
   });
 
+  it('waits for approval where a policy asks for it, and says so', async () => {
+    const { twice, sync, owners, post, reviews } = await start();
+    await post('/policies', { name: 'all', kind: 'release_addresses', approvals: 'one' });
+    assert.equal(await twice(), ALL);
+    const [id = ''] = /prop-\w+/.exec(JSON.stringify(await sync())) ?? [];
+    await reviews.approve({ actor: 'bob', requestId: 'r-1', person: 'bob' }, id);
+    await sync();
+    assert.equal(owners(), 'a b c other unknown');
+  });
+
   it('counts the grace period up to the beginning of the sync, whose list may be that old', async () => {
     const { sync, pass, owners, fake } = await start();
     pass(GRACE_MS);

@@ -165,6 +165,21 @@ describe('the remedies of addresses', () => {
     assert.deepEqual([(await take('10.0.1.9')).ok, (await take('10.0.1.10')).ok], [false, true]);
   });
 
+  it('release waits for approval of the same drifts where a policy asks for it', async () => {
+    const site = await imported();
+    for (const ip of ['10.0.1.8', '10.0.1.9']) await site.give({ network: 'web', ip });
+    site.pass(8 * DAY);
+    await site.see([]);
+    await site.post('/policies', { name: 'many', kind: 'release_addresses', min_size: 2, approvals: 'one' });
+    const refused = await site.post<{ details: { proposal: string } }>('/drift/remedies', {
+      remedy: 'release',
+      dry_run: false,
+    });
+    assertError(refused, 409, 'approval_required');
+    await site.reviews.approve({ ...SCOPE, person: 'bob' }, refused.body.details.proposal);
+    assert.equal((await site.apply('release')).applied, 2);
+  });
+
   it('release spares an address that a VM has adopted since the diff', async () => {
     const site = await imported();
     const { id } = await site.give({ network: 'web', ip: '10.0.1.9' });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { familiesWithStates } from '../../../src/compose/families.ts';
-import type { Action } from '../../../src/drift/proposals/events.ts';
+import type { ProviderAction } from '../../../src/drift/action.ts';
 import { endOf, type Proposal } from '../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
@@ -120,7 +120,8 @@ export async function startNode(world: World, connect: (name: string) => Provide
     ...{ ...cases, ...states, families, life, calls, warnings, get, work, workFor },
     catchUp: () => store.barrier(),
     /** Resolves with its id. */
-    propose: async (action: Action) => (await cases.proposals.propose(SCOPE, { action }, false)).proposal.made.proposal,
+    propose: async (action: ProviderAction) =>
+      (await cases.proposals.propose(SCOPE, { action }, false)).proposal.made.proposal,
     /** Works until the proposal has ended; undefined: the node was killed first. */
     finish: async (id: string, stepMs?: number) => {
       await workFor(6 * 3_600_000, stepMs);

@@ -1,0 +1,57 @@
+import type { Origin } from '../records/events.ts';
+import { decidePropose, type Draft } from './decide-proposal.ts';
+import type { ProposalEvent } from './events.ts';
+import { isOverdue, type Proposal, statusOf } from './proposal.ts';
+import type { ProposalTable } from './table.ts';
+import type { Destruction } from '../action.ts';
+
+/** The open proposal for a destruction, whatever its size. @param now milliseconds since 1970 */
+export function findOpen(
+  table: ProposalTable,
+  { kind, subject }: Pick<Destruction, 'kind' | 'subject'>,
+  now: number,
+): Proposal | undefined {
+  return [...table.open.values()].find((proposal) => {
+    const { action } = proposal.made;
+    return action.kind === kind && action.subject === subject && !isOverdue(proposal, now);
+  });
+}
+
+/** Whether a proposal is approved, and for at least as much as a destruction would take. */
+export function isApprovalOf(proposal: Proposal, destruction: Destruction): boolean {
+  return statusOf(proposal) === 'approved' && isCovered(destruction, proposal);
+}
+
+/** Proposes a destruction, unless that has been done. One that has grown since replaces its proposal, and so loses its approvals. */
+export function decideProposeDestruction(
+  table: ProposalTable,
+  draft: Draft & { readonly action: Destruction },
+  origin: Origin,
+): { readonly proposal: Proposal; readonly events: ProposalEvent[] } {
+  const open = findOpen(table, draft.action, origin.at);
+  if (open && isCovered(draft.action, open)) return { proposal: open, events: [] };
+  const { proposals, events } = decidePropose(table, [draft], origin);
+  const reason = `More would be lost by now: see ${draft.proposal}`;
+  const replaced = open ? decideEnd(table, open, { status: 'withdrawn', reason }, origin) : [];
+  return { proposal: proposals[0] as Proposal, events: [...replaced, ...events] };
+}
+
+/** Ends a proposal whose destruction has happened, so that its approval serves once. */
+export function decideSpend(table: ProposalTable, proposal: Proposal, origin: Origin): ProposalEvent[] {
+  return statusOf(proposal) === 'approved'
+    ? decideEnd(table, proposal, { status: 'done' }, origin)
+    : decideEnd(table, proposal, { status: 'withdrawn', reason: 'It needed no approval any more' }, origin);
+}
+
+function decideEnd(
+  table: ProposalTable,
+  { made: { proposal } }: Proposal,
+  outcome: { readonly status: 'done' | 'withdrawn'; readonly reason?: string },
+  origin: Origin,
+): ProposalEvent[] {
+  return table.open.has(proposal) ? [{ type: 'proposal_ended', proposal, ...outcome, ...origin }] : [];
+}
+
+function isCovered({ size = Infinity }: Destruction, { made: { action } }: Proposal): boolean {
+  return action.provider === undefined && size <= (action.size ?? Infinity);
+}

@@ -1,0 +1,99 @@
+import type { Destruction } from '../../drift/action.ts';
+import { decideProposeDestruction, decideSpend, findOpen, isApprovalOf } from '../../drift/proposals/destruction.ts';
+import { termsOf } from '../../drift/proposals/policy.ts';
+import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
+import { PoolError } from '../../errors.ts';
+import { newId, newUuid } from '../id.ts';
+import { isLimited, peopleOf, type Scope } from '../scope.ts';
+import type { ProposalOptions } from './options.ts';
+
+/** Stops a request, before it changes anything, unless its destruction may happen. @param description in words, for approvers */
+export type Permit = (action: Destruction, description: string) => void;
+
+type DestructionOptions = Pick<ProposalOptions, 'table' | 'transactions' | 'changes' | 'random'>;
+
+/** Addresses that a description names. */
+const MOST_NAMED = 20;
+
+class Unapproved extends Error {
+  readonly action: Destruction;
+
+  constructor(action: Destruction, description: string) {
+    super(description);
+    this.action = action;
+  }
+}
+
+/** Puts approval in front of ippool's own destructive operations, where a policy asks for it. */
+export class Destructions {
+  readonly #options: DestructionOptions;
+
+  constructor(options: DestructionOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Runs a request, which calls `permit` as soon as it knows what it would destroy. If that lacks approval, it is proposed instead.
+   * The response is then an error, because a client that knows nothing of proposals must not take the deed for done.
+   *
+   * @throws PoolError `approval_required`, with the proposal; `forbidden` instead for a limited scope; what `request` throws
+   */
+  async run<T>(scope: Scope, request: (permit: Permit) => Promise<T>): Promise<T> {
+    const { table, transactions, changes } = this.#options;
+    await transactions.latest();
+    let used: Proposal | undefined;
+    const permit: Permit = (action, description) => {
+      const now = transactions.now();
+      const open = isLimited(scope) ? undefined : findOpen(table, action, now);
+      const isFree = action.size === 0 && action.kind !== 'purge_network';
+      if (!isFree && termsOf(table.policies, { action }, now).required > 0 && !(open && isApprovalOf(open, action)))
+        throw new Unapproved(action, description);
+      used ??= open;
+    };
+    const result = await request(permit).catch(async (error: unknown) => {
+      throw error instanceof Unapproved ? await this.#propose(scope, error) : error;
+    });
+    const spent = used;
+    if (spent) await changes.run(scope, (origin) => decideSpend(table, spent, origin));
+    return result;
+  }
+
+  /** When the open proposal for a destruction was made; milliseconds since 1970. Undefined: there is none. */
+  proposedAt(action: Pick<Destruction, 'kind' | 'subject'>): number | undefined {
+    const { table, transactions } = this.#options;
+    return findOpen(table, action, transactions.now())?.made.at;
+  }
+
+  async #propose(scope: Scope, { action, message: description }: Unapproved): Promise<PoolError> {
+    const { table, changes, random } = this.#options;
+    if (isLimited(scope)) {
+      const text =
+        'This needs approval, and a token that sees certain networks only makes no proposal: ask an operator';
+      return new PoolError('forbidden', text);
+    }
+    const people = peopleOf(scope);
+    const ids = { proposal: newId('prop', random), token: newUuid(random) };
+    const draft = { ...ids, action, description, calls: [], ...(people && { people }) };
+    let proposal: Proposal | undefined;
+    await changes.run(scope, (origin) => {
+      const decision = decideProposeDestruction(table, draft, origin);
+      proposal = decision.proposal;
+      return decision.events;
+    });
+    return approvalRequired(proposal as Proposal);
+  }
+}
+
+function approvalRequired(proposal: Proposal): PoolError {
+  const { proposal: id, required, policy = '' } = proposal.made;
+  const text =
+    `The policy ${policy} requires approval, and the proposal ${id} has ${approvalsOf(proposal).length} of ${required}: ` +
+    `have it approved (ippool proposal approve ${id}), then repeat this request`;
+  return new PoolError('approval_required', text, { proposal: id });
+}
+
+/** A release of addresses, in words. @param why such as `that nothing uses` */
+export function describeRelease(why: string, addresses: readonly string[]): string {
+  const rest = addresses.length > MOST_NAMED ? `, and ${addresses.length - MOST_NAMED} more` : '';
+  return `Release addresses ${why}: ${addresses.slice(0, MOST_NAMED).join(', ')}${rest}`;
+}
