@@ -11,9 +11,10 @@ import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
 
 async function until<T>(read: () => Promise<T | undefined>): Promise<T> {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end; await delay(50)) {
+  for (const end = Date.now() + LIMIT_MS; Date.now() < end;) {
     const value = await read().catch(() => undefined);
     if (value !== undefined) return value;
+    await delay(50);
   }
   assert.fail(`it has not happened: ${read.toString()}`);
 }

@@ -39,7 +39,8 @@ export class ProposalTable {
       case 'freeze_set':
       case 'freeze_lifted':
       case 'provider_limits_set':
-        return this.controls.apply(event);
+        this.controls.apply(event);
+        return;
       case 'policy_set':
       case 'policy_removed': {
         const others = this.#policies.filter(({ name }) => name !== event.name);

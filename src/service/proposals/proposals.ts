@@ -90,7 +90,7 @@ export class Proposals {
 function refuseMark(action: Action): void {
   const isMark = (name: string) => name.toLowerCase() === MARK_TAG;
   const isSet = 'tags' in action && Object.keys(action.tags ?? {}).some(isMark);
-  if (!isSet && !('untags' in action && action.untags?.some(isMark))) return;
+  if (!isSet && !('untags' in action && action.untags.some(isMark))) return;
   const field = isSet ? 'tags' : 'untags';
   const text = `${field} is invalid: the tag ${MARK_TAG} marks the subnets that ippool has created; leave it out`;
   throw new PoolError('invalid_request', text, { field });
