@@ -20,7 +20,10 @@ async function startCloud(t: TestContext) {
   fake.content = () => content;
   const changes: string[] = [];
   let kill: (() => Promise<unknown>) | undefined;
-  fake.intercept = (call) => void (isChange(call) && changes.push(call.action));
+  fake.intercept = (call) => {
+    if (isChange(call)) changes.push(call.action);
+    return undefined;
+  };
   const cloud = await serve(async (request, body) => {
     const { length } = changes;
     const reply = fake.respond(request, body);

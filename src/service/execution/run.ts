@@ -1,6 +1,6 @@
 import type { ProviderAction } from '../../drift/action.ts';
 import { type Attempt, attemptsOf, countCallEvents, mayHaveChanged } from '../../drift/execution/attempts.ts';
-import { Holds } from '../../drift/execution/holds.ts';
+import type { Holds } from '../../drift/execution/holds.ts';
 import { aftermathOf } from '../../drift/execution/neighbors.ts';
 import { abandon, decideStep, type End, inverseOf, type Step } from '../../drift/execution/step.ts';
 import { LAG_MS, READ_BACK_MS } from '../../drift/execution/timing.ts';

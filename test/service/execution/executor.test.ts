@@ -86,7 +86,8 @@ describe('the executor', () => {
 
   it('sends nothing if the provider is changed while it is being read', async () => {
     const { fake, providers, creation, execute, log } = await startLab();
-    fake.faults.intercept = async () => void (await providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } }));
+    fake.faults.intercept = () =>
+      providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } }).then(() => undefined);
     assert.deepEqual([(await execute(creation())).status, log()], ['failed', '']);
   });
 

@@ -112,8 +112,10 @@ export async function startNode(world: World, connect: (name: string) => Provide
   /** Works for so many milliseconds, or until it has nothing to do. */
   const workFor = async (ms: number, stepMs = 20_000) => {
     const until = world.now + ms;
-    for (await work(); world.now < until && states.proposalTable.open.size > 0 && !life.isKilled; await work()) {
+    await work();
+    while (world.now < until && states.proposalTable.open.size > 0 && !life.isKilled) {
       world.now = Math.min(until, world.now + stepMs);
+      await work();
     }
   };
   return {
