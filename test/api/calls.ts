@@ -388,6 +388,7 @@ export const RUNNING: readonly Call[] = [
   [`post ${ALLOCATION}/release`, 404, 'nothing'],
   [`post ${IP}/allocate`, 200, '', { vm_id: 'vm-1', host: 'host-a' }],
   [`post ${ALLOCATION}/release`, 409, '?host=host-b'],
+  [`post ${ALLOCATION}/release`, 200, '?dry_run=true'],
   [`post ${ALLOCATION}/release`, 204],
   [`get ${ALLOCATION}`, 200],
   [`post ${IP}/allocate`, 201, '', { vm_id: 'vm-1' }],
