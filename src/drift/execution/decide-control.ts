@@ -79,9 +79,11 @@ export function decideAfterRestore(table: ProposalTable, at: number): ProposalEv
   const origin = { at, actor: 'ippool', request_id: 'restore' };
   const ends = [...table.open.values()]
     .filter((proposal) => statusOf(proposal) !== 'pending' || approvalsOf(proposal).length > 0)
-    .map(({ made: { proposal } }): ProposalEvent => {
+    .map(({ made: { proposal, action } }): ProposalEvent => {
+      // ippool's own state is that of the backup again, so nothing of a destruction is left.
+      const status = action.provider === undefined ? 'withdrawn' : 'half_done';
       const reason = 'It was approved before a backup that has been restored, and may have been carried out since';
-      return { type: 'proposal_ended', proposal, status: 'half_done', reason, ...origin };
+      return { type: 'proposal_ended', proposal, status, reason, ...origin };
     });
   const reason = 'a backup was restored; sync the providers, and look at the drift first';
   return table.controls.freezes.has(undefined) ? ends : [...ends, { type: 'freeze_set', reason, ...origin }];

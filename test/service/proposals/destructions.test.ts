@@ -3,6 +3,8 @@ import { describe, it } from 'node:test';
 import type { Response } from 'supertest';
 import type { ReconcileResponse } from '../../../src/api/history.ts';
 import type { Proposal } from '../../../src/api/proposals.ts';
+import { decideAfterRestore } from '../../../src/drift/execution/decide-control.ts';
+import { statusOf } from '../../../src/drift/proposals/proposal.ts';
 import type { Scope } from '../../../src/service/scope.ts';
 import { assertError } from '../../support/error-response.ts';
 import { SCOPE } from '../../support/service.ts';
@@ -78,6 +80,13 @@ describe('deleting a network with its allocations', () => {
     await remove(FORCE).expect(204);
     assert.ok((await post('/networks/lab/restore')).ok);
     proposalOf(await remove(FORCE));
+  });
+
+  it('loses its approval when a backup is restored', async () => {
+    const { remove, approve, families, proposalTable } = await start({ kind: 'delete_network' });
+    const { made } = await approve(proposalOf(await remove(FORCE)));
+    for (const event of decideAfterRestore(proposalTable, made.at)) families.apply(event);
+    assert.equal(statusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
   });
 
   it('cannot be done as a purge instead, nor by a limited caller, even with approval', async () => {
