@@ -71,6 +71,8 @@ export interface Destruction {
   readonly subject: string;
   /** How many allocations it takes at most. Absent: unknown, so that policies of all sizes apply. */
   readonly size?: number;
+  /** A digest of exactly these allocations, unless the subject says which they are. */
+  readonly digest?: string;
   /** Of the network, if there is one. */
   readonly account?: string;
   readonly cidr?: string;

@@ -28,6 +28,12 @@ export class DeletedBlocks {
     return [...this.#byId.values()].filter(({ kept }) => kept.until > now);
   }
 
+  /** One of {@link at}. */
+  find(id: string, now: number): Deletion | undefined {
+    const deletion = this.#byId.get(id);
+    return deletion && deletion.kept.until > now ? deletion : undefined;
+  }
+
   /** Forgets those whose time has ended, up to the first that has not. @param now milliseconds since 1970 */
   advance(now: number): void {
     for (const [id, { kept }] of this.#byId) {

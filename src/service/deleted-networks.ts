@@ -93,12 +93,12 @@ export class DeletedNetworks {
    * @param before may refuse
    * @returns false: there is none, or something that exists has this id, name, or CIDR
    */
-  async purge(scope: Scope, text: string, vrf?: string, before?: (id: string, cidr: string) => void): Promise<boolean> {
+  async purge(scope: Scope, text: string, vrf?: string, before?: (deletion: Deletion) => void): Promise<boolean> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
     const deletion = visibility.findBlock(scope, text, vrf) ? undefined : this.#find(scope, text, vrf);
     if (!deletion) return false;
-    before?.(deletion.network, deletion.cidr);
+    before?.(deletion);
     return transactions.commitAlone(
       scope,
       () => deletion.network,

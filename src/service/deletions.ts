@@ -1,10 +1,10 @@
-import type { Destruction } from '../drift/action.ts';
 import type { Container } from '../pool/container.ts';
+import type { Deletion } from '../pool/deleted.ts';
 import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';
 import type { Precondition } from './precondition.ts';
-import type { Destructions, Permit } from './proposals/destructions.ts';
+import { deletionOf, type Destructions, type Permit, purgeOf } from './proposals/destructions.ts';
 import type { Scope } from './scope.ts';
 
 export interface DeletionsOptions {
@@ -38,10 +38,10 @@ export class Deletions {
     const { networks, containers, deleted, destructions } = this.#options;
     const { network: text, vrf, force = false, purge = false, precondition } = request;
     return destructions.run(scope, async (permit) => {
-      const permitPurge = (subject: string, cidr: string) =>
+      const permitPurge = (deletion: Deletion) =>
         permit(
-          { kind: 'purge_network', subject, cidr },
-          `Purge the deleted network ${subject} (${cidr}), so that nothing can restore it`,
+          purgeOf(deletion),
+          `Purge the deleted network ${deletion.network} (${deletion.cidr}), so that nothing can restore it`,
         );
       // A precondition is one for what exists.
       if (purge && !precondition && (await deleted.purge(scope, text, vrf, permitPurge))) return;
@@ -63,9 +63,7 @@ function permitDeletion(permit: Permit, block: Network | Container, { force, pur
   const { id, cidrText: cidr, settings } = block;
   const size = block.kind === 'network' ? block.count : 0;
   if (size > 0 && !(force && settings.drain)) return; // it will be refused, approved or not
-  const account = settings.meta?.account;
-  const kind = purge ? 'purge_network' : 'delete_network';
-  const action: Destruction = { kind, subject: id, size, cidr, ...(account !== undefined && { account }) };
+  const action = deletionOf(purge ? 'purge_network' : 'delete_network', block);
   const contents = size === 0 ? '' : ` and release its ${size === 1 ? 'allocation' : `${size} allocations`}`;
   const what = `the ${block.kind} ${settings.name ?? id} (${cidr}, VRF ${block.vrf})`;
   permit(action, `Delete ${what}${contents}${purge ? ', so that nothing can restore it' : ''}`);

@@ -7,6 +7,7 @@ import type { ImportSummary } from './import-report.ts';
 import { ALL, type Exclusive, type Subject } from './inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
+import type { Destructions } from './proposals/destructions.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
@@ -21,6 +22,7 @@ export interface ImportsOptions {
   readonly visibility: Visibility;
   /** The ids of the networks that have subnets. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
+  readonly destructions: Pick<Destructions, 'needsApproval'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** Changes that one commit makes at most; undefined: the store sets no limit. */

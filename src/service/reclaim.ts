@@ -1,3 +1,4 @@
+import { digestOf } from '../drift/digest.ts';
 import type { Allocation } from '../pool/allocation.ts';
 import { decideRelease } from '../pool/decide/release.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
@@ -111,7 +112,7 @@ export class Reclaim {
     if (!dryRun) {
       const now = this.#transactions.now();
       const due = missing.filter((one) => judge(one, request, now).due);
-      const action = { ...releaseOf(request), size: due.length };
+      const action = { ...releaseOf(request), size: due.length, digest: digestOfAll(due) };
       permit(
         action,
         describeRelease(
@@ -206,6 +207,12 @@ function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: Recla
     grace_seconds: graceSeconds,
   };
   return { kind: 'release_addresses', subject: `reconcile ${JSON.stringify(selection)}` } as const;
+}
+
+/** Otherwise, another list of live VMs would spend an approval on other addresses. */
+function digestOfAll(all: readonly LocatedAllocation[]): string {
+  const keys = all.map(({ network, allocation }) => `${network.id} ${allocation.offset} ${allocation.allocated_at}`);
+  return digestOf(keys.sort().join());
 }
 
 function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {

@@ -16,6 +16,7 @@ import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from './id.ts';
 import type { Outcome } from './import-report.ts';
+import { deletionOf, type Destructions, purgeOf } from './proposals/destructions.ts';
 import type { Scope } from './scope.ts';
 import type { Visibility } from './visibility.ts';
 
@@ -26,6 +27,7 @@ export interface RestoreNetworksOptions {
   readonly visibility: Visibility;
   /** The ids of the networks that have subnets, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
+  readonly destructions: Pick<Destructions, 'needsApproval'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** The networks here by their ids in the export; filled by {@link RestoreNetworks.add}. */
@@ -94,7 +96,7 @@ export class RestoreNetworks {
     this.#added.apply(event);
   }
 
-  /** @throws PoolError `invalid_request`, `network_exists`, `network_overlap` */
+  /** @throws PoolError `invalid_request`, `forbidden`, `network_exists`, `network_overlap` */
   add(row: NetworkToRestore): RestoredNetwork {
     const { scope, origin, pool, visibility, ids } = this.#options;
     const given = canonical(row);
@@ -118,6 +120,7 @@ export class RestoreNetworks {
     }
     const replaced = [...new Set([twin, namesake])].flatMap((each) => (each && !this.#kept.has(each) ? [each] : []));
     this.#refuseMisfit(spec, [...replaced, ...this.#removed]);
+    this.#refusePurge(spec.id, replaced);
     // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
     const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
     const { id, vrf, name } = spec;
@@ -159,8 +162,20 @@ export class RestoreNetworks {
     const cidr = parseCidr(spec.cidr);
     const [event] = cidr ? importContainer(this.#options, this.#added, id, { ...spec, cidr }) : [];
     if (event?.type !== 'container_added') return UNCHANGED;
+    this.#refusePurge(id, []);
     const added = { ...event, created_at, ...(updated_at === created_at ? {} : { updated_at }) };
     return { outcome: 'new', removed: [], added };
+  }
+
+  /** Nothing can restore a network that is replaced, nor a deleted one whose id is taken. */
+  #refusePurge(id: string, replaced: readonly Network[]): void {
+    const { pool, origin, destructions } = this.#options;
+    const deleted = pool.deleted.find(id, origin.at);
+    const purges = replaced.map((each) => deletionOf('purge_network', each)).concat(deleted ? purgeOf(deleted) : []);
+    const network = purges.find((each) => destructions.needsApproval(each))?.subject;
+    if (network === undefined) return;
+    const text = `This would purge network ${network}, which needs approval: do that first (ippool network delete ${network} --purge)`;
+    throw new PoolError('forbidden', text, { field: 'id', network });
   }
 
   #refuseMisfit({ id, cidr: text, vrf, name }: NetworkToRestore, replaced: readonly Network[]): void {

@@ -225,7 +225,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     ...proposing,
     ...executing,
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
-    imports: new Imports({ ...allocating, atOnce, realized: table.realizations.all }),
+    imports: new Imports({ ...allocating, atOnce, destructions, realized: table.realizations.all }),
     exports: new Exports({ families, transactions, visibility }),
     backups: new Backups({ families, history: store.history, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),

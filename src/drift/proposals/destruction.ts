@@ -1,4 +1,5 @@
 import type { Origin } from '../records/events.ts';
+import { textOf } from './conflict.ts';
 import { decidePropose, type Draft } from './decide-proposal.ts';
 import type { ProposalEvent } from './events.ts';
 import { isOverdue, type Proposal, statusOf } from './proposal.ts';
@@ -17,12 +18,12 @@ export function findOpen(
   });
 }
 
-/** Whether a proposal is approved, and for at least as much as a destruction would take. */
+/** Whether a proposal is approved, and for all that a destruction would take. */
 export function isApprovalOf(proposal: Proposal, destruction: Destruction): boolean {
   return statusOf(proposal) === 'approved' && isCovered(destruction, proposal);
 }
 
-/** Proposes a destruction, unless that has been done. One that has grown since replaces its proposal, and so loses its approvals. */
+/** Proposes a destruction, unless that has been done. One that has changed since replaces its proposal, and so loses its approvals. */
 export function decideProposeDestruction(
   table: ProposalTable,
   draft: Draft & { readonly action: Destruction },
@@ -31,7 +32,7 @@ export function decideProposeDestruction(
   const open = findOpen(table, draft.action, origin.at);
   if (open && isCovered(draft.action, open)) return { proposal: open, events: [] };
   const { proposals, events } = decidePropose(table, [draft], origin);
-  const reason = `More would be lost by now: see ${draft.proposal}`;
+  const reason = `More, or something else, would be lost by now: see ${draft.proposal}`;
   const replaced = open ? decideEnd(table, open, { status: 'withdrawn', reason }, origin) : [];
   return { proposal: proposals[0] as Proposal, events: [...replaced, ...events] };
 }
@@ -52,6 +53,9 @@ function decideEnd(
   return table.open.has(proposal) ? [{ type: 'proposal_ended', proposal, ...outcome, ...origin }] : [];
 }
 
-function isCovered({ size = Infinity }: Destruction, { made: { action } }: Proposal): boolean {
-  return action.provider === undefined && size <= (action.size ?? Infinity);
+/** It may have shrunk, and differs in nothing else. An unknown size is that of a deleted network, and covers none that exists. */
+function isCovered({ size, ...rest }: Destruction, { made: { action } }: Proposal): boolean {
+  if (action.provider !== undefined) return false;
+  const { size: most, ...approved } = action;
+  return textOf(rest) === textOf(approved) && (size === undefined || most === undefined ? size === most : size <= most);
 }

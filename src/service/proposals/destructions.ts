@@ -3,6 +3,8 @@ import { decideProposeDestruction, decideSpend, findOpen, isApprovalOf } from '.
 import { termsOf } from '../../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../errors.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import type { Block } from '../../pool/tree.ts';
 import { newId, newUuid } from '../id.ts';
 import { isLimited, peopleOf, type Scope } from '../scope.ts';
 import type { ProposalOptions } from './options.ts';
@@ -43,10 +45,8 @@ export class Destructions {
     await transactions.latest();
     let used: Proposal | undefined;
     const permit: Permit = (action, description) => {
-      const now = transactions.now();
-      const open = isLimited(scope) ? undefined : findOpen(table, action, now);
-      const isFree = action.size === 0 && action.kind !== 'purge_network';
-      if (!isFree && termsOf(table.policies, { action }, now).required > 0 && !(open && isApprovalOf(open, action)))
+      const open = isLimited(scope) ? undefined : findOpen(table, action, transactions.now());
+      if (this.needsApproval(action) && !(open && isApprovalOf(open, action)))
         throw new Unapproved(action, description);
       used ??= open;
     };
@@ -56,6 +56,13 @@ export class Destructions {
     const spent = used;
     if (spent) await changes.run(scope, (origin) => decideSpend(table, spent, origin));
     return result;
+  }
+
+  /** Whether a policy holds up a destruction. */
+  needsApproval(action: Destruction): boolean {
+    const { table, transactions } = this.#options;
+    const isFree = action.size === 0 && action.kind !== 'purge_network';
+    return !isFree && termsOf(table.policies, { action }, transactions.now()).required > 0;
   }
 
   /** When the open proposal for a destruction was made; milliseconds since 1970. Undefined: there is none. */
@@ -90,6 +97,20 @@ function approvalRequired(proposal: Proposal): PoolError {
     `The policy ${policy} requires approval, and the proposal ${id} has ${approvalsOf(proposal).length} of ${required}: ` +
     `have it approved (ippool proposal approve ${id}), then repeat this request`;
   return new PoolError('approval_required', text, { proposal: id });
+}
+
+/** The deletion of a network or container that exists. */
+export function deletionOf(kind: 'delete_network' | 'purge_network', block: Block): Destruction {
+  const size = block.kind === 'network' ? block.count : 0;
+  const account = block.settings.meta?.account;
+  return { kind, subject: block.id, size, cidr: block.cidrText, ...(account !== undefined && { account }) };
+}
+
+/** The purge of one that is deleted already. */
+export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction {
+  const [added] = kept.events;
+  const account = added && 'meta' in added ? added.meta?.account : undefined;
+  return { kind: 'purge_network', subject, cidr, ...(account !== undefined && { account }) };
 }
 
 /** A release of addresses, in words. @param why such as `that nothing uses` */

@@ -89,6 +89,14 @@ describe('deleting a network with its allocations', () => {
     assert.equal(statusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
   });
 
+  it('needs another approval when the network has moved to another account', async () => {
+    const policies = [{ kind: 'delete_network' }, { kind: 'delete_network', account: 'aws:1', approvals: 'two' }];
+    const { remove, approve, patch, show } = await start(...policies);
+    await approve(proposalOf(await remove(FORCE)));
+    assert.ok((await patch('/networks/lab', { account: 'aws:1' })).ok);
+    assert.equal((await show(proposalOf(await remove(FORCE)))).required, 2);
+  });
+
   it('cannot be done as a purge instead, nor by a limited caller, even with approval', async () => {
     const { remove, approve, caller, lab, count } = await start({ kind: 'delete_network' });
     await approve(proposalOf(await remove(FORCE)));
@@ -106,6 +114,36 @@ describe('a purge', () => {
     await approve(proposalOf(await remove('/networks/lab?purge=true')));
     await remove('/networks/lab?purge=true').expect(204);
     assert.equal((await post('/networks/lab/restore')).status, 404);
+  });
+
+  it('of a deleted network is matched by the account that it had', async () => {
+    const { remove, patch, post } = await start({ kind: 'purge_network', account: 'aws:1' });
+    assert.ok((await patch('/networks/lab', { account: 'aws:1' })).ok);
+    await remove(FORCE).expect(204);
+    proposalOf(await remove('/networks/lab?purge=true'));
+    assert.ok((await post('/networks/lab/restore')).ok);
+  });
+
+  it('that was approved for a deleted network does not take it once it is in use again', async () => {
+    const policies = [{ kind: 'purge_network' }, { kind: 'delete_network', min_size: 4, approvals: 'two' }];
+    const { remove, approve, post, fill, show } = await start(...policies);
+    await remove(FORCE).expect(204);
+    await approve(proposalOf(await remove('/networks/lab?purge=true')));
+    assert.ok((await post('/networks/lab/restore')).ok);
+    await fill('d');
+    assert.equal((await show(proposalOf(await remove(`${FORCE}&purge=true`)))).required, 2);
+  });
+
+  it('cannot be done by importing something else with the id of a deleted network', async () => {
+    const { remove, get, post, lab, count } = await start({ kind: 'purge_network' });
+    const exported = (await get<{ networks: { id: string }[] }>('/export')).body;
+    const row = exported.networks.find(({ id }) => id === lab.id);
+    await remove(FORCE).expect(204);
+    const networks = [{ ...row, name: 'other', cidr: '10.7.0.0/24' }];
+    const { text } = await post('/import', { ...exported, networks, allocations: [] });
+    assert.match(text, /needs approval/);
+    assert.ok((await post('/networks/lab/restore')).ok);
+    assert.equal(count(), 3);
   });
 
   it('of a container needs it, too', async () => {
@@ -139,6 +177,16 @@ describe('a mass release', () => {
     await reconcile('e');
     assert.deepEqual([count(), (await show(id)).status], [3, 'done']);
     assert.notEqual(proposalOf(await reconcile('e')), id);
+  });
+
+  it('takes no other addresses than those that were approved', async () => {
+    const { reconcile, approve, show, count } = await reconciling({ kind: 'release_addresses' });
+    await reconcile('e', { dry_run: true });
+    const id = proposalOf(await reconcile('cde'));
+    await approve(id);
+    const { description } = await show(proposalOf(await reconcile('abe')));
+    assert.deepEqual([count(), (await show(id)).status], [5, 'withdrawn']);
+    assert.match(description, /: 10.9.0.3, 10.9.0.4$/);
   });
 
   it('goes ahead once it is below the size of the policy', async () => {
