@@ -63,8 +63,10 @@ export const PROPOSAL_OPERATIONS = {
       errors: [400, 404, 409, ...CHANGE],
     },
   },
-  '/api/v1/proposals/{proposal}/reject': { post: { summary: 'Reject a proposal that has not begun', ...DROP } },
-  '/api/v1/proposals/{proposal}/withdraw': { post: { summary: 'Withdraw a proposal that has not begun', ...DROP } },
+  '/api/v1/proposals/{proposal}/reject': { post: { summary: 'Reject a proposal that has changed nothing', ...DROP } },
+  '/api/v1/proposals/{proposal}/withdraw': {
+    post: { summary: 'Withdraw a proposal that has changed nothing', ...DROP },
+  },
   '/api/v1/proposals/{proposal}/comments': {
     post: {
       summary: 'Comment on a proposal',

@@ -11,7 +11,11 @@ import { viewFlags } from '../view.ts';
 const group = 'Discovery';
 const REASON: Flag = { name: 'reason', short: 'd', kind: 'text', help: 'Why, for your colleagues and the audit log' };
 const CHANGES = ['delete_subnet', 'tag_subnet'] as const;
-const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = { pending: 'yellow', failed: 'red', half_done: 'red' };
+const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = {
+  pending: 'yellow',
+  failed: 'red',
+  half_done: 'red',
+};
 
 const PROPOSALS: Listed<Proposal> = {
   none: 'No proposals found.',
@@ -193,8 +197,8 @@ const proposalComment: Command = {
 
 export const PROPOSAL_COMMANDS: readonly Command[] = [
   ...[proposalList, proposalShow, proposalAdd, proposalApprove],
-  dropping('reject', 'Reject a proposal that has not begun, as an approver'),
-  dropping('withdraw', 'Withdraw a proposal that has not begun, as an operator'),
+  dropping('reject', 'Reject a proposal that has changed nothing, as an approver'),
+  dropping('withdraw', 'Withdraw a proposal that has changed nothing, as an operator'),
   proposalComment,
   proposalRetry,
 ];

@@ -1,11 +1,17 @@
-import { MARK_TAG, type ProviderAction } from '../action.ts';
+import { type CreateSubnet, MARK_TAG, type ProviderAction } from '../action.ts';
 import type { Policy } from '../proposals/policy-events.ts';
 import { findPermit } from '../proposals/policy.ts';
 import type { ObservedSubnet } from '../resource.ts';
 
 /** Whether a subnet is the one that was created with a mark. No subnet has an absent one. */
-export function hasMark(subnet: ObservedSubnet | undefined, mark: string | undefined): subnet is ObservedSubnet {
+function hasMark(subnet: ObservedSubnet | undefined, mark: string | undefined): subnet is ObservedSubnet {
   return mark !== undefined && subnet?.tags?.[MARK_TAG] === mark;
+}
+
+/** Whether a creation has made a subnet. Whoever can read the proposal knows the mark, and may have copied it to another one. */
+export function isCreatedBy(subnet: ObservedSubnet | undefined, action: CreateSubnet): subnet is ObservedSubnet {
+  if (!hasMark(subnet, action.mark) || subnet.network !== (action.parent ?? subnet.network)) return false;
+  return subnet.cidrs.includes(action.cidr);
 }
 
 /**
@@ -23,7 +29,8 @@ export function findDanger(
   const isOurs = hasMark(subnet, action.mark);
   if (namesMark(action)) return `The tag ${MARK_TAG} is never set or removed`;
   if (action.kind === 'create_subnet') {
-    return isOurs ? undefined : `The subnet ${id} has ${action.cidr} already, and this proposal has not created it`;
+    if (isCreatedBy(subnet, action)) return undefined;
+    return `The subnet ${id} has ${isOurs ? 'the mark' : action.cidr} already, and this proposal has not created it`;
   }
   if (id !== action.subnet) return `The provider has reported the subnet ${id} instead of ${action.subnet}`;
   // A subnet that is half created, or half deleted, may have no CIDR.

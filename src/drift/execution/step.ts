@@ -3,7 +3,7 @@ import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';
 import type { ObservedSubnet } from '../resource.ts';
 import { type Attempt, mayHaveEffect } from './attempts.ts';
-import { findDanger, hasMark } from './safety.ts';
+import { findDanger, isCreatedBy } from './safety.ts';
 import { LAG_MS, READ_BACK_MS, UNKNOWN_MS } from './timing.ts';
 
 /** What a writer has just read. */
@@ -52,7 +52,8 @@ export function decideStep(situation: Situation, reading: Reading): Step {
   const step = decide(situation, reading);
   if (step.to !== 'end') return step;
   // Also what is half done names its subnet, so that ippool knows it as its own.
-  const created = hasMark(reading.subnet, action.mark) ? reading.subnet.id : undefined;
+  const created =
+    action.kind === 'create_subnet' && isCreatedBy(reading.subnet, action) ? reading.subnet.id : undefined;
   const subnet = action.kind === 'create_subnet' ? created : action.subnet;
   return subnet === undefined ? step : { to: 'end', end: { ...step.end, subnet } };
 }
@@ -108,7 +109,7 @@ function decideCall(situation: Situation, operation: string, subnet: ObservedSub
   if (last.outcome !== 'refused' && tried.length < MOST_ATTEMPTS && unknown < MOST_UNKNOWN) return { to: 'send' };
   const result = last.outcome === 'refused' ? 'was refused' : `has not succeeded in ${tried.length} attempts`;
   const reason = `${operation} ${result}${last.reason === undefined ? '' : `: ${last.reason}`}`;
-  if (action.kind !== 'create_subnet' || !hasMark(subnet, action.mark)) {
+  if (action.kind !== 'create_subnet' || !isCreatedBy(subnet, action)) {
     return { to: 'end', end: abandon(attempts, reason) };
   }
   // What an earlier proposal has created is deleted only by a proposal of its own.

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { mayHaveChanged } from '../execution/attempts.ts';
 import type { Origin } from '../records/events.ts';
 import type { ProposalApproved, ProposalCommented, ProposalEvent } from './events.ts';
 import { approvalsOf, eventsOf, hasBegun, type Proposal, statusAt } from './proposal.ts';
@@ -40,15 +41,17 @@ export function decideApprove(proposal: Proposal, person: string | undefined, or
   return approvals.length < 2 ? [{ type: 'proposal_approved', proposal: id, person, ...origin }] : [];
 }
 
-/** Decides to end a proposal that has not begun. No event if it has ended that way already. @throws PoolError `proposal_conflict` */
+/** Decides to end a proposal that has changed nothing. No event if it has ended that way already. @throws PoolError `proposal_conflict` */
 export function decideDrop(
   proposal: Proposal,
   status: 'rejected' | 'withdrawn',
   reason: string | undefined,
   origin: Origin,
 ): ProposalEvent[] {
-  if (statusAt(proposal, origin.at) === status) return [];
-  requireWaiting(proposal, status, origin.at);
+  const before = statusAt(proposal, origin.at);
+  if (before === status) return [];
+  // Otherwise, one whose call a freeze has stopped would be carried out as soon as that is lifted.
+  if (before !== 'running' || mayHaveChanged(proposal)) requireWaiting(proposal, status, origin.at);
   const { proposal: id } = proposal.made;
   return [{ type: 'proposal_ended', proposal: id, status, ...(reason !== undefined && { reason }), ...origin }];
 }

@@ -75,12 +75,14 @@ export class Run {
     const count = countCallEvents(proposal);
     if (count !== this.#seen.count) this.#seen = { count, since: clock.elapsed() };
     const ageMs = clock.elapsed() - this.#seen.since;
+    const readUntil = clock.now() + LAG_MS; // a process may be paused while it reads, too
     const { step, call, undoes } = await this.#plan(proposal, spec, ageMs).catch((error: unknown) =>
       this.#planAfter(error, proposal),
     );
     this.waitsFor = step.to === 'wait' ? step.reason : undefined;
     if (step.to === 'end') return this.#end(proposal, () => step.end);
-    const isWanted = (newest: ProviderProposal) => countCallEvents(newest) === count && !this.#findEnd(newest);
+    const isWanted = (newest: ProviderProposal) =>
+      clock.now() < readUntil && countCallEvents(newest) === count && !this.#findEnd(newest);
     const sent = step.to === 'send' && call ? await this.#sender.send({ spec, call, undoes, isWanted }) : undefined;
     if (!sent) this.postpone(Math.min(MAX_READ_WAIT_MS, Math.max(MIN_WAIT_MS, ageMs / 4)));
     else if (sent.outcome === 'throttled' || sent.outcome === 'unsent') this.#backOff(sent.call, sent.retryAfterMs);

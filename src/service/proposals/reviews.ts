@@ -91,7 +91,7 @@ export class Reviews {
     return this.#change(scope, id, (proposal, origin) => this.#decideApprove(scope, proposal, origin));
   }
 
-  /** @throws PoolError `proposal_conflict` if it has begun, or has ended in another way */
+  /** @throws PoolError `proposal_conflict` if a call may have had an effect, or it has ended in another way */
   reject(scope: Scope, id: string, reason?: string): Promise<Proposal> {
     return this.#change(scope, id, (proposal, origin) => decideDrop(proposal, 'rejected', reason, origin));
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { INTENT_MS } from '../../../src/drift/execution/timing.ts';
+import { INTENT_MS, LAG_MS } from '../../../src/drift/execution/timing.ts';
 import { endOf } from '../../../src/drift/proposals/proposal.ts';
 import { LAB } from '../../provider/fake/writable.ts';
 import { creationIn } from '../../provider/writing.ts';
@@ -48,6 +48,16 @@ describe('a node that comes late', () => {
     await (await start()).work();
     await resume();
     assert.deepEqual([status(id), log()], ['running', 'CreateSubnet']);
+  });
+
+  it('reads again if it was paused for long while it read', async () => {
+    const { fake, world, propose, creation, work, finish, log } = await startLab();
+    const id = await propose(creation());
+    fake.control.faults.staleMs = () => ((world.now += LAG_MS), 0);
+    await work();
+    assert.equal(log(), '');
+    fake.control.faults.staleMs = () => 0;
+    assert.equal((await finish(id))?.status, 'done');
   });
 
   it('still records the request id of its call', async () => {

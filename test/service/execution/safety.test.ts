@@ -45,6 +45,8 @@ describe('the safety of the executor', () => {
     'a removal of a range that is in use': [REMOVE, OURS, '10.0.2.9'],
     'a creation whose CIDR somebody else has': [{ ...CREATE, tags: { a: 'b' } }, PLAIN],
     'a creation whose CIDR another installation has': [CREATE, THEIRS],
+    'a creation whose mark somebody has copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
+    'the same, with its CIDR in another VPC': [CREATE, { ...OURS, network: 'other' }],
     'a tag for a subnet that has lost its mark': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
     'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
   };
@@ -57,6 +59,28 @@ describe('the safety of the executor', () => {
     assert.deepEqual(await attempt(REMOVE, OURS, '10.0.1.9'), ['done', 'RemoveRange']);
     assert.deepEqual(await attempt(DELETE, PLAIN, undefined, ['s']), ['done', 'DeleteSubnet']);
     assert.deepEqual(await attempt(DELETE, OURS, '10.0.1.9', ['s']), ['failed', '(DeleteSubnet)']);
+  });
+
+  it('does not take a subnet for its own that gets a copy of the mark during a creation', async () => {
+    const { fake, doom, propose, work, finish } = await startLab();
+    doom({ CreateSubnet: ['lost_request'] });
+    const id = await propose(CREATE);
+    await work();
+    fake.put(LAB, { ...OURS, cidrs: [RANGE] });
+    const end = await finish(id);
+    assert.deepEqual([end?.status, end?.subnet], ['half_done', undefined]);
+  });
+
+  it('lets a proposal be withdrawn while none of its calls can have had an effect', async () => {
+    const { doom, propose, work, reviews, status, log } = await startLab();
+    doom({ CreateSubnet: ['throttled', 'lost_request'] });
+    const throttled = await propose(CREATE);
+    await work();
+    await reviews.withdraw(SCOPE, throttled);
+    const unknown = await propose(CREATE);
+    await work();
+    await assert.rejects(reviews.withdraw(SCOPE, unknown), { code: 'proposal_conflict' });
+    assert.deepEqual([status(throttled), log()], ['withdrawn', '(CreateSubnet) (CreateSubnet)']);
   });
 
   it('checks again before each attempt', async () => {
