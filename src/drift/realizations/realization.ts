@@ -1,3 +1,4 @@
+import { LAG_MS } from '../execution/timing.ts';
 import type { Link } from '../records/events.ts';
 import type { ObservedState } from '../resource.ts';
 import type { Realization, SubnetId } from './events.ts';
@@ -38,10 +39,12 @@ export function mayExist(observed: ObservedState, realization: Realization, cidr
   const observation = subnetKey(id);
   if (isAwaited(observed, { ...realization, observation })) return true;
   const found = observed.find(observation);
-  if (!found) return false;
+  // A drift that comes too early ends by itself, but a prefix that is freed too early may be given away.
+  const mayLag = (observed.listedAt(id.provider, id, 'subnet') ?? 0) <= realization.at + LAG_MS;
+  if (!found) return mayLag;
   const isRangeGone =
     realization.range_of !== undefined && 'cidrs' in found.resource && !found.resource.cidrs.includes(cidr);
-  return found.stale_since === undefined && !isRangeGone;
+  return found.stale_since === undefined && (mayLag || !isRangeGone);
 }
 
 /** Whether no sync can be expected to have reported yet what ippool created at a time. */

@@ -1,6 +1,6 @@
+import { mayHaveChanged } from '../../drift/execution/attempts.ts';
 import type { ProviderEvent } from '../../drift/observed/events.ts';
 import type { ProposalEvent } from '../../drift/proposals/events.ts';
-import { callsOf } from '../../drift/proposals/proposal.ts';
 import type { Realization, SubnetId } from '../../drift/realizations/events.ts';
 import { hasLeftovers, isUnderWay, mayExist, subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
@@ -14,8 +14,9 @@ import { statusOf } from '../../pool/network-status.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
 import type { Batch, Intent } from './batch.ts';
-import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
+import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './decide-creation.ts';
 import { invalid } from './destinations.ts';
+import { isWithheld } from './guard.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The events of one commit, besides those of its batch. */
@@ -53,14 +54,14 @@ export class RealizationChange {
     const isCreating = known?.phase === 'creating';
     if (exists && (isCreating ? isUnderWay(known) : known.phase === 'realized')) return { events: own, also: [] };
     const withdrawn = this.#withdraw('The network is to keep its subnet');
-    const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt();
+    const changed = stateOf([networkAdded(network), ...own]).network(network.id);
+    const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt(changed);
     if (kept) {
       const isDrained =
         known && statusOf(network.settings) === 'deprecated' && (spec.status ?? spec.drain) === undefined;
       const events = this.#update(isDrained ? { ...spec, status: 'active' } : spec);
       return { events, also: [...withdrawn, { type: 'realization_set', ...kept, phase: 'realized', ...this.#origin }] };
     }
-    const changed = stateOf([networkAdded(network), ...own]).network(network.id);
     const more = decideCreation(this.#options, batch, changed, request);
     const gateway = more.gateway ?? spec.gateway;
     const meta = { ...spec.meta, ...Object.fromEntries(Object.entries(more.meta ?? {}).filter(([, value]) => value)) };
@@ -132,18 +133,23 @@ export class RealizationChange {
     return { type: 'realization_removed', block: this.#network.id, ...this.#origin };
   }
 
-  /** Ends the open proposal of the network, if it has one. @throws PoolError `network_realized` if that has begun */
+  /** Ends the open proposal of the network, if it has one. @throws PoolError `network_realized` if that may have had an effect */
   #withdraw(reason: string): ProposalEvent[] {
     if (!this.#known || !isUnderWay(this.#known)) return [];
     const { proposed_in: proposal = '' } = this.#known;
     const open = this.#options.table.open.get(proposal);
-    if (!open || callsOf(open).length > 0)
+    if (!open || mayHaveChanged(open))
       throw this.#refusal(`is being changed by the proposal ${proposal}: wait until that has ended`);
     return [{ type: 'proposal_ended', proposal, status: 'withdrawn', reason, ...this.#origin }];
   }
 
-  /** Takes up a subnet again that ippool has created. Undefined: the network has none. @throws PoolError for another's */
-  #adopt(): Intent | undefined {
+  /**
+   * Takes up a subnet again that ippool has created. Undefined: the network has none.
+   *
+   * @param changed the network with the other changes of the request
+   * @throws PoolError for another's, and if the network would give addresses that the subnet does not
+   */
+  #adopt(changed: Network): Intent | undefined {
     const { id: block, cidrText } = this.#network;
     const id = findSubnet(this.#options, block);
     const resource = id && findLinkable(this.#options, subnetKey(id))?.resource;
@@ -155,15 +161,13 @@ export class RealizationChange {
       throw invalid('realize', `no sync has reported the subnet ${id.subnet} yet; sync ${id.provider} first`);
     if (resource.cidrs.length > 1)
       throw invalid('realize', `the subnet ${id.subnet} exists already, with several CIDRs`);
-    const { gateway = [], reserved = [], zone } = resource;
-    return {
-      block,
-      ...id,
-      mark,
-      phase: 'realized',
-      reserved: [gateway, reserved].flat(),
-      ...(zone !== undefined && { zone }),
-    };
+    if (changed.cidrText !== cidrText) throw this.#refusal(`has the subnet ${id.subnet}, and cannot change its CIDR`);
+    const { zone } = resource;
+    const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
+    const settings = { ...changed.settings, gateway: changed.gatewayText };
+    const free = reserved.filter((ip) => hostOf(changed, ip) && !isWithheld(ip, settings));
+    if (free.length > 0) throw this.#refusal(`would allocate what the provider reserves: exclude ${free.join(', ')}`);
+    return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
   }
 
   #refuseElsewhere(known: Realization, request: RealizationRequest): void {

@@ -138,7 +138,8 @@ function decideRange(
   return { meta: metaOf(id) };
 }
 
-function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
+/** Undefined: no host of the network can have this address. */
+export function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
   const address = parseAddress(ip ?? '');
   const isHost = address?.family === cidr.family && address.value >= firstHost(cidr) && address.value <= lastHost(cidr);
   return isHost ? address : undefined;

@@ -126,7 +126,8 @@ export class RealizationGuard {
   }
 }
 
-function isWithheld(ip: string, settings: { excluded: readonly string[]; gateway: string | null | undefined }) {
+/** Whether the settings of a network keep an address from being allocated. */
+export function isWithheld(ip: string, settings: { excluded: readonly string[]; gateway: string | null | undefined }) {
   const value = parseAddress(ip)?.value ?? -1n;
   const ranges = settings.excluded.flatMap((text) => parseRange(text) ?? []);
   return settings.gateway === ip || ranges.some(({ first, last }) => first <= value && value <= last);

@@ -104,6 +104,19 @@ describe('the deletion of a realized network', () => {
     assert.equal(marks.size, 0);
   });
 
+  it('keeps the prefix while a listing may still lack the new subnet', async () => {
+    const lab = await startLab();
+    await lab.realized(CIDR, 'web');
+    const [subnet = assert.fail()] = lab.subnets();
+    lab.fake.remove(LAB, 'subnet', subnet.id);
+    await lab.sync();
+    lab.fake.put(LAB, subnet);
+    await refused(lab.remove('/networks/web'), 'network_realized');
+    await lab.decommission('web');
+    await lab.settle();
+    assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
+  });
+
   it('takes the ranges of a subnet first', async () => {
     const lab = await start();
     const pods = await lab.realized('10.0.8.0/22', 'pods', {
@@ -184,6 +197,13 @@ describe('a realized network', () => {
     assert.equal((await lab.remove('/networks/web')).status, 204);
     await lab.settle();
     assert.deepEqual([lab.calls(), await lab.lines()], [[`CreateSubnet ${CIDR}`], [`unmanaged ${CIDR}`]]);
+  });
+
+  it('does not take its subnet again with addresses that the subnet cannot give', async () => {
+    const lab = await start();
+    await lab.update('web', { realize: false });
+    await refused(lab.patch('/networks/web', { ...REALIZE, cidr: '10.0.0.0/23' }), 'network_realized', /CIDR/);
+    await refused(lab.patch('/networks/web', { ...REALIZE, gateway: 'last' }), 'network_realized', /10.0.1.1/);
   });
 
   it('does not take a subnet that somebody else has created', async () => {
