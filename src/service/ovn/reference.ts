@@ -51,8 +51,9 @@ export function* referencesIn(
   cluster: string,
   workload?: string,
 ): Generator<Reference & { readonly allocation: Allocation }> {
-  const pattern = new BytePattern(`${cluster}/${workload ?? ''}`);
-  for (const allocation of network.sift((glance) => glance.contains(pattern))) {
+  // Labels are kept as JSON, which escapes some characters.
+  const pattern = new BytePattern(JSON.stringify(`${cluster}/${workload ?? ''}`).slice(1, -1));
+  for (const allocation of network.sift((glance) => glance.contains(pattern) || glance.isWide)) {
     if (typeof allocation === 'number') continue;
     for (const found of referencesOf(allocation.attributes)) {
       if (isSameReference(found, { cluster, workload: workload ?? found.workload })) yield { ...found, allocation };

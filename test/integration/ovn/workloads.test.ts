@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { NetworkAllocation } from '../../../src/api/allocations.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
@@ -28,6 +29,18 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal((await west.allocate('shop/web/1')).status, 201, 'of another cluster');
     assert.equal((await east.allocate('shop_web_1')).status, 201, 'that looks the same in the id of a VM');
     assert.equal((await west.allocate('x', { owner: 'east/shop/web/1' })).status, 201, 'an owner of that name');
+  });
+
+  it('is found again, whatever characters its id or a label has', async () => {
+    const { east, pool, get, patch } = await startBlue();
+    for (const id of ['a"b', 'a\\b', 'plain'])
+      await east.allocate(id, { requested_ips: [`fd50::${id.length}${id.charCodeAt(1)}`] });
+    const { id, labels } =
+      (await get<NetworkAllocation[]>('/allocations')).body.find(({ vm_id }) => vm_id?.includes('plain')) ??
+      assert.fail();
+    assert.ok((await patch(`/allocations/${id}`, { labels: { ...labels, city: 'Łódź' } })).ok);
+    for (const workload of ['a"b', 'a\\b', 'plain']) await east.release(workload);
+    assert.equal(countOf(pool), 0);
   });
 
   it('gets exactly what it requests, or nothing', async () => {
