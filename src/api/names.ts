@@ -27,11 +27,14 @@ export function memberRule({
   body,
   responses,
   isFrozen = false,
-}: Pick<Operation, 'body' | 'responses' | 'isFrozen'>): (value: unknown) => readonly string[] {
-  const members = body ? membersOf(body) : undefined;
+  addedMembers: added,
+}: Pick<Operation, 'body' | 'responses' | 'isFrozen' | 'addedMembers'>): (value: unknown) => readonly string[] {
+  const all = body ? membersOf(body) : undefined;
+  const original = all && new Map([...all].filter(([name]) => !added?.names.includes(name)));
   // What the API returns may be sent back, for example after a change of one member.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   return (value) => {
+    const members = added && Reflect.get(Object(value) as object, added.onlyWith) === true ? all : original;
     if (!members) return NONE;
     let ignored: string[] | undefined;
     for (const { name, path, object, known } of unknownMembers(value, members, '')) {

@@ -17,6 +17,8 @@ it('ippool proposes subnets for plans, networks, and drift, each only with --app
   assert.match(await run('drift create-subnet --apply'), /^prop-\w+: Create the subnet lost/);
   assert.match(await run('network update lost --no-realize'), /^(?![^]*Realization)Network net-\w+ updated/);
 
+  await assert.rejects(run('network add 10.1.3.0/24 --provider lab'), /--provider has no effect without --realize/);
+
   const { id } = await plans.create({ container: '10.1.4.0/22', requirements: [{ name: 'web', prefix_length: 24 }] });
   assert.match(await run(`plan apply ${id} --realize --provider lab`), /Nothing was changed/);
   assert.match(

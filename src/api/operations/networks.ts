@@ -60,6 +60,7 @@ export const NETWORK_OPERATIONS = {
       summary: 'Add a network, or a container for networks',
       parameters: [ACTOR],
       body: NetworkRequest,
+      addedMembers: { names: ['provider', 'provider_network', 'zone', 'range_of', 'reason'], onlyWith: 'realize' },
       responses: { 200: Network, 201: Network },
       hasETag: true,
       errors: [400, 404, 409, 413, 415, ...CHANGE],

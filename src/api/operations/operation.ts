@@ -26,6 +26,8 @@ export interface Operation {
    * they are errors. See names.ts.
    */
   readonly isFrozen?: boolean;
+  /** Members that were added to a frozen body, where clients may have sent their names before: unknown, unless `onlyWith` is true. */
+  readonly addedMembers?: { readonly names: readonly string[]; readonly onlyWith: string };
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
   readonly hasETag?: boolean;
   /** Error statuses, in addition to 405 and 500. */

@@ -218,12 +218,20 @@ describe('a network that is realized', () => {
   it('refuses what would have no effect', async () => {
     const lab = await startLab();
     for (const more of [
-      { provider: 'lab' },
+      { realise: true },
       { dry_run: true },
       { dry_run: true, realize: false },
       { ...REALIZE, kind: 'container' },
     ])
       await refused(lab.post('/networks', { ...WEB, ...more }), 'invalid_request');
     await refused(lab.patch('/networks/default', REALIZE), 'invalid_request', /default/);
+    await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
+  });
+
+  it('ignores the members of a subnet without realize, where clients of other products may send them', async () => {
+    const lab = await startLab();
+    const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
+    assert.equal(response.status, 201, response.text);
+    assert.match(response.get('Warning') ?? '', /ignored: provider, zone, zones/);
   });
 });
