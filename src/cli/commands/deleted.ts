@@ -47,8 +47,9 @@ export const networkDecommission: Command = {
     const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
     const network = await (await client()).networks.decommission(input.operand ?? '', request, where);
     const { id, realization } = network;
-    const when = realization?.state === 'deleting' ? 'after its subnet' : 'at once, because it has no subnet';
-    await out.value(network, `Network ${id} ${request.dry_run ? 'would be' : 'is'} deleted ${when}`);
+    const [verb, when] =
+      realization?.state === 'deleting' ? ['will be', 'after its subnet'] : ['is', 'at once, because it has no subnet'];
+    await out.value(network, `Network ${id} ${request.dry_run ? 'would be' : verb} deleted ${when}`);
     await confirm(out, [realization], request.dry_run);
     return 0;
   },

@@ -10,7 +10,7 @@ import { viewFlags } from '../view.ts';
 const group = 'Discovery';
 
 const POLICIES: Listed<Policy> = {
-  none: 'No policies found: each proposal needs one approval.',
+  none: 'No policies found: each change of a provider needs one approval.',
   nameOf: ({ name }) => name,
   columns: [
     { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },

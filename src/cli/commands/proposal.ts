@@ -30,7 +30,7 @@ const PROPOSALS: Listed<Proposal> = {
 };
 
 function approvalsOf({ approvals, required }: Proposal): string {
-  return `${approvals.length} of ${required}`;
+  return required === 0 ? 'none needed' : `${approvals.length} of ${required}`;
 }
 
 /** What it does, with which calls, and what has happened to it. @param value what --json prints */
@@ -61,7 +61,7 @@ const proposalList: Command = {
   words: 'proposal list',
   aliases: ['proposal ls'],
   group,
-  help: 'List the proposals to change clouds and hypervisors, the newest first',
+  help: 'List the proposals, the newest first',
   flags: [
     { name: 'status', kind: 'list', choices: PROPOSAL_STATUSES, help: 'Only with these statuses, such as pending' },
     { name: 'kind', kind: 'list', choices: ACTION_KINDS, help: 'Only of these kinds, such as delete_subnet' },

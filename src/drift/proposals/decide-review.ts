@@ -23,11 +23,16 @@ export function resolveProposal(table: ProposalTable, id: string): Proposal {
  * @throws PoolError `forbidden` for no person, and for the one behind the proposal; `proposal_conflict` if it has begun or ended
  */
 export function decideApprove(proposal: Proposal, person: string | undefined, origin: Origin): ProposalApproved[] {
-  const { proposal: id, people = [], actor } = proposal.made;
+  const { proposal: id, people = [], actor, policy, action } = proposal.made;
   if (person === undefined) {
+    // The strictest policy wins, so a new one would not help against one that matches.
+    const change =
+      policy === undefined
+        ? `set a policy (ippool policy set NAME --provider ${action.provider} --approvals none)`
+        : `change the policy ${policy}`;
     const text =
       `Only people approve, and ${origin.actor} is none: sign in with OpenID Connect (--oidc-issuer sets it up). ` +
-      `To do without approval, set a policy (ippool policy set NAME --approvals none), withdraw ${id}, and propose it again`;
+      `To do without approval, ${change}, withdraw ${id}, and propose it again`;
     throw new PoolError('forbidden', text, { proposal: id });
   }
   if (people.includes(person)) {

@@ -54,7 +54,7 @@ function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): Del
   const { provider, subnet, mark } = action;
   const realized = mark && [...table.realizations.all.values()].find((each) => each.mark === mark);
   if (realized) {
-    const text = `The subnet ${subnet} is that of the network ${realized.block}, which goes with it: ippool network delete ${realized.block}`;
+    const text = `The subnet ${subnet} belongs to a realized network, so delete both: ippool network decommission ${realized.block}`;
     throw new PoolError('proposal_conflict', text, { subnet });
   }
   if (mark !== undefined || findPermit(table.policies, action)) return action;

@@ -84,7 +84,7 @@ function decideSubnet(
   request: RealizationRequest,
   known: Realization | undefined,
 ): NetworkSpec {
-  if (request.provider === undefined) throw missing('provider', 'ippool provider list has those that there are');
+  if (request.provider === undefined) throw missing('provider', 'ippool provider list shows all');
   const { id: block, cidr, cidrText, gatewayText, settings } = network;
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);

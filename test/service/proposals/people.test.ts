@@ -92,7 +92,9 @@ describe('the approval of a proposal', () => {
     const id = await propose();
     const response = await approve({ 'X-Actor': 'oidc:bea' }, id);
     assertError(response, 403, 'forbidden');
-    assert.match(response.text, /--oidc-issuer.*ippool policy set NAME --approvals none/);
+    assert.match(response.text, /--oidc-issuer.*ippool policy set NAME --provider lab --approvals none/);
+    await setPolicy({ name: 'unseen', approvals: 'two' });
+    assert.match((await approve({}, id)).text, /change the policy unseen/);
     await setPolicy({ name: 'unseen', approvals: 'none' });
     await ok({}, `post /proposals/${id}/withdraw`);
     await propose();
