@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Response } from 'supertest';
-import type { ReconcileResponse } from '../../../src/api/history.ts';
+import type { Event } from '../../../src/api/events.ts';
+import type { AuditEntry, ReconcileResponse } from '../../../src/api/history.ts';
 import type { Proposal } from '../../../src/api/proposals.ts';
 import { decideAfterRestore } from '../../../src/drift/execution/decide-control.ts';
 import { statusOf } from '../../../src/drift/proposals/proposal.ts';
@@ -66,6 +67,24 @@ describe('deleting a network with its allocations', () => {
     assert.equal(count(), 3);
     await remove(FORCE).expect(204);
     assert.equal((await show(id)).status, 'done');
+  });
+
+  it('is in the events that webhooks get, and in the audit log, without a provider and calls', async () => {
+    const { remove, approve, get, lab } = await start({ kind: 'delete_network' });
+    const id = proposalOf(await remove(FORCE));
+    await approve(id);
+    await remove(FORCE).expect(204);
+    const made = (await get<Event[]>('/events')).body.find(({ type }) => type === 'proposal_made');
+    const action = { kind: 'delete_network', subject: lab.id, size: 3, cidr: lab.cidr };
+    assert.deepEqual([made?.resource, made?.data.action, made?.data.calls], [id, action, []]);
+    assert.deepEqual(
+      (await get<AuditEntry[]>('/audit')).body.filter(({ resource }) => resource === id).map(({ details }) => details),
+      [
+        `The proposal ${id} has ended as done`,
+        `Approved ${id}`,
+        `Proposed ${id}: Delete the network lab (10.9.0.0/24, VRF default) and release its 3 allocations`,
+      ],
+    );
   });
 
   it('uses an approval once, for no more than was approved, and only in time', async () => {
