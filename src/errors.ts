@@ -97,3 +97,8 @@ export class PoolError extends Error {
     this.details = details;
   }
 }
+
+/** The error for a member of a request. @param rule what it must be, or what to do */
+export function invalid(field: string, rule: string): PoolError {
+  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
+}

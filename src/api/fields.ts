@@ -3,7 +3,7 @@ import { type Address, parseAddress } from '../net/address.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import { parseRange, type Range } from '../net/range.ts';
-import { PoolError } from '../errors.ts';
+import { invalid } from '../errors.ts';
 import { VM_ID_RULE, VmId } from './schema.ts';
 import { checker } from './validate.ts';
 
@@ -11,9 +11,7 @@ import { checker } from './validate.ts';
 
 const checkVmId = checker(VmId);
 
-export function invalid(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
-}
+export { invalid };
 
 /** @throws PoolError `invalid_request` that suggests the enclosing network when host bits are set */
 export function cidrField(field: string, text: string): Cidr {

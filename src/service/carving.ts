@@ -1,4 +1,4 @@
-import { PoolError } from '../errors.ts';
+import { invalid, PoolError } from '../errors.ts';
 import { contains, formatCidr, sizeOf } from '../net/cidr.ts';
 import { isPlaced, type Placement, rangeOf, startsIn } from '../net/placement.ts';
 import { type BlockFilter, type BlockState, blocksOf } from '../pool/blocks.ts';
@@ -191,8 +191,4 @@ function childrenOf({ cidr, key, name, count }: CarveRequest, random: () => numb
     id: key === undefined ? newId('net', random) : `net-${key}${nth === 0 ? '' : `-${nth + 1}`}`,
     name: name === undefined || count === undefined ? name : `${name}-${nth + 1}`,
   }));
-}
-
-function invalid(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }

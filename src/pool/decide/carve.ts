@@ -1,4 +1,4 @@
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
 import type { Container } from '../container.ts';
@@ -147,8 +147,4 @@ function noRoom(
   const rest = found > 0 ? 'what would be left' : 'the largest free blocks';
   const text = `${what} in ${cidrText}; ${blocks.length > 0 ? `${rest}: ${blocks.join(', ')}` : 'nothing is free'}`;
   return new PoolError('pool_exhausted', text, { network: id, vrf, cidr: cidrText, free: blocks });
-}
-
-function invalid(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }

@@ -1,7 +1,7 @@
 import type { DeleteSubnet, ProviderAction, TagSubnet } from '../../drift/action.ts';
 import { findPermit } from '../../drift/proposals/policy.ts';
 import type { ObservedSubnet } from '../../drift/resource.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { ProposalOptions } from './options.ts';
 
@@ -60,8 +60,4 @@ function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): Del
   if (mark !== undefined || findPermit(table.policies, action)) return action;
   const text = `ippool has not created the subnet ${subnet}, and deletes it only if a policy names it: ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
   throw new PoolError('proposal_conflict', text, { subnet });
-}
-
-function invalid(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }

@@ -5,7 +5,7 @@ import type { Realization, SubnetId } from '../../drift/realizations/events.ts';
 import { hasLeftovers, isUnderWay, mayExist, subnetOf } from '../../drift/realizations/realization.ts';
 import { subnetKey } from '../../drift/realizations/table.ts';
 import type { DriftEvent } from '../../drift/records/events.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { refuseRenumbering } from '../../plan/renumbering/decide.ts';
 import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
@@ -15,8 +15,8 @@ import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import { findLinkable, unlink } from '../drift/decide-link.ts';
 import type { Batch, Intent } from './batch.ts';
 import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './decide-creation.ts';
-import { invalid } from './destinations.ts';
 import { isWithheld } from './guard.ts';
+import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The events of one commit, besides those of its batch. */

@@ -2,7 +2,7 @@ import { type CreateSubnet, MARK_TAG } from '../../drift/action.ts';
 import type { DesiredBlock } from '../../drift/diff/desired.ts';
 import type { Realization, SubnetId } from '../../drift/realizations/events.ts';
 import { hasLeftovers, isAwaited, subnetOf } from '../../drift/realizations/realization.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { type Address, parseAddress } from '../../net/address.ts';
 import { firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
 import { refuseRenumbering } from '../../plan/renumbering/decide.ts';
@@ -13,7 +13,7 @@ import { exclusionsOf, findLinkable, toRange } from '../drift/decide-link.ts';
 import { newUuid } from '../id.ts';
 import { DEFAULT_NETWORK_ID } from '../networks.ts';
 import type { Batch } from './batch.ts';
-import { invalid, missing, type Placement } from './destinations.ts';
+import { missing, type Placement } from './destinations.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** How a network is to be realized. What is undefined is as in its last attempt, or follows from the plan. */

@@ -2,7 +2,7 @@ import type { MappedDomain } from '../../drift/diff/domain.ts';
 import { resolveSource } from '../../drift/observed/decide.ts';
 import type { Destination } from '../../drift/realizations/events.ts';
 import type { Location } from '../../drift/resource.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network.ts';
 import type { RealizationOptions } from './options.ts';
@@ -126,10 +126,6 @@ function hasRoom(domain: MappedDomain, { cidr }: Network): boolean {
 function named(values: readonly string[]): string {
   const all = [...new Set(values)].sort();
   return all.length === 0 ? 'none' : `${all.slice(0, MOST_NAMED).join(', ')}${all.length > MOST_NAMED ? ' …' : ''}`;
-}
-
-export function invalid(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${text}`, { field });
 }
 
 export function missing(field: string, text: string): PoolError {

@@ -5,12 +5,11 @@ import { PUSH } from '../../drift/observed/events.ts';
 import { findPermit } from '../../drift/proposals/policy.ts';
 import type { Proposal } from '../../drift/proposals/proposal.ts';
 import type { SubnetId } from '../../drift/realizations/events.ts';
-import { type ErrorCode, PoolError } from '../../errors.ts';
+import { type ErrorCode, PoolError, invalid } from '../../errors.ts';
 import { findLinkable } from '../drift/decide-link.ts';
 import type { DriftFilter, Drifts } from '../drift/drifts.ts';
 import { isLimited, requireWholeSite, type Scope } from '../scope.ts';
 import { type RealizationRequest, tagsOf } from './decide-creation.ts';
-import { invalid } from './destinations.ts';
 import type { RealizationOptions } from './options.ts';
 import type { Realizations } from './realizations.ts';
 
