@@ -58,6 +58,7 @@ export const Summary = Type.Object({
   critical_drift: Type.Integer({
     description: 'that is not ignored, as of the last comparison; by VRF and account only',
   }),
+  pending_proposals: Type.Integer({ description: 'that wait for approval, whatever the request selects' }),
   groups: Type.Object(
     { vrf: Groups('by VRF'), tenant: Groups('by tenant'), account: Groups('by account'), label: Groups('by label') },
     { description: 'of all networks, whatever the request selects' },

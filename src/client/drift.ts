@@ -17,16 +17,12 @@ import type { Page, Transport } from './transport.ts';
 const PATH = '/api/v1/drift';
 
 /** What the list of networks is filtered by, too. */
-type OfNetworks = 'account' | 'platform' | 'environment' | 'tier' | 'region' | 'role' | 'purpose' | 'label';
+export type OfNetworks =
+  'within' | 'containing' | 'account' | 'platform' | 'environment' | 'tier' | 'region' | 'role' | 'purpose' | 'label';
 
 /** `kind`, `severity`, and `region` are lists, separated by commas. */
 export type DriftFilter = Partial<
-  Readonly<
-    Record<
-      'kind' | 'severity' | 'provider' | 'vrf' | 'network' | 'within' | 'containing' | OfNetworks,
-      string | undefined
-    >
-  >
+  Readonly<Record<'kind' | 'severity' | 'provider' | 'vrf' | 'network' | OfNetworks, string | undefined>>
 >;
 
 /** How the real network differs from the plan, and what is done about it. */

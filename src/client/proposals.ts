@@ -1,12 +1,13 @@
 import type { Policy, Proposal, ProposalRequest, Proposed } from '../api/proposals.ts';
+import type { OfNetworks } from './drift.ts';
 import type { Page, Transport } from './transport.ts';
 
 const PATH = '/api/v1/proposals';
 const POLICIES = '/api/v1/policies';
 
-/** `status` and `kind` are lists, separated by commas. */
+/** `status`, `kind`, and `region` are lists, separated by commas. */
 export type ProposalFilter = Partial<
-  Readonly<Record<'status' | 'kind' | 'provider' | 'account' | 'drift' | 'plan', string | undefined>>
+  Readonly<Record<'status' | 'kind' | 'provider' | 'drift' | 'plan' | OfNetworks, string | undefined>>
 >;
 
 /** Changes that wait for approval, and the policies that say how much of it they need. Every call is safe to repeat. */

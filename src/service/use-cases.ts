@@ -181,7 +181,7 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const { outcomes } = allocations;
   const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
   const { connections } = discovering;
-  const shared = { table, observed, connections, changes, transactions, random };
+  const shared = { pool, table, observed, connections, changes, transactions, random };
   const proposing = proposalUseCases({ ...shared, findWait: (proposal) => executing.executor.findWait(proposal) });
   const comparing = { ...allocating, observed, records, changes, quotas, guard, destructions, keepDeletedMs, position };
   const { options: drift, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });

@@ -9,7 +9,15 @@ import {
   Proposed,
   ReasonRequest,
 } from '../proposals.ts';
-import { ACTOR, CHANGE, type Operations, PAGE } from './operation.ts';
+import {
+  ACTOR,
+  CHANGE,
+  METADATA_QUERY,
+  NETWORK_METADATA_QUERY,
+  type Operations,
+  PAGE,
+  PLACEMENT,
+} from './operation.ts';
 import { NAME, path, query, someOf, TEXT } from './parameter.ts';
 
 const PROPOSAL = path('proposal', 'its id', TEXT);
@@ -30,7 +38,9 @@ export const PROPOSAL_OPERATIONS = {
         query('status', `only these, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`, someOf(PROPOSAL_STATUSES)),
         query('kind', `only these, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
         query('provider', 'only for the provider with this name', NAME),
-        query('account', 'only for the account with this key', NAME),
+        ...NETWORK_METADATA_QUERY,
+        ...METADATA_QUERY,
+        ...PLACEMENT,
         query('drift', 'only from the drift with this id', NAME),
         query('plan', 'only from this plan', NAME),
         ...PAGE,

@@ -26,7 +26,7 @@ export function summaryHandlers(
   health: Health,
   cluster: Cluster | undefined,
 ): Handlers<typeof SUMMARY_OPERATIONS> {
-  const { summaries, filling, reservations, finding, drifts } = useCases;
+  const { summaries, filling, reservations, finding, drifts, reviews } = useCases;
   const view = new Views();
   // The summary says what is wrong with the store, so it must not fail together with the cluster.
   const clusterFor = (scope: Scope) =>
@@ -73,6 +73,7 @@ export function summaryHandlers(
         ...included,
         ...counts,
         critical_drift: await drifts.countLastCritical(scope, { vrf: selection.vrf, account: selection.account }),
+        pending_proposals: reviews.countPending(scope),
         addresses: [...counts.addresses],
         levels: [...counts.levels],
         fullest: fullest.map((stats) => ({ ...nameOf(stats.network), stats: viewStats(stats) })),

@@ -4,18 +4,19 @@ import type { ProposalEvent } from '../../drift/proposals/events.ts';
 import { type Proposal, type ProposalStatus, statusAt } from '../../drift/proposals/proposal.ts';
 import type { Origin } from '../../drift/records/events.ts';
 import { PoolError } from '../../errors.ts';
-import { requireWholeSite, type Scope } from '../scope.ts';
+import { isAnyPlaced, type Placement } from '../../net/placement.ts';
+import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../network-filter.ts';
+import { isLimited, requireWholeSite, type Scope } from '../scope.ts';
 import type { ProposalOptions } from './options.ts';
 
 export { endOf, eventsOf } from '../../drift/proposals/proposal.ts';
 export type { Proposal };
 
-/** Undefined: any. */
-export interface ProposalFilter {
+/** Undefined: any. The account, region, and addresses are those of the action; other metadata are those of its network in the plan. */
+export interface ProposalFilter extends MetadataFilter, Placement {
   readonly status?: readonly ProposalStatus[] | undefined;
   readonly kind?: readonly string[] | undefined;
   readonly provider?: string | undefined;
-  readonly account?: string | undefined;
   readonly drift?: string | undefined;
   readonly plan?: string | undefined;
 }
@@ -40,14 +41,21 @@ export class Reviews {
   async list(scope: Scope, filter: ProposalFilter, after?: string): Promise<Proposal[]> {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest();
-    const { status, kind, provider, account, drift, plan } = filter;
+    const { status, kind, provider, account, region, drift, plan, ...others } = filter;
+    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
     const isSelected = (proposal: Proposal) => {
       const { made } = proposal;
+      const { action } = made;
+      const [inRegion, block = ''] =
+        action.provider === undefined ? [undefined, action.subject] : [action.region, action.block];
       return (
         (status?.includes(this.statusOf(proposal)) ?? true) &&
-        (kind?.includes(made.action.kind) ?? true) &&
-        (provider === undefined || provider === made.action.provider) &&
-        (account === undefined || account === made.action.account) &&
+        (kind?.includes(action.kind) ?? true) &&
+        (provider === undefined || provider === action.provider) &&
+        (account === undefined || account === action.account) &&
+        isInRegion(inRegion) &&
+        isAnyPlaced([action.cidr ?? ''], filter) &&
+        hasMetadata(this.#options.pool.find(block)?.settings.meta) &&
         (drift === undefined || drift === made.drift) &&
         (plan === undefined || plan === made.plan) &&
         (after === undefined || positionOf(proposal) < after)
@@ -56,6 +64,12 @@ export class Reviews {
     return [...this.#options.table.all.values()]
       .filter(isSelected)
       .sort((a, b) => (positionOf(a) < positionOf(b) ? 1 : -1));
+  }
+
+  /** How many wait for approval, as this node knows it; none for a limited scope. */
+  countPending(scope: Scope): number {
+    if (isLimited(scope)) return 0;
+    return [...this.#options.table.open.values()].filter((proposal) => this.statusOf(proposal) === 'pending').length;
   }
 
   async get(scope: Scope, id: string): Promise<Proposal> {

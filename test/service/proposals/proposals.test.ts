@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { Event } from '../../../src/api/events.ts';
 import type { AuditEntry } from '../../../src/api/history.ts';
 import type { Proposal, Proposed } from '../../../src/api/proposals.ts';
+import type { Summary } from '../../../src/api/summary.ts';
 import { NOW } from '../../support/app.ts';
 import { assertError } from '../../support/error-response.ts';
 import { AMS, subnet } from '../discovery/lab.ts';
@@ -163,7 +164,9 @@ describe('a proposal', () => {
     const list = async (query: string) => (await ok<Proposal[]>(admin, `get /proposals?${query}`)).map(({ id }) => id);
     assert.deepEqual(await list('provider=lab&account=onprem:ams&kind=tag_subnet'), ids);
     assert.deepEqual(await list('status=rejected,done'), [ids[1]]);
-    for (const query of ['provider=x', 'account=x', 'kind=add_range', 'drift=x', 'plan=x'])
+    assert.deepEqual(await list('containing=10.0.2.9'), [ids[1]]);
+    assert.equal((await ok<Summary>(admin, 'get /summary')).pending_proposals, 2);
+    for (const query of ['provider=x', 'account=x', 'region=x,y', 'tier=prd', 'kind=add_range', 'drift=x', 'plan=x'])
       assert.deepEqual(await list(query), []);
     const [, next = ''] = /\?(.*)>/.exec((await send(admin, 'get /proposals?limit=2')).get('Link') ?? '') ?? [];
     assert.deepEqual(await list(next), ids.slice(2));
@@ -175,6 +178,7 @@ describe('a proposal', () => {
     await token(admin, { name: 'root', role: 'admin' });
     const tenant = await token(admin, { name: 'acme', role: 'operator', tenant: 'acme' });
     const id = await propose();
+    assert.equal((await ok<Summary>(tenant, 'get /summary')).pending_proposals, 0);
     await setPolicy({ name: 'soon', account: 'onprem:ams', expires_seconds: 60 });
     await ok(admin, `post /proposals/${id}/comments`, { text: 'fine' });
     await approve(admin, id);
