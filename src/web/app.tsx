@@ -13,6 +13,7 @@ import { NetworksPage } from './networks/page.tsx';
 import { OverviewPage } from './overview/page.tsx';
 import { HealthPage } from './health/page.tsx';
 import { PlansPage } from './plans/page.tsx';
+import { ProposalsPage } from './proposals/page.tsx';
 import { ReportsPage } from './reports/page.tsx';
 import type { PageProps } from './page.ts';
 import type { Entry } from './palette/entries.ts';
@@ -30,6 +31,7 @@ const PAGES = [
   ['plans', 'Plans', 'GET /api/v1/plans'],
   ['discovery', 'Discovery', 'GET /api/v1/discovery/resources'],
   ['drift', 'Drift', 'GET /api/v1/drift'],
+  ['proposals', 'Proposals', 'GET /api/v1/proposals'],
   ['health', 'Health', 'GET /api/v1/check'],
   ['reports', 'Reports', 'GET /api/v1/usage'],
   ['audit', 'Audit', 'GET /api/v1/audit'],
@@ -48,6 +50,12 @@ const ACTIONS = [
   ],
   ['New plan', 'find room for networks', linkTo('plans', 'new'), 'POST /api/v1/plans'],
   ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'POST /api/v1/providers'],
+  [
+    'Approve a proposal',
+    'those that wait',
+    linkTo('proposals', undefined, { status: 'pending' }),
+    'POST /api/v1/proposals/{proposal}/approve',
+  ],
   ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'POST /api/v1/tokens'],
 ] as const satisfies readonly (readonly [string, string, string, OperationId])[];
 
@@ -144,6 +152,7 @@ function Page(props: PageProps) {
   if (page === 'plans') return <PlansPage {...props} />;
   if (page === 'discovery') return <DiscoveryPage {...props} />;
   if (page === 'drift') return <DriftPage {...props} />;
+  if (page === 'proposals') return <ProposalsPage {...props} />;
   if (page === 'health') return <HealthPage {...props} />;
   if (page === 'reports') return <ReportsPage {...props} />;
   if (page === 'audit') return <AuditPage {...props} />;

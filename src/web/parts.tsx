@@ -101,6 +101,9 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   );
 }
 
+/** The result of a form that has a further step. */
+export const STAY_OPEN = Symbol('stay open');
+
 /** A window with a form. Escape closes it. @param onSubmit an error that it throws is shown; otherwise, the window closes */
 export function Dialog(props: {
   readonly title: string;
@@ -124,7 +127,7 @@ export function Dialog(props: {
     event.preventDefault();
     setBusy(true);
     onSubmit()
-      .then(onClose, setError)
+      .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), setError)
       .finally(() => setBusy(false));
   };
   return (

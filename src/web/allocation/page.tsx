@@ -1,6 +1,6 @@
-import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
+import { type Fact, FactList } from '../facts.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Command, formatLabels, Problem, Time } from '../parts.tsx';
@@ -57,7 +57,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
 function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
-  const facts: readonly (readonly [string, ComponentChildren])[] = [
+  const facts: readonly Fact[] = [
     ['VM', vm_id],
     ['NIC', nic],
     ['Host name', hostname],
@@ -83,15 +83,5 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Lease ends', expires_at !== null && <Time at={expires_at} />],
     ['Released', released_at !== null && <Time at={released_at} />],
   ];
-  const known = facts.filter(([, value]) => value !== null && value !== undefined && value !== '' && value !== false);
-  return (
-    <dl class="facts card">
-      {known.map(([name, value]) => (
-        <div key={name}>
-          <dt>{name}</dt>
-          <dd>{value}</dd>
-        </div>
-      ))}
-    </dl>
-  );
+  return <FactList facts={facts} look="card" />;
 }

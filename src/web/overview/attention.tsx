@@ -35,7 +35,7 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 }
 
 function concernsOf(
-  { status, reason, levels, missing, critical_drift }: Summary,
+  { status, reason, levels, missing, critical_drift, pending_proposals }: Summary,
   { vrf = '', account = '' }: Selection,
 ): Concern[] {
   const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
@@ -49,6 +49,10 @@ function concernsOf(
   }
   if (nearly > full) found.push({ text: `${networks(nearly - full)} nearly full`, href: fullest, isUrgent: false });
   if (missing > 0) found.push({ text: `${amount(missing)} addresses of VMs that are gone`, isUrgent: false });
+  if (pending_proposals > 0) {
+    const text = `${counted(pending_proposals, 'proposal')} ${pending_proposals === 1 ? 'waits' : 'wait'} for approval`;
+    found.push({ text, href: linkTo('proposals', undefined, { status: 'pending' }), isUrgent: false });
+  }
   return found;
 }
 

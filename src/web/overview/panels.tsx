@@ -129,7 +129,7 @@ export function Accounts({
     ...(name !== null && { onClick: () => onSelect(name) }),
   }));
   const rest = account.slice(SLICES);
-  const all = rest.length === 0 ? slices : [...slices, { name: `${rest.length} others`, value: sum(rest) }];
+  const all = rest.length === 0 ? slices : [...slices, { name: counted(rest.length, 'other'), value: sum(rest) }];
   return (
     <Panel title="By account" look="accounts">
       <Donut slices={all} label={`Allocated addresses of ${account.length} accounts`} />

@@ -1,0 +1,48 @@
+import type { Proposal } from '../../client/client.ts';
+import { counted } from '../parts.tsx';
+
+/** What a proposal will do, as every dry run says it. */
+export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'>;
+
+/** Confirmations that a form lists. */
+const SHOWN = 200;
+
+/** The calls of a provider's API that a proposal takes. */
+export function Calls({ calls }: Pick<Confirmation, 'calls'>) {
+  return (
+    <ol class="calls">
+      {calls.map(({ operation, detail }) => (
+        <li>
+          <code>{operation}</code> <small class="text">{detail}</small>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+/** The result of a dry run: each proposal in words, with its calls, and how many people must approve it. */
+export function Confirmations({ of }: { readonly of: readonly Confirmation[] }) {
+  return (
+    <>
+      <p class="outcome" role="status">
+        Dry run: {of.length === 0 ? 'nothing would be proposed' : counted(of.length, 'proposal')}.
+      </p>
+      {of.length > 0 && (
+        <ul class="changes results" tabIndex={0} aria-label="What would be proposed">
+          {of.slice(0, SHOWN).map(({ description, calls, required }) => (
+            <li class="text">
+              {description}
+              <Calls calls={calls} />
+              {required === 0 ? (
+                <strong>It needs no approval, and is carried out at once.</strong>
+              ) : (
+                <span class="hint">It needs {counted(required, 'approval')}.</span>
+              )}
+            </li>
+          ))}
+        </ul>
+      )}
+      {of.length > SHOWN && <p class="hint">The first {SHOWN} are shown.</p>}
+    </>
+  );
+}

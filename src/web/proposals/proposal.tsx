@@ -1,0 +1,124 @@
+import { useState } from 'preact/hooks';
+import type { OperationId } from '../../access/rules.ts';
+import type { Proposal } from '../../client/client.ts';
+import { type Fact, FactList } from '../facts.tsx';
+import { useLoaded } from '../live.ts';
+import type { PageProps } from '../page.ts';
+import { Command, Pending, Problem, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { Calls } from './confirmation.tsx';
+import { Approvals, Comments, SentCalls } from './record.tsx';
+import { Approve, Comment, pathOf, Reject, Retry, Withdraw } from './review.tsx';
+import { concernsProposals, Status } from './status.tsx';
+
+const FORMS = { Comment, Withdraw, Reject, Retry, Approve } as const;
+type Action = keyof typeof FORMS;
+
+/** What a role must permit for each, and in which states it is possible; absent: in all. */
+const ACTIONS: readonly (readonly [Action, OperationId, (readonly Proposal['status'][])?])[] = [
+  ['Comment', 'POST /api/v1/proposals/{proposal}/comments'],
+  ['Withdraw', 'POST /api/v1/proposals/{proposal}/withdraw', ['pending', 'approved']],
+  ['Reject', 'POST /api/v1/proposals/{proposal}/reject', ['pending', 'approved']],
+  ['Retry', 'POST /api/v1/proposals/{proposal}/retry', ['failed', 'half_done']],
+  ['Approve', 'POST /api/v1/proposals/{proposal}/approve', ['pending']],
+];
+
+/** One proposal: what it does, who has approved it, and what has been sent. */
+export function ProposalPage({ client, live, can, id }: PageProps & { readonly id: string }) {
+  const { value: proposal, error } = useLoaded(live, () => client.proposals.get(id), [client, id], concernsProposals);
+  const [action, setAction] = useState<Action>();
+  if (!proposal) return <Pending error={error} />;
+  const { status, description, calls, cannot_approve, waiting, ended } = proposal;
+  const possible = ACTIONS.filter(([, operation, states]) => can(operation) && (states?.includes(status) ?? true));
+  const Form = action && FORMS[action];
+  return (
+    <>
+      <div class="tools">
+        <h1 class="text">
+          {id} <Status status={status} />
+        </h1>
+        {possible.map(([name]) => (
+          <button
+            key={name}
+            class={name === 'Approve' ? 'primary' : ''}
+            disabled={name === 'Approve' && cannot_approve !== null}
+            onClick={() => setAction(name)}
+          >
+            {name}
+          </button>
+        ))}
+      </div>
+      <Problem error={error} />
+      <p class="description text">{description}</p>
+      {waiting !== null && <p class="outcome text">It waits. {waiting}</p>}
+      {ended && ended.reason !== null && (
+        <p class={status === 'failed' || status === 'half_done' ? 'problem' : 'outcome text'}>{ended.reason}</p>
+      )}
+      <div class="proposal">
+        <div>
+          <section>
+            <h2>Calls that it takes</h2>
+            <Calls calls={calls} />
+            {!('provider' in proposal.action) && (
+              <p class="empty">None. Once it is approved, repeat the request that has made it.</p>
+            )}
+          </section>
+          <SentCalls {...proposal} />
+          <Comments {...proposal} />
+        </div>
+        <div>
+          <Approvals {...proposal} />
+          <Facts {...proposal} />
+        </div>
+      </div>
+      <Command path={pathOf(id)} />
+      {Form && <Form client={client} proposal={proposal} onClose={() => setAction(undefined)} />}
+    </>
+  );
+}
+
+function Facts(proposal: Proposal) {
+  const { action, status, reason, severity, plan, policy, proposed_by, proposed_at, expires_at, ended } = proposal;
+  const [provider, account, region, cidr, block] = ['provider', 'account', 'region', 'cidr', 'block'].map((name) =>
+    typeof action[name] === 'string' ? action[name] : undefined,
+  );
+  const facts: readonly Fact[] = [
+    ['Reason', reason],
+    ['Provider', provider],
+    ['Account', account],
+    ['Region', region],
+    [
+      'Network',
+      block && (
+        <a class="address" href={linkTo('networks', block)}>
+          {cidr ?? block}
+        </a>
+      ),
+    ],
+    ['Subnet', ended?.subnet],
+    ['From drift', severity && <a href={linkTo('drift', undefined, { containing: cidr ?? '' })}>{severity}</a>],
+    ['From the plan', plan],
+    ['Policy', policy],
+    [
+      'Proposed',
+      <>
+        <Time at={proposed_at} /> by {proposed_by}
+      </>,
+    ],
+    ['Expires', (status === 'pending' || status === 'approved') && <Time at={expires_at} hasDay />],
+    [
+      'Ended',
+      ended && (
+        <>
+          <Time at={ended.at} /> by {ended.by}
+        </>
+      ),
+    ],
+  ];
+  return (
+    <section>
+      <h2>Details</h2>
+      <FactList facts={facts} />
+    </section>
+  );
+}

@@ -1,0 +1,67 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Realization } from '../../client/client.ts';
+import { Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
+import { type Confirmation, Confirmations } from './confirmation.tsx';
+
+interface Terms {
+  readonly dry_run?: boolean;
+  readonly reason?: string;
+}
+
+/** A network in a response. */
+interface Realized {
+  readonly dry_run?: true | undefined;
+  readonly realization?: Realization | undefined;
+}
+
+interface ProposingProps<Body> {
+  readonly title: string;
+  /** What the button says if the request does not ask for a subnet. */
+  readonly action: string;
+  readonly method: string;
+  readonly path: string;
+  readonly body: Body;
+  /** @returns the networks that it adds or changes */
+  readonly send: (body: Body & Terms) => Promise<readonly Realized[]>;
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}
+
+/** A form whose request may propose subnets. It then shows the dry run first, and proposes only what has been shown. */
+export function ProposingForm<Body extends object>(props: ProposingProps<Body>) {
+  const { title, action, method, path, body, send, onClose, children } = props;
+  const [dryRun, setDryRun] = useState<{ readonly key: string; readonly confirmations: readonly Confirmation[] }>();
+  const [reason, setReason] = useState('');
+  const key = JSON.stringify(body);
+  const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
+  const isRealizing = 'realize' in body && body.realize === true;
+  const terms = confirmations ? { dry_run: false, ...reasonOf(reason) } : isRealizing && { dry_run: true };
+  const request = { ...body, ...terms };
+  const submit = async () => {
+    // The service decides: the requirements of a plan may ask for subnets, too.
+    const networks = await send(request);
+    if (!networks.some(({ dry_run }) => dry_run)) return undefined;
+    setDryRun({ key, confirmations: networks.flatMap(({ realization }) => realization?.confirmation ?? []) });
+    return STAY_OPEN;
+  };
+  const first = isRealizing ? 'Preview' : action;
+  const second = confirmations?.length === 0 ? action : 'Propose';
+  return (
+    <Dialog title={title} action={confirmations ? second : first} onClose={onClose} onSubmit={submit}>
+      {children}
+      {confirmations && <Confirmations of={confirmations} />}
+      {confirmations && <ReasonField value={reason} onInput={setReason} />}
+      <Command method={method} path={path} body={request} />
+    </Dialog>
+  );
+}
+
+export function ReasonField(props: { readonly value: string; readonly onInput: (text: string) => void }) {
+  return <Field label="Reason" {...props} placeholder="for those who approve" />;
+}
+
+/** What has been typed into a {@link ReasonField}, as a part of a request. */
+export function reasonOf(text: string): Pick<Terms, 'reason'> {
+  return text.trim() === '' ? {} : { reason: text.trim() };
+}

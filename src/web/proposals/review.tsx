@@ -1,0 +1,113 @@
+import { useState } from 'preact/hooks';
+import type { Client, Proposal } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import { Command, Dialog, Field, Pending } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { Calls, Confirmations } from './confirmation.tsx';
+
+interface ReviewProps {
+  readonly client: Client;
+  /** Drift knows no more of a proposal than its id. */
+  readonly proposal: Pick<Proposal, 'id'>;
+  readonly onClose: () => void;
+}
+
+/** Of a proposal in the API. */
+export const pathOf = (id: string) => `/api/v1/proposals/${encodeURIComponent(id)}`;
+
+/** Shows a proposal as it is now, and only then lets somebody approve it. */
+export function Approve({ client, proposal: { id }, onClose }: ReviewProps) {
+  const { value, error } = useLoaded(undefined, () => client.proposals.get(id), [client, id]);
+  return (
+    <Dialog
+      title={`Approve ${id}?`}
+      action="Approve"
+      isReady={value?.cannot_approve === null}
+      onClose={onClose}
+      onSubmit={() => client.proposals.approve(id)}
+    >
+      {value ? <Consequence {...value} /> : <Pending error={error} />}
+      <Command method="POST" path={`${pathOf(id)}/approve`} />
+    </Dialog>
+  );
+}
+
+function Consequence(proposal: Proposal) {
+  const { action, description, calls, proposed_by, reason, required, approvals, cannot_approve } = proposal;
+  const effect = 'provider' in action ? 'it is carried out' : 'it happens when its request is repeated';
+  const next =
+    approvals.length + 1 < required ? 'One more person must approve it after you.' : `With your approval, ${effect}.`;
+  return (
+    <>
+      <p class="text">{description}</p>
+      <Calls calls={calls} />
+      <p class="hint text">
+        Proposed by {proposed_by}
+        {reason !== null && `: ${reason}`}
+      </p>
+      <p class={cannot_approve === null ? 'outcome' : 'problem'}>{cannot_approve ?? next}</p>
+    </>
+  );
+}
+
+export function Reject(props: ReviewProps) {
+  return <End {...props} verb="reject" action="Reject" />;
+}
+
+export function Withdraw(props: ReviewProps) {
+  return <End {...props} verb="withdraw" action="Withdraw" />;
+}
+
+interface EndProps extends ReviewProps {
+  readonly verb: 'reject' | 'withdraw';
+  readonly action: string;
+}
+
+function End({ client, proposal: { id }, verb, action, onClose }: EndProps) {
+  const [text, setText] = useState('');
+  const reason = text.trim() || undefined;
+  return (
+    <Dialog
+      title={`${action} ${id}?`}
+      action={action}
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.proposals[verb](id, reason)}
+    >
+      <p>It ends, and nothing is changed.</p>
+      <Field label="Reason" value={text} onInput={setText} placeholder="still in use" />
+      <Command method="POST" path={`${pathOf(id)}/${verb}`} body={{ reason }} />
+    </Dialog>
+  );
+}
+
+export function Comment({ client, proposal: { id }, onClose }: ReviewProps) {
+  const [text, setText] = useState('');
+  return (
+    <Dialog
+      title={`Comment on ${id}`}
+      action="Comment"
+      onClose={onClose}
+      onSubmit={() => client.proposals.comment(id, text)}
+    >
+      <Field label="Text" value={text} onInput={setText} placeholder="after the release" isRequired />
+      <Command method="POST" path={`${pathOf(id)}/comments`} body={{ text }} />
+    </Dialog>
+  );
+}
+
+/** Proposes the same again, after a dry run, and goes on to the new proposal. */
+export function Retry({ client, proposal: { id }, onClose }: ReviewProps) {
+  const { value, error } = useLoaded(undefined, () => client.proposals.retry(id), [client, id]);
+  const body = { dry_run: false };
+  const retry = async () => {
+    const { proposal } = await client.proposals.retry(id, body);
+    location.hash = linkTo('proposals', proposal.id);
+  };
+  return (
+    <Dialog title={`Retry ${id}?`} action="Propose" isReady={value !== undefined} onClose={onClose} onSubmit={retry}>
+      {value ? <Confirmations of={[value.proposal]} /> : <Pending error={error} />}
+      <Command method="POST" path={`${pathOf(id)}/retry`} body={body} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,18 @@
+import type { Proposal } from '../../client/client.ts';
+import type { Concerns } from '../store.ts';
+
+/** The others are gray. */
+const LOOKS: Readonly<Partial<Record<Proposal['status'], string>>> = {
+  pending: 'warning',
+  done: 'applied',
+  failed: 'error',
+  half_done: 'error',
+};
+
+export function Status({ status }: Pick<Proposal, 'status'>) {
+  return <small class={`tag status ${LOOKS[status] ?? ''}`}>{status.replace('_', ' ')}</small>;
+}
+
+/** Whether a change may alter a proposal, or the reason for which it waits. */
+export const concernsProposals: Concerns = ({ type }) =>
+  /^(?:proposal|call_|policy_|freeze_|provider_limits)/.test(type);
