@@ -38,7 +38,7 @@ export function DryRun({ of, input = '', effect }: DryRunProps) {
   const { value, error } = useLoaded(undefined, load, [settled]);
   if (value?.input !== input) return <Pending error={error} />;
   return (
-    <ul class="effects">
+    <ul class="effects" tabIndex={0} aria-label="What would happen">
       {of.map((allocation, index) => (
         <li key={allocation.id}>
           <span class="address">{addressesOf(allocation)}</span>

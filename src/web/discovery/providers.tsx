@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Provider } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount, counted, Pending, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -7,6 +8,7 @@ import type { Column } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
+import { FreezeProvider, Freezes, UnfreezeProvider } from './freeze.tsx';
 import { CancelSync, RemoveProvider, StartSync, TestProvider } from './provider-actions.tsx';
 import { ProviderForm } from './provider-form.tsx';
 import { SyncState } from './sync-state.tsx';
@@ -16,6 +18,8 @@ const FORMS = {
   Test: TestProvider,
   Sync: StartSync,
   'Cancel sync': CancelSync,
+  Freeze: FreezeProvider,
+  Unfreeze: UnfreezeProvider,
   Edit: ProviderForm,
   Remove: RemoveProvider,
 } as const;
@@ -83,18 +87,34 @@ function timeColumn(
 
 /** The sources that ippool reads, each with the state of its syncs. */
 export function Providers(props: PageProps) {
-  const { client, route, can } = props;
+  const { client, live, route, can } = props;
   const { value, error, reload } = useProviders(props);
   const [form, setForm] = useState<{ readonly action: Action; readonly provider: Provider }>();
+  const [formForAll, setFormForAll] = useState<'Freeze' | 'Unfreeze'>();
+  const frozen = useLoaded(
+    live,
+    () => client.providers.freezes(),
+    [client],
+    ({ type }) => /^(?:freeze_|proposal_ended)/.test(type),
+  );
   if (!value) return <Pending error={error} />;
   const isAdmin = can('POST /api/v1/providers');
+  const { value: freezes = [] } = frozen;
+  /** What the reader can do about the freeze of a provider; null: of all. */
+  const switchOf = (name: string | null) => {
+    const isFrozen = freezes.some(({ provider }) => provider === name);
+    if (isFrozen) return can('POST /api/v1/freezes/lift') ? 'Unfreeze' : undefined;
+    return can('POST /api/v1/freezes') && !freezes.some(({ provider }) => provider === null) ? 'Freeze' : undefined;
+  };
+  const forAll = switchOf(null);
+  const FormForAll = formForAll && FORMS[formForAll];
   const actions: Column<Provider> = {
     name: 'actions',
     title: '',
     look: 'actions wrapping',
     value: () => '',
     cell: (provider) =>
-      actionsFor(provider, isAdmin).map((action) => (
+      actionsFor(provider, isAdmin, switchOf(provider.name)).map((action) => (
         <button key={action} onClick={() => setForm({ action, provider })}>
           {action}
         </button>
@@ -115,10 +135,20 @@ export function Providers(props: PageProps) {
         columns={[...COLUMNS, actions]}
         filters={FILTERS}
         keyOf={({ name }) => name}
-        note={<Problem error={error} />}
+        note={
+          <>
+            <Problem error={error ?? frozen.error} />
+            <Freezes freezes={freezes} />
+          </>
+        }
         path="/api/v1/providers"
-        empty="There is no provider yet. Add a cloud or a hypervisor, and ippool compares what it has with the plan. It only reads."
+        empty="There is no provider yet. Add a cloud or a hypervisor, and ippool compares what it has with the plan. It changes nothing there without a proposal."
       >
+        {forAll && (value.length > 0 || forAll === 'Unfreeze') && (
+          <button type="button" onClick={() => setFormForAll(forAll)}>
+            {forAll} all
+          </button>
+        )}
         {isAdmin && (
           <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
             Add a provider
@@ -126,14 +156,15 @@ export function Providers(props: PageProps) {
         )}
       </LocalTable>
       {route.query.has('add') && <ProviderForm client={client} taken={value.map(({ name }) => name)} onClose={close} />}
+      {FormForAll && <FormForAll client={client} onClose={() => setFormForAll(undefined)} />}
       {Form && <Form client={client} provider={form.provider} onClose={close} />}
     </>
   );
 }
 
-function actionsFor(provider: Provider, isAdmin: boolean): Action[] {
+function actionsFor(provider: Provider, isAdmin: boolean, freezing: Action | undefined): Action[] {
   // The server does not read a provider that is pushed.
   if (provider.type === 'push') return isAdmin ? ['Remove'] : [];
-  const reading: Action[] = ['Test', isSyncing(provider) ? 'Cancel sync' : 'Sync'];
-  return isAdmin ? [...reading, 'Edit', 'Remove'] : reading;
+  const operating: Action[] = ['Test', isSyncing(provider) ? 'Cancel sync' : 'Sync', ...(freezing ? [freezing] : [])];
+  return isAdmin ? [...operating, 'Edit', 'Remove'] : operating;
 }

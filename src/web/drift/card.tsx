@@ -101,7 +101,7 @@ function Sides({ drift }: { readonly drift: Drift }) {
 
 /** One drift: what is wrong, and both of its sides. @param props.children what one can do about it */
 export function Card({ drift, children }: { readonly drift: Drift; readonly children: ComponentChildren }) {
-  const { severity, kind, subject, vrf, problem, ignored } = drift;
+  const { severity, kind, subject, vrf, problem, proposal, ignored } = drift;
   return (
     <article class={`drift ${severity}`}>
       <div>
@@ -113,6 +113,11 @@ export function Card({ drift, children }: { readonly drift: Drift; readonly chil
           </small>
         </h2>
         <p>{problem}</p>
+        {proposal !== null && (
+          <p>
+            The proposal <a href={linkTo('proposals', proposal)}>{proposal}</a> is open for it.
+          </p>
+        )}
         {ignored && (
           <p class="hint">
             Ignored by {ignored.by} until <Time at={ignored.until} hasDay />: {ignored.reason}

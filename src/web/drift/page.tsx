@@ -1,14 +1,16 @@
 import { useState } from 'preact/hooks';
-import { DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
+import { DRIFT_ACTIONS, DRIFT_KINDS, DRIFT_SEVERITIES, REMEDIES } from '../../api/drift-words.ts';
 import type { Drift } from '../../client/client.ts';
 import { PROVIDER_FILTER } from '../discovery/filters.ts';
 import type { PageProps } from '../page.ts';
+import { Approve } from '../proposals/review.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { Card } from './card.tsx';
-import { Ignore, StopIgnoring } from './ignore.tsx';
+import { type DriftsProps, Ignore, StopIgnoring } from './ignore.tsx';
+import { type Change, CHANGES, Propose } from './propose.tsx';
 import { type Remedy, RemedyAll, RemedySome, TITLES } from './remedy.tsx';
 import { Severities } from './severities.tsx';
 
@@ -31,14 +33,20 @@ const EXPORTED: readonly Column<Drift>[] = [
   { name: 'provider', value: ({ observed }) => observed?.provider },
   { name: 'account', value: ({ observed, desired }) => observed?.account ?? desired?.account },
   { name: 'remedies', value: ({ remedies }) => remedies.join(' ') },
+  { name: 'proposal', value: ({ proposal }) => proposal },
   { name: 'ignored_until', value: ({ ignored }) => ignored?.until },
 ];
 
-type Action = Remedy | 'ignore' | 'unignore';
-const ACTIONS: Readonly<Record<Action, string>> = { ...TITLES, ignore: 'Ignore', unignore: 'Stop ignoring' };
+type Action = Remedy | Change | 'ignore' | 'unignore';
+const ACTIONS: Readonly<Record<Action, string>> = {
+  ...TITLES,
+  ...CHANGES,
+  ignore: 'Ignore',
+  unignore: 'Stop ignoring',
+};
 
-function actionsFor({ remedies, ignored }: Drift): Action[] {
-  return [...remedies, ignored ? 'unignore' : 'ignore'];
+function actionsFor({ remedies, action, proposal, ignored }: Drift): Action[] {
+  return [...remedies, ...(action !== null && proposal === null ? [action] : []), ignored ? 'unignore' : 'ignore'];
 }
 
 /** How the real network differs from the plan, the most severe first, and what one can do about it. */
@@ -46,6 +54,7 @@ export function DriftPage(props: PageProps) {
   const { client, live, route, can } = props;
   const [form, setForm] = useState<{ readonly action: Action; readonly drifts: readonly Drift[] }>();
   const [isRemedyingAll, setRemedyingAll] = useState(false);
+  const [approved, setApproved] = useState<string>();
   const { status, ...filter } = filtersIn(route.query, FILTERS);
   const canChange = can('POST /api/v1/drift/remedies');
   /** Each button acts on those of the drifts to which it applies. */
@@ -65,9 +74,17 @@ export function DriftPage(props: PageProps) {
     name: 'problem',
     title: 'Difference',
     value: ({ problem }) => problem,
-    cell: (drift) => <Card drift={drift}>{canChange && buttons([drift], actionsFor(drift))}</Card>,
+    cell: (drift) => (
+      <Card drift={drift}>
+        {drift.proposal !== null && can('POST /api/v1/proposals/{proposal}/approve') && (
+          <button type="button" class="primary" onClick={() => setApproved(drift.proposal ?? undefined)}>
+            Approve
+          </button>
+        )}
+        {canChange && buttons([drift], actionsFor(drift))}
+      </Card>
+    ),
   };
-  const shared = { client, drifts: form?.drifts ?? [], onClose: () => setForm(undefined) };
   return (
     <div class="drifts">
       <Table
@@ -86,7 +103,9 @@ export function DriftPage(props: PageProps) {
             any.
           </>
         }
-        actions={canChange ? (drifts) => buttons(drifts, [...REMEDIES, 'ignore', 'unignore']) : undefined}
+        actions={
+          canChange ? (drifts) => buttons(drifts, [...REMEDIES, ...DRIFT_ACTIONS, 'ignore', 'unignore']) : undefined
+        }
       >
         {canChange && status === undefined && (
           <button type="button" class="primary" onClick={() => setRemedyingAll(true)}>
@@ -95,11 +114,18 @@ export function DriftPage(props: PageProps) {
         )}
       </Table>
       {isRemedyingAll && <RemedyAll client={client} filter={filter} onClose={() => setRemedyingAll(false)} />}
-      {form?.action === 'ignore' && <Ignore {...shared} />}
-      {form?.action === 'unignore' && <StopIgnoring {...shared} />}
-      {form && form.action !== 'ignore' && form.action !== 'unignore' && (
-        <RemedySome {...shared} remedy={form.action} />
+      {form && <ActionForm {...form} client={client} onClose={() => setForm(undefined)} />}
+      {approved !== undefined && (
+        <Approve client={client} proposal={{ id: approved }} onClose={() => setApproved(undefined)} />
       )}
     </div>
   );
 }
+
+function ActionForm({ action, ...props }: DriftsProps & { readonly action: Action }) {
+  if (action === 'ignore') return <Ignore {...props} />;
+  if (action === 'unignore') return <StopIgnoring {...props} />;
+  return isChange(action) ? <Propose {...props} action={action} /> : <RemedySome {...props} remedy={action} />;
+}
+
+const isChange = (action: Action): action is Change => action in CHANGES;

@@ -3,6 +3,7 @@ import { useLoaded } from '../live.ts';
 import { Changes } from './changes.tsx';
 import { MapSection, viewIn } from './map-section.tsx';
 import { RangeDialog, type RangeForm } from './range-forms.tsx';
+import { Decommission, LetGo, RealizationState, Realize } from './realization.tsx';
 import { Pools, Reservations, Settings } from './settings.tsx';
 import { UseOverTime } from './use-over-time.tsx';
 import { PagedTree } from '../networks/paged-tree.tsx';
@@ -13,6 +14,14 @@ import { amount, percent, Problem, UseBar } from '../parts.tsx';
 import { EditNetwork } from '../networks/edit.tsx';
 import { DeleteNetwork } from '../networks/forms.tsx';
 
+const FORMS = {
+  edit: EditNetwork,
+  delete: DeleteNetwork,
+  decommission: Decommission,
+  realize: Realize,
+  letGo: LetGo,
+} as const;
+
 /** One network or container: the map of its addresses, how full it is, its settings, and what one can do with it. */
 export function NetworkPage(props: PageProps & { readonly id: string }) {
   const { client, live, id } = props;
@@ -21,9 +30,9 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     live,
     () => client.networks.summary(id, view),
     [id, view.prefix, view.by],
-    ({ network_id }) => network_id === id,
+    ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended)/.test(type),
   );
-  const [form, setForm] = useState<'edit' | 'delete'>();
+  const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
@@ -31,8 +40,8 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   if (!value) return <Problem error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
-  const { cidr, name, kind, vrf, gateway, description, status } = network;
-  const close = () => setForm(undefined);
+  const { cidr, name, kind, vrf, gateway, description, status, realization } = network;
+  const Form = form && FORMS[form];
   const isActive = status === 'active';
   const drainOrNot = () => {
     setProblem(undefined);
@@ -51,9 +60,12 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
                 Reserve a range
               </button>
             )}
-            {stats && <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>}
+            {stats && (realization?.state ?? 'realized') === 'realized' && (
+              <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>
+            )}
+            {stats && !realization && <button onClick={() => setForm('realize')}>Create a subnet</button>}
             <button onClick={() => setForm('edit')}>Edit</button>
-            <button onClick={() => setForm('delete')}>Delete</button>
+            <button onClick={() => setForm(realization ? 'decommission' : 'delete')}>Delete</button>
           </>
         )}
       </div>
@@ -65,6 +77,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           `, ${status === 'deprecated' ? 'draining' : status}: it gives no new ${stats ? 'addresses' : 'networks'}`}
         {description !== '' && `. ${description}`}
       </p>
+      {realization && <RealizationState realization={realization} onOpen={selection.canChange ? setForm : undefined} />}
       {addresses && stats && (
         <div class="network">
           <div>
@@ -99,8 +112,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           <PagedTree {...props} filters={{ vrf, within: cidr }} selection={selection} />
         </>
       )}
-      {form === 'edit' && <EditNetwork client={client} network={network} onClose={close} />}
-      {form === 'delete' && <DeleteNetwork client={client} network={network} onClose={close} />}
+      {Form && <Form client={client} network={network} onClose={() => setForm(undefined)} />}
       {ranged && <RangeDialog {...ranged} client={client} network={network} onClose={() => setRanged(undefined)} />}
     </>
   );

@@ -2,7 +2,9 @@ import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, Reshaped } from '../../client/client.ts';
 import { Command, Dialog, Field, Problem } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
+import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { Blocks } from './blocks.tsx';
+import { useSubnet } from './subnet-fields.tsx';
 
 interface FormProps {
   readonly client: Client;
@@ -47,21 +49,25 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   const [name, setName] = useState('');
   const [cidr, setCidr] = useState('');
   const [isContainer, setContainer] = useState(false);
+  const [subnet, subnetFields] = useSubnet(client);
   const body = {
     ...(cidr === '' ? { prefix_length: length } : { cidr }),
     ...(name.trim() === '' ? {} : { name: name.trim() }),
-    ...(isContainer ? { kind: 'container' as const } : {}),
+    ...(isContainer ? { kind: 'container' as const } : subnet),
   };
   const choose = (next: number) => {
     setLength(next);
     setCidr('');
   };
   return (
-    <Dialog
+    <ProposingForm
       title={`Carve from ${container.cidr}`}
       action="Carve"
       onClose={onClose}
-      onSubmit={() => client.networks.carve(container.id, body)}
+      method="POST"
+      path={`/api/v1/networks/${container.id}/children`}
+      body={body}
+      send={(request) => client.networks.carve(container.id, request)}
     >
       <PrefixLength label="Size" cidr={container.cidr} most={isSix ? 64 : 16} value={length} onChange={choose} />
       <Blocks client={client} container={container.id} prefixLength={length} chosen={cidr} onChoose={setCidr} />
@@ -74,8 +80,8 @@ export function Carve({ client, network: container, onClose }: FormProps) {
         />
         A container, which gives networks and no addresses
       </label>
-      <Command method="POST" path={`/api/v1/networks/${container.id}/children`} body={body} />
-    </Dialog>
+      {!isContainer && subnetFields}
+    </ProposingForm>
   );
 }
 

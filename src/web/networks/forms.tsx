@@ -1,24 +1,37 @@
 import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { Command, Dialog, Field } from '../parts.tsx';
+import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
+import { useSubnet } from './subnet-fields.tsx';
 
 export function AddNetwork({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
   const [cidr, setCidr] = useState('');
   const [name, setName] = useState('');
   const [vrf, setVrf] = useState('');
   const [isContainer, setContainer] = useState(false);
+  const [subnet, subnetFields] = useSubnet(client);
   const body = {
     cidr: cidr.trim(),
     ...(name === '' ? {} : { name }),
     ...(vrf === '' ? {} : { vrf }),
-    ...(isContainer ? { kind: 'container' as const } : {}),
+    ...(isContainer ? { kind: 'container' as const } : subnet),
   };
   return (
-    <Dialog title="Add a network" action="Add" onClose={onClose} onSubmit={() => client.networks.add(body)}>
+    <ProposingForm
+      title="Add a network"
+      action="Add"
+      method="POST"
+      path="/api/v1/networks"
+      body={body}
+      send={async (request) => [await client.networks.add(request)]}
+      onClose={onClose}
+    >
       <Field label="CIDR" value={cidr} onInput={setCidr} placeholder="10.1.0.0/16 or fd00:1::/64" isRequired />
-      <Field label="Name" value={name} onInput={setName} placeholder="web" />
-      <Field label="VRF" value={vrf} onInput={setVrf} placeholder="default" />
+      <div class="pairs">
+        <Field label="Name" value={name} onInput={setName} placeholder="web" />
+        <Field label="VRF" value={vrf} onInput={setVrf} placeholder="default" />
+      </div>
       <label class="check">
         <input
           type="checkbox"
@@ -27,8 +40,8 @@ export function AddNetwork({ client, onClose }: { readonly client: Client; reado
         />
         A container, which gives networks and no addresses
       </label>
-      <Command method="POST" path="/api/v1/networks" body={body} />
-    </Dialog>
+      {!isContainer && subnetFields}
+    </ProposingForm>
   );
 }
 

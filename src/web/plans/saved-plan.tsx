@@ -3,13 +3,10 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { ApplyPlan } from './apply.tsx';
 import { Layout } from './layout.tsx';
 
 const ACTIONS = {
-  apply: [
-    'Apply',
-    'This adds all of its networks and containers, or none. If their space has been taken in the meantime, rebase the plan.',
-  ],
   rebase: ['Rebase', 'This finds room again in the space that is free now. It adds no network.'],
   discard: ['Discard', 'Networks that it has added stay.'],
 } as const;
@@ -17,12 +14,11 @@ type Action = keyof typeof ACTIONS;
 
 /** A saved plan, to apply, rebase, or discard. */
 export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: string }) {
-  const [action, setAction] = useState<Action>();
-  const [changes, setChanges] = useState(0);
+  const [action, setAction] = useState<Action | 'apply'>();
   const { value: plan, error } = useLoaded(
     live,
     () => client.plans.get(id),
-    [client, id, changes],
+    [client, id],
     ({ type }) => type === 'plan_set' || type === 'plan_applied',
   );
   if (!plan) return <Pending error={error} />;
@@ -31,7 +27,6 @@ export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: 
   const run = async (chosen: Action) => {
     await client.plans[chosen](id);
     if (chosen === 'discard') location.hash = linkTo('plans');
-    else setChanges(changes + 1);
   };
   return (
     <>
@@ -56,7 +51,8 @@ export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: 
       </p>
       <Layout plan={plan} isApplied={status === 'applied'} />
       <Command path={path} />
-      {action && (
+      {action === 'apply' && <ApplyPlan client={client} id={id} onClose={() => setAction(undefined)} />}
+      {action && action !== 'apply' && (
         <Dialog
           title={`${ACTIONS[action][0]} this plan?`}
           action={ACTIONS[action][0]}

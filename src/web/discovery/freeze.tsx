@@ -1,0 +1,68 @@
+import { useState } from 'preact/hooks';
+import type { Client, Freeze } from '../../client/client.ts';
+import { Command, counted, Dialog, Field, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+
+interface FreezeProps {
+  readonly client: Client;
+  /** Undefined: all. */
+  readonly provider?: { readonly name: string } | undefined;
+  readonly onClose: () => void;
+}
+
+/** The kill switch. */
+export function FreezeProvider({ client, provider, onClose }: FreezeProps) {
+  const [reason, setReason] = useState('');
+  const body = { ...(provider && { provider: provider.name }), ...(reason.trim() !== '' && { reason: reason.trim() }) };
+  return (
+    <Dialog
+      title={`Freeze ${provider?.name ?? 'all providers'}?`}
+      action="Freeze"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.providers.freeze(body)}
+    >
+      <p>No further change begins there, even if it is approved. Syncs go on.</p>
+      <Field label="Reason" value={reason} onInput={setReason} placeholder="incident 4711" />
+      <Command method="POST" path="/api/v1/freezes" body={body} />
+    </Dialog>
+  );
+}
+
+export function UnfreezeProvider({ client, provider, onClose }: FreezeProps) {
+  return (
+    <Dialog
+      title={`Unfreeze ${provider?.name ?? 'all providers'}?`}
+      action="Unfreeze"
+      onClose={onClose}
+      onSubmit={() => client.providers.unfreeze(provider?.name)}
+    >
+      <p>
+        The{' '}
+        <a href={linkTo('proposals', undefined, { status: 'approved', provider: provider?.name ?? '' })}>
+          approved proposals
+        </a>{' '}
+        are carried out from then on.
+      </p>
+      <Command method="POST" path="/api/v1/freezes/lift" body={{ provider: provider?.name }} />
+    </Dialog>
+  );
+}
+
+/** What is frozen, by whom, and why. */
+export function Freezes({ freezes }: { readonly freezes: readonly Freeze[] }) {
+  return freezes.map(({ provider, by, at, reason, running }) => (
+    <p key={provider} class="problem">
+      <Time at={at} /> {by} has frozen {provider ?? 'all providers'}
+      {reason !== null && `: ${reason}`}
+      {running.length > 0 && (
+        <small>
+          <a href={linkTo('proposals', undefined, { status: 'running', provider: provider ?? '' })}>
+            {counted(running.length, 'proposal')}
+          </a>{' '}
+          stopped half way
+        </small>
+      )}
+    </p>
+  ));
+}

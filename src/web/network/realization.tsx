@@ -1,0 +1,119 @@
+import { useState } from 'preact/hooks';
+import type { Realization } from '../../client/client.ts';
+import { useLoaded } from '../live.ts';
+import type { FormProps } from '../networks/forms.tsx';
+import { type Subnet, SubnetFields } from '../networks/subnet-fields.tsx';
+import { Command, Dialog, Pending } from '../parts.tsx';
+import { Confirmations } from '../proposals/confirmation.tsx';
+import { ProposingForm, ReasonField, reasonOf } from '../proposals/proposing-form.tsx';
+import { linkTo } from '../route.ts';
+
+/** The look of each state, and what is said about the subnet in it. */
+const STATES: Readonly<Record<Realization['state'], readonly [look: string, text: string]>> = {
+  creating: ['warning', 'is to be created'],
+  creation_failed: ['error', 'has not been created'],
+  realized: ['applied', 'exists'],
+  deleting: ['warning', 'is to be deleted'],
+  deletion_failed: ['error', 'has not been deleted'],
+};
+
+/** What leads to a subnet from each state. */
+const REMEDIES: Readonly<Partial<Record<Realization['state'], string>>> = {
+  creation_failed: 'Try again',
+  deleting: 'Keep it',
+  deletion_failed: 'Keep it',
+};
+
+interface StateProps {
+  readonly realization: Realization;
+  /** Undefined: the role of the reader permits no change. */
+  readonly onOpen: ((form: 'realize' | 'letGo') => void) | undefined;
+}
+
+/** How far the subnet of a network is, and why it got no further. */
+export function RealizationState({ realization, onOpen }: StateProps) {
+  const { state, provider, account, region, subnet, range_of, proposal, problem } = realization;
+  const [look, text] = STATES[state];
+  const remedy = REMEDIES[state];
+  return (
+    <>
+      <p class="realization">
+        <small class={`tag status ${look}`}>{state.replace('_', ' ')}</small>
+        <span class="text">
+          Its {range_of === null ? 'subnet' : 'range of the subnet'} {subnet !== null && <code>{subnet}</code>} {text}{' '}
+          at {provider}, in {[account, region].filter((part) => part !== '').join(', ')}.
+        </span>
+        {proposal !== null && <a href={linkTo('proposals', proposal)}>Show the proposal</a>}
+        {onOpen && remedy !== undefined && <button onClick={() => onOpen('realize')}>{remedy}</button>}
+        {onOpen && <button onClick={() => onOpen('letGo')}>Let go of it</button>}
+      </p>
+      {problem !== null && <p class="problem">{problem}</p>}
+    </>
+  );
+}
+
+/** Proposes a subnet for a network that exists, tries again, or ends a deletion. */
+export function Realize({ client, network: { id, cidr, account, region, realization }, onClose }: FormProps) {
+  const [body, setBody] = useState<NonNullable<Subnet>>({
+    realize: true,
+    ...(realization && { provider: realization.provider }),
+    ...(account !== undefined && { account }),
+    ...(region !== undefined && { region }),
+  });
+  return (
+    <ProposingForm
+      title={`The subnet of ${cidr}`}
+      action="Save"
+      method="PATCH"
+      path={`/api/v1/networks/${id}`}
+      body={body}
+      send={async (request) => [await client.networks.update(id, request)]}
+      onClose={onClose}
+    >
+      <SubnetFields client={client} value={body} onChange={setBody} />
+    </ProposingForm>
+  );
+}
+
+export function LetGo({ client, network: { id, cidr }, onClose }: FormProps) {
+  const body = { realize: false };
+  return (
+    <Dialog
+      title={`Let go of the subnet of ${cidr}?`}
+      action="Let go"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.networks.update(id, body)}
+    >
+      <p>Nothing changes at the provider, and the network stays. A proposal for it that has not begun is withdrawn.</p>
+      <Command method="PATCH" path={`/api/v1/networks/${id}`} body={body} />
+    </Dialog>
+  );
+}
+
+/** Deletes a realized network: first its subnet, after a dry run and an approval, and then itself. */
+export function Decommission({ client, network: { id, cidr }, onClose }: FormProps) {
+  const { value, error } = useLoaded(undefined, () => client.networks.decommission(id), [client, id]);
+  const [reason, setReason] = useState('');
+  const confirmation = value?.realization?.confirmation;
+  const body = { dry_run: false, ...reasonOf(reason) };
+  const send = async () => {
+    const proposal = (await client.networks.decommission(id, body)).realization?.proposal;
+    location.hash = proposal ? linkTo('proposals', proposal) : linkTo('networks');
+  };
+  return (
+    <Dialog
+      title={`Delete ${cidr} with its subnet?`}
+      action={value && !confirmation ? 'Delete' : 'Propose'}
+      isDangerous
+      isReady={value !== undefined}
+      onClose={onClose}
+      onSubmit={send}
+    >
+      <p>The network gives no more addresses, and is deleted as soon as it has no subnet.</p>
+      {value ? <Confirmations of={confirmation ? [confirmation] : []} /> : <Pending error={error} />}
+      {confirmation && <ReasonField value={reason} onInput={setReason} />}
+      <Command method="POST" path={`/api/v1/networks/${id}/decommission`} body={body} />
+    </Dialog>
+  );
+}
