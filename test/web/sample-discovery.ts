@@ -4,7 +4,7 @@ import type { Client, Resource } from '../../src/client/client.ts';
 const AWS = { account: 'aws:123456789012', region: 'eu-west-1' } as const;
 
 /** Syncs a provider, and resolves when that has ended. */
-async function sync(client: Client, name: string): Promise<void> {
+export async function sync(client: Client, name: string): Promise<void> {
   await client.providers.sync(name);
   while ((await client.providers.get(name)).sync_state.last?.status === 'running') await delay(20);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Client } from '../../src/client/client.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { addDiscovery } from './sample-discovery.ts';
+import { addProposals } from './sample-proposals.ts';
 import { addToday, writeSample } from './sample.ts';
 
 /** Starts the built server on a journal with the sample data. The folder is deleted when it exits. */
@@ -15,6 +16,7 @@ export async function startSample(now: number): Promise<{ readonly server: Serve
   const client = new Client({ server: server.url });
   try {
     await addDiscovery(client);
+    await addProposals(server.url);
     await addToday(client);
   } catch (error) {
     await server.stop();

@@ -5,10 +5,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { assertAccessible, openPage } from '../support/chromium.ts';
-import { freePorts } from '../support/etcd.ts';
-import { startProvider } from '../support/oidc.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { loginPage } from './pages/login.ts';
+import { startWithPeople } from './people.ts';
 import { push } from './sample-discovery.ts';
 import { consoleSite } from './site.ts';
 
@@ -110,35 +109,15 @@ describe('a session with a token', () => {
 });
 
 describe('a session with the provider of the site', () => {
-  it('begins at the provider, has the role from there, and ends there too', async () => {
-    const [port = 0] = await freePorts(1);
-    const url = `http://127.0.0.1:${port}`;
-    const provider = await startProvider(`${url}/login/callback`, (account) => ({
-      ...{ preferred_username: account, groups: ['netops'] },
-    }));
-    const settings = {
-      'public-url': url,
-      'oidc-issuer': provider.issuer,
-      'oidc-audience': provider.audience,
-      'oidc-client-id': provider.clientId,
-      'oidc-role-claim': 'groups',
-      'oidc-roles': 'netops=operator',
-    };
-    const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
-    const env = { IPPOOL_OIDC_CLIENT_SECRET: provider.clientSecret };
-    const server = await startServer({ port, args: ['--memory', ...args], env });
-    try {
-      const { page } = await openPage((await consoleSite()).browser, url);
-      const { press, token, signInAs } = loginPage(page);
-      await signInAs('alice');
-      await page.getByTitle('role operator').waitFor();
-      await press('Sign out');
-      await page.waitForURL((at) => at.href.startsWith(provider.issuer));
-      await press('Yes, sign me out');
-      await token.waitFor();
-    } finally {
-      await server.stop();
-      provider.stop();
-    }
+  it('begins at the provider, has the role from there, and ends there too', async (t) => {
+    const { url, issuer } = await startWithPeople(t, { alice: ['operator'] });
+    const { page } = await openPage((await consoleSite()).browser, url);
+    const { press, token, signInAs } = loginPage(page);
+    await signInAs('alice');
+    await page.getByTitle('role operator').waitFor();
+    await press('Sign out');
+    await page.waitForURL((at) => at.href.startsWith(issuer));
+    await press('Yes, sign me out');
+    await token.waitFor();
   });
 });

@@ -6,7 +6,9 @@ import { REUSED } from './sample.ts';
 export async function tourOf(client: Client): Promise<Readonly<Record<string, readonly [string, ...string[]]>>> {
   const [plan] = await client.plans.list();
   const [allocation] = (await client.search(REUSED.ip)).allocations;
-  assert.ok(plan && allocation);
+  const { rows } = await client.proposals.page();
+  const [pending, sent] = [2, 0].map((needed) => rows.find(({ required }) => required === needed));
+  assert.ok(plan && allocation && pending && sent);
   return {
     overview: ['#/', '.filling li', '.latest li', '.created i:not(.none)'],
     networks: ['#/networks', '.tree'],
@@ -25,6 +27,10 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     resources: ['#/discovery/resources', 'tbody summary'],
     syncs: ['#/discovery/jobs', 'th:has-text("Began")'],
     drift: ['#/drift', '.sides', '.severities .critical'],
+    proposals: ['#/proposals', '.status.applied'],
+    proposal: [`#/proposals/${pending.id}`, '.comments li'],
+    'proposal-done': [`#/proposals/${sent.id}`, 'h1 .applied', '.sent li'],
+    realization: [`#/networks/${String(pending.action.block)}`, '.realization', '.legend'],
     health: ['#/health', '.remedy'],
     recommendations: ['#/health/recommendations', '.remedy'],
     integrity: ['#/health/integrity', '.list .empty'],

@@ -12,6 +12,8 @@ export function networkPage(page: Page) {
   return {
     ...consolePage(page),
     map,
+    /** What it says about its subnet. */
+    realization: page.locator('.realization'),
     chart: page.locator('.chart canvas'),
     point: async (index: number) => map.hover({ position: await placeOf(index) }),
     /** Selects cells as with a mouse that is held. */

@@ -13,6 +13,10 @@ export function networksPage(page: Page) {
       await dialog.getByLabel('Hide used blocks').check();
       await dialog.locator('.blocks .used').waitFor({ state: 'detached' });
     },
+    askForSubnet: async (provider: string) => {
+      await dialog.getByLabel('Also create its subnet').check();
+      await dialog.getByLabel(/^Provider/).selectOption(provider);
+    },
     showTable: () => page.getByRole('link', { name: 'Table', exact: true }).click(),
     toggleColumn: async (name: string) => {
       await page.getByText('Columns').click();
