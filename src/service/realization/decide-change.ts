@@ -16,7 +16,6 @@ import { findLinkable, unlink } from '../drift/decide-link.ts';
 import type { Batch, Intent } from './batch.ts';
 import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './decide-creation.ts';
 import { isWithheld } from './guard.ts';
-import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The events of one commit, besides those of its batch. */
