@@ -45,7 +45,9 @@ export function tables({ allocations, networks, pages, lists, readyMs, frames, r
         ]),
         [`an allocation with ${CONSOLES} open consoles ÷ without`, formatSpread(ratio, 2), '1.05'],
       ],
-      notes: ['The last row is CPU time of the server, until every console shows the last allocation. Median (lowest–highest).'],
+      notes: [
+        'The last row is CPU time of the server, until every console shows the last allocation. Median (lowest–highest).',
+      ],
     },
     {
       title: `Work of the main thread in a frame, with ${RATE} changes a second`,
