@@ -46,8 +46,8 @@ hypervisor:
   volumes: []
 
 serviceAccount:
-  annotations: {} # eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account, azure.workload.identity/client-id
-podLabels: {} # azure.workload.identity/use: 'true'
+  annotations: {} # eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account
+podLabels: {}
 podAnnotations: {}
 resources:
   requests: { cpu: 100m, memory: 128Mi }
