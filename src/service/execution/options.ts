@@ -19,6 +19,7 @@ export interface ExecutionOptions {
   /**
    * Why a proposal that has not changed anything yet is no longer wanted; undefined: it is. It is then withdrawn. Called every
    * second for each approved one, and on the newest state when its first call is decided.
+   * It also stops a lost first call from being repeated.
    */
   readonly veto: (proposal: ProviderProposal) => string | undefined;
 }

@@ -7,7 +7,8 @@ import { LAG_MS, READ_BACK_MS } from '../../drift/execution/timing.ts';
 import type { ProviderSpec } from '../../drift/observed/events.ts';
 import { isSameTarget } from '../../drift/proposals/conflict.ts';
 import type { ProposalEnded } from '../../drift/proposals/events.ts';
-import { type ProviderProposal, statusOf } from '../../drift/proposals/proposal.ts';
+import { termsOf } from '../../drift/proposals/policy.ts';
+import { approvalsOf, hasBegun, type ProviderProposal, statusOf } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../errors.ts';
 import { isTemporary, ProviderError } from '../../provider/error.ts';
 import type { Call } from '../../provider/writer.ts';
@@ -89,7 +90,7 @@ export class Run {
   }
 
   async #plan(proposal: ProviderProposal, spec: ProviderSpec, ageMs: number): Promise<Plan> {
-    const { table, connections, clock } = this.#options;
+    const { table, connections, clock, veto } = this.#options;
     const { writer } = await connections.of(spec);
     if (!writer) throw new ProviderError('denied', `The provider ${spec.provider} can only be read`);
     const { action } = proposal.made;
@@ -104,6 +105,10 @@ export class Run {
     let undoes = attempts.at(-1)?.undoes;
     if (undoes === undefined) {
       const { step, call } = await decide(action, attempts);
+      // After a call that was lost, the plan has had many minutes to change.
+      const isRepeated = step.to === 'send' && attempts.at(-1)?.operation === call?.operation;
+      const reason = isRepeated && attempts.every(({ outcome }) => outcome !== 'ok') ? veto(proposal) : undefined;
+      if (reason !== undefined) return { step: { to: 'end', end: abandon(attempts, reason) } };
       if (step.to !== 'undo') return { step, call };
       undoes = step.subnet;
     }
@@ -130,7 +135,7 @@ export class Run {
 
   /** The end that follows from the state alone. */
   #findEnd(proposal: ProviderProposal): End | undefined {
-    const { observed, clock, veto } = this.#options;
+    const { table, observed, clock, veto } = this.#options;
     const { made } = proposal;
     const { provider } = made.action;
     const spec = observed.sources.get(provider)?.spec;
@@ -140,6 +145,9 @@ export class Run {
     }
     if (statusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
     if (clock.now() >= made.expires_at) return { status: 'expired' };
+    // One whose calls have had no effect is running, and so cannot become pending again.
+    if (hasBegun(proposal) && termsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
+      return { status: 'withdrawn', reason: 'The policies have come to require more approvals: propose it again' };
     const reason = veto(proposal);
     return reason === undefined ? undefined : { status: 'withdrawn', reason };
   }

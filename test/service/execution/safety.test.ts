@@ -83,6 +83,15 @@ describe('the safety of the executor', () => {
     assert.deepEqual([status(throttled), log()], ['withdrawn', '(CreateSubnet) (CreateSubnet)']);
   });
 
+  it('repeats no throttled call once a policy asks for more approvals', async () => {
+    const { doom, propose, work, policies, finish, log } = await startLab();
+    doom({ CreateSubnet: ['throttled', undefined] });
+    const id = await propose(CREATE);
+    await work();
+    await policies.set(SCOPE, { name: 'all', approvals: 'two' });
+    assert.deepEqual([(await finish(id))?.status, log()], ['withdrawn', '(CreateSubnet)']);
+  });
+
   it('checks again before each attempt', async () => {
     const { fake, doom, propose, work, finish, log } = await startLab();
     fake.put(LAB, OURS);

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { RemedyReport } from '../../../src/api/drift.ts';
 import type { Network } from '../../../src/api/networks.ts';
 import { FORGET_MS } from '../../../src/drift/observed/reading.ts';
+import { NOW } from '../../support/app.ts';
 import { LAB, type Lab, REALIZE, refused, startLab } from './site.ts';
 
 const CIDR = '10.0.1.0/24';
@@ -115,6 +116,19 @@ describe('the deletion of a realized network', () => {
     await lab.decommission('web');
     await lab.settle();
     assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
+  });
+
+  it('does not repeat a lost call once the network has allocations again', async () => {
+    const lab = await start();
+    await lab.decommission('web');
+    lab.fake.control.faults.fate = () => 'lost_request';
+    await lab.execute();
+    lab.fake.control.faults.fate = () => undefined;
+    const exported = await lab.ok(lab.get<object>('/export'));
+    const allocations = [{ network: lab.id, ip: '10.0.1.9', vm_id: 'vm', allocated_at: new Date(NOW).toISOString() }];
+    await lab.ok(lab.post('/import', { ...exported, allocations }));
+    await lab.settle();
+    assert.deepEqual([lab.subnets().length, (await lab.show('web')).realization?.state], [1, 'deletion_failed']);
   });
 
   it('takes the ranges of a subnet first', async () => {
