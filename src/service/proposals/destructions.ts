@@ -109,7 +109,8 @@ export function deletionOf(kind: 'delete_network' | 'purge_network', block: Bloc
 /** The purge of one that is deleted already. */
 export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction {
   const [added] = kept.events;
-  const account = added && 'meta' in added ? added.meta?.account : undefined;
+  const account =
+    added?.type === 'network_added' || added?.type === 'container_added' ? added.meta?.account : undefined;
   return { kind: 'purge_network', subject, cidr, ...(account !== undefined && { account }) };
 }
 
