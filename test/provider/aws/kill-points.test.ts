@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { setEnvironment } from '../environment.ts';
 import { type Reply, serve } from '../fake-server.ts';
 import { runKillPoints } from '../kill-points.ts';
+import { runRealizations } from '../realization-run.ts';
 import { failure, refusalOf } from './fake-wire.ts';
 import { hasMoto } from './moto.ts';
 import { writableAws, writableMoto } from './writable.ts';
@@ -33,8 +34,7 @@ async function tap(isThrottled: (change: number) => boolean) {
   return { log, close: () => (restore(), proxy.close()) };
 }
 
-/** The first entry of the log is the creation of somebody else's subnet. */
-function assertOnce([, ...log]: readonly Arrival[], cidrs: readonly string[]): void {
+function assertOnce(log: readonly Arrival[], cidrs: readonly string[]): void {
   const creations = log.filter(({ input }) => input.Action === 'CreateSubnet');
   assert.ok(cidrs.length > 4);
   assert.deepEqual(
@@ -48,6 +48,7 @@ function assertOnce([, ...log]: readonly Arrival[], cidrs: readonly string[]): v
   );
 }
 
+// With runKillPoints, the first entry of a log is the creation of somebody else's subnet.
 describe('AWS, with a node that is killed at every point', () => {
   it('gets one CreateSubnet for each subnet, and deletes only those: in a fake that throttles and lags', async (t) => {
     const site = await writableAws();
@@ -57,16 +58,26 @@ describe('AWS, with a node that is killed at every point', () => {
       isThrottled: () => false,
       begin: () => (site.fake.subnets.hiddenFor = 1),
     });
-    assertOnce(log, cidrs);
+    assertOnce(log.slice(1), cidrs);
+  });
+
+  it('does so for realized networks', async (t) => {
+    const site = await writableAws();
+    const { log, close } = await tap((change) => change % 3 === 1);
+    t.after(() => close().then(site.close));
+    assertOnce(log, await runRealizations(site, 4));
   });
 
   if (hasMoto('the kill points are tested')) {
-    it('does so in moto', async (t) => {
+    it('does both in moto', async (t) => {
       const site = await writableMoto();
       const { log, close } = await tap((change) => change % 2 === 1);
       t.after(() => close().then(site.close));
       const { cidrs } = await runKillPoints(site, { isThrottled: () => false, kinds: [] });
-      assertOnce(log, cidrs);
+      assertOnce(log.slice(1), cidrs);
+      const before = log.length;
+      const realized = await runRealizations(site, 4);
+      assertOnce(log.slice(before), realized);
     });
   }
 });

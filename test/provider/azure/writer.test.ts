@@ -5,6 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { ProviderAction } from '../../../src/drift/action.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { never, readSite } from '../reading.ts';
+import { runRealizations } from '../realization-run.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { carryOut, creationIn, targetOf } from '../writing.ts';
 import { isChange, openSite, providerOfFake } from './site.ts';
@@ -131,6 +132,15 @@ describe('the writer of Azure', () => {
     assert.deepEqual(
       arrived,
       names.flatMap((name) => [`write ${name}`, `delete ${name}`]),
+    );
+  });
+
+  it('does so for realized networks', async (t) => {
+    const site = await providerOfFake(t);
+    const cidrs = await runRealizations(site, 4);
+    assert.deepEqual(
+      site.calls.filter(isChange).map(({ permission }) => permission.split('/').at(-1)),
+      cidrs.flatMap(() => ['write', 'delete']),
     );
   });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runKillPoints } from '../kill-points.ts';
+import { runRealizations } from '../realization-run.ts';
 import { isChange, writableGoogle } from './writable.ts';
 
 describe('Google Cloud, with a node that is killed at every point', () => {
@@ -23,6 +24,16 @@ describe('Google Cloud, with a node that is killed at every point', () => {
     assert.deepEqual(
       arrived,
       names.flatMap((name) => ['create ', `update ${name}`, `update ${name}`, `delete ${name}`]),
+    );
+  });
+
+  it('does so for realized networks', async (t) => {
+    const site = await writableGoogle();
+    t.after(site.close);
+    const cidrs = await runRealizations(site, 2);
+    assert.deepEqual(
+      site.calls.filter(isChange).map(({ permission }) => permission.split('.')[2]),
+      cidrs.flatMap(() => ['create', 'delete']),
     );
   });
 });

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import type { CreateSubnet, ProviderAction } from '../../../src/drift/action.ts';
 import { missingChroot } from '../../support/chroot.ts';
 import { never } from '../reading.ts';
+import { runRealizations } from '../realization-run.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableSite, writerOf } from '../writing.ts';
 import { domainXml, Libvirtd, networkXml, uuidOf } from './libvirtd.ts';
@@ -114,6 +115,10 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot() 
     );
     const target = targetOf(creationIn(site, 107), { id: `${uuidOf(207)}/ipv4-1` });
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, 'other prefixes of its network');
+  });
+
+  it('realizes networks, at whichever commit the service dies', async () => {
+    await runRealizations(site, 2);
   });
 
   it('refuses what could become an option, a command, a path, or another mark', async () => {

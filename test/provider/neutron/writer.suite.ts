@@ -7,6 +7,7 @@ import { NEUTRON } from '../../../src/provider/neutron/type.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { never, readSite } from '../reading.ts';
+import { runRealizations } from '../realization-run.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableSite, writerOf } from '../writing.ts';
 import type { OpenStack } from './openstack.ts';
@@ -151,6 +152,17 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
         cidrs.flatMap(() => ['POST', 'PUT', 'DELETE']),
       );
       for (const call of ['create_subnet', 'update_subnet']) assert.ok(points.includes(`create_subnet: after ${call}`));
+    });
+
+    it('does so for realized networks', async () => {
+      const realized = await writableNeutron(openStack, proxy, 'realized');
+      const methods: string[] = [];
+      proxy.refuse = (_, method) => void methods.push(method);
+      const cidrs = await runRealizations(realized, 2);
+      assert.deepEqual(
+        methods.filter((method) => method !== 'GET'),
+        cidrs.flatMap(() => ['POST', 'PUT', 'DELETE']),
+      );
     });
 
     it('refuses what Neutron would, or what would change a path', async () => {

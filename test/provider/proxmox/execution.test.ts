@@ -3,6 +3,7 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { setUp, startNode, World } from '../../service/execution/nodes.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
+import { runRealizations } from '../realization-run.ts';
 import { creationIn, type WritableSite } from '../writing.ts';
 import { Refusal } from './description.ts';
 import { FakeProxmox } from './fake.ts';
@@ -28,6 +29,15 @@ describe('the executor, with a fake of Proxmox VE', () => {
 
   it('sends each request once, at whichever point it is killed', async () => {
     const { cidrs } = await runKillPoints(site, { begin: () => fake.changes.splice(0), kinds: [] });
+    assert.deepEqual(
+      fake.changes.map((change) => change.split(' ')[0]),
+      cidrs.flatMap(() => ['POST', 'POST', 'PUT', 'DELETE', 'DELETE', 'PUT']),
+    );
+  });
+
+  it('does so for realized networks', async () => {
+    fake.changes.splice(0);
+    const cidrs = await runRealizations(site, 2);
     assert.deepEqual(
       fake.changes.map((change) => change.split(' ')[0]),
       cidrs.flatMap(() => ['POST', 'POST', 'PUT', 'DELETE', 'DELETE', 'PUT']),
