@@ -89,7 +89,7 @@ describe('a plan that is kept', () => {
       wanted: [],
     }));
     await assert.rejects(rebased, { code: 'plan_outdated' });
-    assert.deepEqual(await plans.get(SCOPE, id), await applied);
+    assert.deepEqual(await plans.get(SCOPE, id), (await applied).result);
   });
 
   it('adds containers with what lies in them, also where there was none', async () => {
