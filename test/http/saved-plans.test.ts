@@ -193,6 +193,7 @@ describe('the list of plans', () => {
     for (const [query, names] of Object.entries({
       'region=eu,asia': ['both'],
       'containing=10.0.2.9': ['both', 'one'],
+      'containing=10.0.1.9': ['both'],
       'within=10.0.0.0/23&tier=prd': ['both'],
       'region=us&tier=prd': [],
     })) {
