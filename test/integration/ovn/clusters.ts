@@ -18,9 +18,10 @@ export async function startOvn(options?: AppOptions) {
     const send = async (method: 'get' | 'put' | 'post' | 'delete', path: string, body?: object) => {
       const call = site.api[method](`/ovn/v1/networks/${network}/clusters/${name}${path}`);
       if (secret !== '') call.set('Authorization', `Bearer ${secret}`);
-      const { status, body: value, type, headers } = await call.send(body);
+      const response = await call.send(body);
+      const { status, type, headers } = response;
       if (status >= 400) assert.equal(type, 'application/problem+json');
-      return { status, headers, body: value as Workload & { readonly detail: string } };
+      return { status, headers, body: response.body as Workload & { readonly detail: string } };
     };
     return {
       send,
