@@ -5,7 +5,7 @@ import { allocationsPage } from './pages/allocations.ts';
 import { networkPage } from './pages/network.ts';
 import { overviewPage } from './pages/overview.ts';
 import { palette } from './pages/palette.ts';
-import { REUSED } from './sample.ts';
+import { lastTuesday, REUSED } from './sample.ts';
 import { consoleSite, SAMPLE_TIME, sampleSite } from './site.ts';
 
 describe('a newcomer who does not begin on the overview', () => {
@@ -24,11 +24,12 @@ describe('a newcomer who does not begin on the overview', () => {
 
   it('chooses last Tuesday by its name', async () => {
     const { page } = await (await sampleSite()).open('#/api');
-    const { press, visit, owners } = allocationsPage(page);
+    const { press, visit, owners, heading } = allocationsPage(page);
     await page.clock.setFixedTime(SAMPLE_TIME); // midnight may have passed since
     await visit(`#/allocations?text=${REUSED.ip}`);
     await owners.nth(2).waitFor();
-    await press('Tuesday');
+    await heading(`${REUSED.ip}, now and before`).waitFor();
+    await press(`Tuesday ${lastTuesday(SAMPLE_TIME).getDate()}`);
     await owners.nth(2).waitFor({ state: 'detached' });
     assert.deepEqual(await owners.allInnerTexts(), [REUSED.onTuesday]);
     await assertAccessible(page);
@@ -57,6 +58,13 @@ describe('a newcomer who does not begin on the overview', () => {
     await shows(/Free: .*-10\.171\.0\.98, 10\.171\.0\.100-/);
     await form.submit('Reserve', { Addresses: '10.171.0.100-120', Reason: 'printers' });
     await reservation('10.171.0.100-10.171.0.120').waitFor();
+  });
+
+  it('may begin a reservation with the network, and sees what is free there', async () => {
+    const { page } = await (await sampleSite()).open('#/networks?reserve=1');
+    const { form, shows } = networkPage(page);
+    await form.dialog.getByRole('combobox').selectOption('net_management');
+    await shows(/Free: 10\.30\.0\./);
   });
 
   it('types into the first field that still needs a value', async () => {

@@ -16,6 +16,7 @@ describe('a newcomer on the overview', () => {
     const first = filling.first();
     assert.match(await first.innerText(), /build.*full in \d\d days/s);
     assert.match(await fullest.first().innerText(), /office-berlin/);
+    await shows('office-berlin is fuller, but grows too slowly');
     const { y, height } = (await panels.boundingBox()) ?? assert.fail();
     assert.ok(y + height <= 768, `the panels end at ${y + height}`);
     await first.getByRole('link').click();
@@ -46,10 +47,11 @@ describe('a newcomer on the overview', () => {
 
   it('reserves a range without knowing its network', async () => {
     const { page, problems } = await (await sampleSite()).open('');
-    const { form, link, reservation } = networkPage(page);
+    const { form, link, reservation, shows } = networkPage(page);
     await link('Reserve a range').click();
     await form.submit('Reserve', { Addresses: '10.30.1.200 - 10.30.1.210', Reason: 'printers' });
     await reservation('10.30.1.200-10.30.1.210 printers').waitFor();
+    await shows('You have reserved 10.30.1.200-10.30.1.210.');
     assert.deepEqual(problems, []);
   });
 

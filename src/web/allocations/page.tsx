@@ -93,6 +93,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
     <>
       <Table
         title="Allocations"
+        {...(parseAddress(text) && { heading: `${text}, now and before` })}
         route={route}
         live={live}
         columns={COLUMNS}

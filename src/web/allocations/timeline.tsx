@@ -106,7 +106,7 @@ function Weekdays({ day, onChoose }: { readonly day: string; readonly onChoose: 
             aria-pressed={text === day}
             onClick={() => onChoose(text === day ? '' : text)}
           >
-            {date.toLocaleDateString('en', { weekday: 'long' })}
+            {date.toLocaleDateString('en', { weekday: 'long' })} {date.getDate()}
           </button>
         );
       })}

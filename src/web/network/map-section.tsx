@@ -70,10 +70,10 @@ export function MapSection(props: SectionProps) {
         actions={(addresses, count) =>
           can('POST /api/v1/networks/{network}/reservations') && (
             <>
-              <button onClick={() => onOpen('reserve', addresses)}>Reserve</button>
-              <button onClick={() => onOpen('exclude', addresses)}>Exclude</button>
+              <button onClick={() => onOpen('reserve', addresses)}>Reserve this</button>
+              <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
               <button onClick={() => onOpen('allocate', addresses)} disabled={count > 65_536n}>
-                Allocate
+                Allocate this
               </button>
             </>
           )

@@ -41,6 +41,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const { network, addresses } = value;
   const stats = addresses?.stats;
   const { cidr, name, kind, vrf, gateway, description, status, realization } = network;
+  const reserved = addresses?.reservations.find((each) => each.id === props.route.query.get('reserved'));
   const Form = form && FORMS[form];
   const isActive = status === 'active';
   const drainOrNot = () => {
@@ -77,6 +78,11 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           `, ${status === 'deprecated' ? 'draining' : status}: it gives no new ${stats ? 'addresses' : 'networks'}`}
         {description !== '' && `. ${description}`}
       </p>
+      {reserved && (
+        <p class="outcome text" role="status">
+          You have reserved {reserved.range}.
+        </p>
+      )}
       {realization && <RealizationState realization={realization} onOpen={selection.canChange ? setForm : undefined} />}
       {addresses && stats && (
         <div class="network">
@@ -98,6 +104,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
                 {amount(stats.allocated_ips)} used, {amount(stats.cooling_ips)} cooling, {amount(stats.reserved_ips)}{' '}
                 reserved, {amount(stats.available_ips)} free
               </p>
+              <p class="hint">Reserved is also what no VM can have, such as a gateway. The percentage leaves it out.</p>
             </section>
             <UseOverTime client={client} network={network} />
             <Reservations {...props} {...addresses} network={network} />

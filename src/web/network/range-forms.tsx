@@ -3,7 +3,7 @@ import type { Client, Network } from '../../client/client.ts';
 import { formatAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { useLoaded } from '../live.ts';
-import { amount, Command, Dialog, Field } from '../parts.tsx';
+import { amount, Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 /** What one can do with some addresses. */
@@ -44,7 +44,7 @@ function toRange(text: string): string {
     .replace(/^((?:\d+\.){3})(\d+)-(\d+)$/, '$1$2-$1$3');
 }
 
-/** The first free ranges of a network, for one who reserves without its map in view. */
+/** The first free ranges of a network, so that one need not guess them. */
 function FreeRanges({ client, id }: { readonly client: Client; readonly id: string }) {
   const { value } = useLoaded(undefined, () => client.networks.stats(id, { freeRanges: true }), [id]);
   const ranges = value?.free_ranges;
@@ -74,11 +74,13 @@ export function Reserve({
   const [chosen, choose] = useState('');
   const range = toRange(text);
   const body = { range, reason };
+  // Until there is a range, one may begin with the network, and see what is free there.
+  const containing = parseRange(range) && range;
   const find = async () =>
-    network ? [network] : (await client.networks.page({ kind: 'network', containing: range, limit: 100 })).rows;
-  const { value: candidates = [] } = useLoaded(undefined, async () => ((network ?? parseRange(range)) ? find() : []), [
-    range,
-  ]);
+    network
+      ? [network]
+      : (await client.networks.page({ kind: 'network', ...(containing && { containing }), limit: 100 })).rows;
+  const { value: candidates = [] } = useLoaded(undefined, find, [containing]);
   const pick = (all: readonly Network[]) => (all.length === 1 ? all[0] : all.find(({ id }) => id === chosen));
   const current = pick(candidates);
   const reserve = async () => {
@@ -88,8 +90,10 @@ export function Reserve({
     if (found.length === 0) throw new Error(`No network contains all of ${range}: check the addresses`);
     const target = pick(found);
     if (!target) throw new Error(`Several VRFs have ${range}: choose a network`);
-    await client.networks.reserve(target.id, body);
-    if (!network) location.hash = linkTo('networks', target.id);
+    const { id } = await client.networks.reserve(target.id, body);
+    if (network) return undefined;
+    location.hash = linkTo('networks', target.id, { reserved: id });
+    return STAY_OPEN; // it goes with its page; closing it would change the new URL
   };
   return (
     <Dialog title="Reserve a range" action="Reserve" onClose={onClose} onSubmit={reserve}>
@@ -106,9 +110,9 @@ export function Reserve({
           </select>
         </label>
       )}
-      {!network && current && <FreeRanges key={current.id} client={client} id={current.id} />}
+      {current && <FreeRanges key={current.id} client={client} id={current.id} />}
       <p>
-        {countOf(range)} will be allocated to nobody until the reservation ends. If one of them is in use, nothing
+        {countOf(range)} will be allocated to nobody until you end the reservation. If one of them is in use, nothing
         changes.
       </p>
       <Command method="POST" path={`/api/v1/networks/${current?.id ?? 'NETWORK'}/reservations`} body={body} />

@@ -41,7 +41,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
       <Tiles summary={summary} selection={selection} perMinute={recent?.perMinute} />
       <div class="panels">
         <div>
-          <FillingFirst {...forecast} />
+          <FillingFirst {...forecast} fullest={summary.fullest} />
           <Fullest fullest={summary.fullest} />
         </div>
         <div>

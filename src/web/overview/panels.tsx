@@ -29,13 +29,16 @@ export function Panel({ title, note, look = '', children }: PanelProps) {
 }
 
 /** The networks that run out of addresses first, which need not be the fullest. */
-export function FillingFirst({ value, error }: Loaded<SummaryForecast>) {
+export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<SummaryForecast> & Pick<Summary, 'fullest'>) {
+  const soonest = value?.networks.slice(0, 3) ?? [];
+  const isSlow = fullest && soonest.length > 0 && !soonest.some(({ id }) => id === fullest.id);
+  const note = isSlow ? `${fullest.name || fullest.stats.cidr} is fuller, but grows too slowly` : 'forecast';
   const daysUntil = (day: string) => Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
   return (
-    <Panel title="Fills up first" note="forecast" look="filling">
+    <Panel title="Fills up first" note={note} look="filling">
       <Problem error={error} />
       <ul>
-        {value?.networks.slice(0, 3).map(({ id, cidr, name, full_on, growth_per_day }) => (
+        {soonest.map(({ id, cidr, name, full_on, growth_per_day }) => (
           <li key={id} title={`${name} grows by ${growth_per_day} addresses a day`}>
             <span>
               <a class="address" href={linkTo('networks', id)}>

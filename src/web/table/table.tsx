@@ -19,6 +19,8 @@ const PAGE = 100;
 interface TableProps<Row> {
   /** Its heading, and what the file of an export is called. */
   readonly title: string;
+  /** Absent: the title. */
+  readonly heading?: string;
   readonly route: Route;
   readonly live: Live | undefined;
   /** The first one should name the row, and link to it. */
@@ -93,7 +95,7 @@ export function Table<Row>(props: TableProps<Row>) {
   return (
     <section class="list" ref={list}>
       <div class="tools">
-        <h1>{title}</h1>
+        <h1>{props.heading ?? title}</h1>
         <FilterBar filters={filters} query={route.query} />
         <Export
           title={title}
