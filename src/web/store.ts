@@ -50,9 +50,11 @@ export class Store {
   /** Asks the service who is signed in, until it says so. Another session gets another connection. */
   readonly identify = (): void => {
     loadSession().then(
-      (session) => {
+      async (session) => {
         if (JSON.stringify(session) !== JSON.stringify(this.session)) this.#begin(session);
         this.error = undefined;
+        // Pages wait for it anyway. This way, their requests are on the way while the browser draws its slow first frame.
+        await this.live?.started;
         this.#onChange(this);
       },
       (error: unknown) => {

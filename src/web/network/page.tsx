@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import { Changes } from './changes.tsx';
 import { MapSection, viewIn } from './map-section.tsx';
@@ -37,6 +37,9 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
+  // The map comes first, and the panels around it a frame later: on a slow machine, they take as long.
+  const [hasPanels, setPanels] = useState(false);
+  useEffect(() => setPanels(value !== undefined), [value]);
   if (!value) return <Problem error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
@@ -94,7 +97,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               onRange={setDragged}
               onOpen={(next, range) => setRanged({ form: next, range })}
             />
-            {props.can('GET /api/v1/audit') && <Changes {...props} network={network} />}
+            {hasPanels && props.can('GET /api/v1/audit') && <Changes {...props} network={network} />}
           </div>
           <div>
             <section>
@@ -106,10 +109,14 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               </p>
               <p class="hint">Reserved is also what no VM can have, such as a gateway. The percentage leaves it out.</p>
             </section>
-            <UseOverTime client={client} network={network} />
-            <Reservations {...props} {...addresses} network={network} />
-            <Pools network={network} stats={stats} />
-            <Settings network={network} />
+            {hasPanels && (
+              <>
+                <UseOverTime client={client} network={network} />
+                <Reservations {...props} {...addresses} network={network} />
+                <Pools network={network} stats={stats} />
+                <Settings network={network} />
+              </>
+            )}
           </div>
         </div>
       )}
