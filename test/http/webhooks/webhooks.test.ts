@@ -32,6 +32,16 @@ describe('webhooks', () => {
     assert.deepEqual(received, events.slice(1));
   });
 
+  it('get proposals, so that approvers learn of them', async (t) => {
+    const { hook, post, remove } = await start(t);
+    const { url, received, until } = await startReceiver(t);
+    await hook(url, { types: ['proposal_made'] });
+    await post('/policies', { name: 'purges', kind: 'purge_network', approvals: 'one' });
+    await remove('/networks/default?purge=true').expect(409);
+    await until(() => received.length === 1);
+    assert.match(JSON.stringify(received), /Delete the network default/);
+  });
+
   it('are listed without their secret, which neither the audit log nor the events have', async (t) => {
     const { hook, get, remove } = await start(t);
     const { url } = await startReceiver(t);
