@@ -108,7 +108,8 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
     ...details
   } = facts as typeof facts & Partial<Record<'actor' | 'request_id', string>> & { at?: number };
   if (type === 'plan_set') for (const name of OF_PLANS) Reflect.deleteProperty(details, name);
-  if (type === 'proposal_made') Reflect.deleteProperty(details, 'target'); // settings, which its provider_set has
+  // Its provider_set has the settings, and the idempotency token would look like a credential.
+  if (type === 'proposal_made') for (const name of ['target', 'token']) Reflect.deleteProperty(details, name);
   for (const name of [
     'expires_at',
     'created_at',

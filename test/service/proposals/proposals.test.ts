@@ -202,6 +202,7 @@ describe('a proposal', () => {
     );
     const [entry] = await ok<AuditEntry[]>(admin, 'get /audit?action=call_ended');
     assert.ok(JSON.stringify(entry?.details).includes(request));
+    assert.doesNotMatch(JSON.stringify(await ok(admin, 'get /audit?action=proposal_made&details=object')), /"token"/);
     for (const path of ['events', 'audit']) assert.deepEqual(await ok(tenant, `get /${path}`), []);
   });
 });
