@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { METADATA_FIELDS } from '../../src/api/metadata-fields.ts';
 import { Network } from '../../src/api/networks.ts';
+import { REALIZATION } from '../../src/api/realization.ts';
 import { TenantRequest, TokenRequest } from '../../src/api/tokens.ts';
 import { EventViews } from '../../src/http/event-view.ts';
 import type { DomainEvent } from '../../src/store/families.ts';
@@ -12,7 +13,7 @@ describe('the data of an event', () => {
 
   const OF_EVENT = ['id', 'vrf', 'created_at', 'created_by', 'updated_at'];
   for (const [type, { properties }, others] of [
-    ['network_updated', Network, [...OF_EVENT, 'kind', 'family', 'special']],
+    ['network_updated', Network, [...OF_EVENT, 'kind', 'family', 'special', ...Object.keys(REALIZATION)]],
     ['token_added', TokenRequest, ['secret']],
     ['tenant_set', TenantRequest, []],
   ] as const) {
