@@ -15,7 +15,7 @@ describe('the console', () => {
     await link('10.9.0.0/24').click();
     await act('Edit', 'Save', { Description: MARKUP });
     await shows(MARKUP);
-    await act('Reserve', 'Reserve', { Addresses: '10.9.0.8/29', Reason: MARKUP });
+    await act('Reserve a range', 'Reserve', { Addresses: '10.9.0.8/29', Reason: MARKUP });
     await reservation(MARKUP).waitFor();
     await assertAccessible(page);
     for (const [hash, text] of [
