@@ -14,6 +14,7 @@ import { serverOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
 import { listen, listenOnSocket } from '../http/server.ts';
 import { Templates } from '../http/templates.ts';
+import { ovnApi } from '../integration/ovn/api.ts';
 import type { Origin } from '../pool/events.ts';
 import { Pool } from '../pool/pool.ts';
 import { Applier } from '../service/applier.ts';
@@ -203,7 +204,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     requests,
     metrics: metricsOf({ config, requests, pool, cases, changes, batches, store, cluster, node, searchOrigin, reach }),
   };
-  const apis = config.hasOvn ? [(await import('../integration/ovn/api.ts')).ovnApi(cases.ovn, serverOf(http))] : [];
+  const apis = config.hasOvn ? [ovnApi(cases.ovn, serverOf(http))] : [];
   const handle = createHandler({ ...http, apis });
   const open = async () => {
     await node?.open();

@@ -12,8 +12,8 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const HOOK = `import { writeSync } from 'node:fs';
   export const load = (url, context, next) => { writeSync(2, url + '\\n'); return next(url, context); };`;
 const HOOKED = `import { register } from 'node:module'; register("${dataUrl(HOOK)}");`;
-/** The sources and packages are more than 700 files. */
-const MOST_FILES = 40;
+/** The sources and packages are more than 1,000 files. Each module that the server shares with a lazy part adds one. */
+const MOST_FILES = 45;
 
 describe('the compiled server', () => {
   it('reads a few bundled files and no package before its first allocation', async () => {
