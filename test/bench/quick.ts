@@ -140,11 +140,12 @@ const CONSOLE: readonly Expected[] = [
     heading: 'Calls of each page',
     rows: [
       ...['overview', 'networks', 'a network', 'its map by age', 'allocations', 'search for an address'],
-      ...['search for a VM', 'audit', 'plans', 'health', 'reports'],
+      ...['search for a VM', 'search for two letters that nothing has', 'all matches of a search'],
+      ...['leases that expire', 'leak suspects', 'audit', 'plans', 'health', 'reports'],
     ],
-    columns: 5,
+    columns: 6,
   },
-  { heading: 'Calls of the lists', rows: LISTS, columns: 5 },
+  { heading: 'Calls of the lists', rows: [...LISTS, 'search for a network'], columns: 6 },
 ];
 
 const CHURN: readonly Expected[] = [{ heading: 'The database of etcd', rows: ['0', '0'], columns: 4 }];
