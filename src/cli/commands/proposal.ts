@@ -9,6 +9,7 @@ import type { Color, Listed } from '../table.ts';
 import { viewFlags } from '../view.ts';
 
 const group = 'Discovery';
+const PROPOSE: Flag = { name: 'apply', kind: 'switch', help: 'Propose it, instead of showing what it would do' };
 const REASON: Flag = { name: 'reason', short: 'd', kind: 'text', help: 'Why, for your colleagues and the audit log' };
 const CHANGES = ['delete_subnet', 'tag_subnet'] as const;
 const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = {
@@ -101,7 +102,7 @@ const proposalAdd: Command = {
     { name: 'tag', kind: 'list', help: 'Tags to set, such as team=web' },
     { name: 'untag', kind: 'list', help: 'Names of tags to remove' },
     REASON,
-    { name: 'apply', kind: 'switch', help: 'Propose it, instead of showing what it would do' },
+    PROPOSE,
   ],
   examples: ['proposal add res-5f0c2a9e1b7d3c48 --kind tag_subnet --tag team=web --apply'],
   run: async ({ input, out, client }) => {
@@ -120,7 +121,7 @@ const proposalRetry: Command = {
   group,
   operand: '<id>',
   help: 'Propose again what has failed or is half done; a dry run without --apply',
-  flags: [{ name: 'apply', kind: 'switch', help: 'Propose it, instead of showing what it would do' }],
+  flags: [PROPOSE],
   run: async ({ input, out, client }) => {
     const request = { dry_run: !input.on('apply') };
     await printProposed(out, await (await client()).proposals.retry(input.operand ?? '', request));
