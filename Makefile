@@ -4,7 +4,7 @@
 # ./ipam is the command under the name of go-ipam.
 build:
 	node src/setup.mjs
-	ln -sf src/bin.mjs ipam
+	ln -sf src/bin.cjs ipam
 
 test:
 	npm test

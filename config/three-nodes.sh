@@ -11,7 +11,7 @@ set -eu
 here=$(cd "$(dirname "$0")/.." && pwd)
 if [ -z "${IPPOOL:-}" ]; then
   IPPOOL=ippool
-  [ ! -f "$here/src/bin.mjs" ] || IPPOOL="node $here/src/bin.mjs"
+  [ ! -f "$here/src/bin.cjs" ] || IPPOOL="node $here/src/bin.cjs"
 fi
 members=1:localhost:5001,2:localhost:5002,3:localhost:5003
 

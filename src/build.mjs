@@ -2,7 +2,8 @@
 // Bundles src/ into dist/: a start reads a few files instead of a thousand. The commands are one file of CommonJS, which Node
 // loads in half the time of modules. What only a server or a data folder needs is in modules, which `await import` in the
 // sources loads on demand.
-import { rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { bundle, licenseTexts, ROOT, writeBomOf } from './bundle.mjs';
 
@@ -38,6 +39,10 @@ const inCommands = await bundle({
   sourcesContent: false,
   plugins: [{ name: 'parts', setup: ({ onResolve }) => onResolve({ filter: /^/ }, partOf) }],
 });
+// Code from a cache cannot call `import` itself: https://nodejs.org/api/vm.html#support-of-dynamic-import-in-compilation-apis
+const commands = readFileSync(`${ROOT}dist/main.cjs`, 'utf8');
+writeFileSync(`${ROOT}dist/main.cjs`, commands.replaceAll(/(?<![.\w])import\("/g, 'require("./import.cjs")("'));
+writeFileSync(`${ROOT}dist/import.cjs`, 'module.exports = (specifier) => import(specifier);\n');
 writeFileSync(
   `${ROOT}dist/main.js`,
   `#!/usr/bin/env node
@@ -62,6 +67,9 @@ const inParts = await bundle({
 const packages = new Map([...inCommands, ...inParts].map((found) => [found.folder, found]));
 writeFileSync(`${ROOT}dist/LICENSES.txt`, licenseTexts([...packages.values()]));
 writeBomOf([...packages.values()], `${ROOT}dist/ippool.cdx.json`);
+// Nothing listens there, so this fails; what it has run until then is cached.
+const typical = ['allocate', '--vm', 'vm-1', '--server', 'unix:/dev/null'];
+spawnSync(process.execPath, [`${ROOT}src/code-cache.cjs`, ...typical], { env: {}, stdio: 'ignore' });
 
 /** @param {import('esbuild').OnResolveArgs} imported */
 function partOf({ kind, path, resolveDir }) {

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const needed = [20, 19];
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-/** Not if bin.mjs imports this: then the arguments are those of `ippool`. */
+/** Not if bin.cjs imports this: then the arguments are those of `ippool`. */
 const isAll = process.argv[1] === fileURLToPath(import.meta.url) && process.argv[2] === '--all';
 /** The open folder of the checkout, for its lock. */
 const checkout = openSync(root, 'r');
@@ -59,7 +59,7 @@ try {
   process.stderr.write(`ippool: set-up failed: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
 } finally {
-  // bin.mjs continues in this process.
+  // bin.cjs continues in this process.
   closeSync(checkout);
 }
 

@@ -55,10 +55,12 @@ const ALLOWED: ReadonlyMap<string, string> = new Map([
 
 describe('words of names', () => {
   const sources = ['src', 'test'].flatMap((folder) =>
-    sourcesBelow(fileURLToPath(new URL(`../${folder}/`, import.meta.url)), /\.(?:ts|mjs)$/).map(({ path, text }) => ({
-      path: `${folder}/${path}`,
-      text,
-    })),
+    sourcesBelow(fileURLToPath(new URL(`../${folder}/`, import.meta.url)), /\.(?:ts|[cm]js)$/).map(
+      ({ path, text }) => ({
+        path: `${folder}/${path}`,
+        text,
+      }),
+    ),
   );
   const found = sources.flatMap(replacedWords);
 

@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { ClientTls } from '../client/node-fetch.ts';
 import { setIn } from '../config/environment.ts';
@@ -47,5 +46,7 @@ function readPem(source: string, path: string): Buffer {
 
 /** Without the authorities that may follow it: those sign certificates of others too. */
 function firstCertificate(pem: Buffer): string {
+  // Not imported: few commands get here, and every one would load it.
+  const { X509Certificate } = process.getBuiltinModule('node:crypto');
   return new X509Certificate(pem).toString();
 }

@@ -13,7 +13,7 @@ export interface Found {
 
 /** Finds the command of a line. Flags may precede its words: in `--json network add`, `network` is no value. */
 export function findCommand(argv: readonly string[], commands: readonly Command[]): Found {
-  const places = wordsAt(argv, commands).slice(0, 2);
+  const places = wordsAt(argv, commands);
   const words = places.map((at) => argv[at] ?? '');
   for (const length of [2, 1]) {
     const command = words.length < length ? undefined : commandNamed(words.slice(0, length).join(' '), commands);
@@ -30,20 +30,17 @@ export function isHelp(word: string): boolean {
   return word === '-h' || word === '--help';
 }
 
-/** Where the words are that are neither flags nor values of flags. */
+/** Where the first two words are that are neither flags nor values of flags. */
 function wordsAt(argv: readonly string[], commands: readonly Command[]): number[] {
-  const switches = new Set(
-    commands.flatMap((command) => flagsOf(command).flatMap(({ kind, name }) => (kind === 'switch' ? [name] : []))),
-  );
+  const isSwitch = (word: string) =>
+    commands.some((command) => flagsOf(command).some(({ kind, name }) => name === word && kind === 'switch'));
   const places: number[] = [];
-  for (let at = 0; at < argv.length && argv[at] !== '--'; at++) {
+  for (let at = 0; at < argv.length && argv[at] !== '--' && places.length < 2; at++) {
     const word = argv[at] ?? '';
     const name = word.replace(/^--?/, '');
     if (!word.startsWith('-')) places.push(at);
     // A short flag has a value in one command and none in another: before the command, it has the next word if there is one.
-    else if (!isHelp(word) && !name.includes('=') && !name.startsWith('no-') && !switches.has(name)) {
-      if (argv[at + 1]?.startsWith('-') === false) at++;
-    }
+    else if (argv[at + 1]?.startsWith('-') === false && !isHelp(word) && !/=|^no-/.test(name) && !isSwitch(name)) at++;
   }
   return places;
 }

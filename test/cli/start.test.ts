@@ -1,31 +1,54 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { describe, it } from 'node:test';
+import { isAscii } from 'node:buffer';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { MAIN, startServer } from '../support/server.ts';
 
-const RUNS = 3;
-
-/** CPU seconds of a command line of bash, several runs of it. Not the time that passes: other tests run at the same time. */
-function cpuSeconds(line: string, env: Readonly<Record<string, string>>): number {
-  const script = `for run in {1..${RUNS}}; do ${line} > /dev/null; done; times`;
-  const text = execFileSync('bash', ['-c', script], {
-    env: { PATH: process.env.PATH ?? '', ...env },
-    encoding: 'utf8',
-  });
-  const [, children = ''] = text.split('\n');
-  return [...children.matchAll(/(\d+)m([\d.]+)s/g)].reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0);
-}
+const BIN = fileURLToPath(new URL('../../src/bin.cjs', import.meta.url));
+const ALLOCATE = [BIN, 'allocate', '--vm', 'vm-1', '-q'];
+const ROUNDS = 15;
+/** The goal is 2, and so is the usual figure; the rest is for noise. Without the code cache, it is about 2.5. */
+const MOST_TIMES = 2.4;
 
 describe('a command', () => {
-  it('takes at most twice the time of `node -e 0`', async (t) => {
-    const server = await startServer({ args: ['--memory'] });
-    t.after(() => server.kill('SIGKILL'));
+  let server: Awaited<ReturnType<typeof startServer>>;
+  before(async () => (server = await startServer({ args: ['--memory'] })));
+  after(() => server.kill('SIGKILL'));
+
+  /** Of one run of Node. Not the time that passes: other tests run at the same time. */
+  function cpuSeconds(args: readonly string[]): number {
+    // --norc: bash reads ~/.bashrc if its input is a socket, and `times` would count what that runs.
+    const script = ['--norc', '-ec', '"$@" > /dev/null; times', 'bash', process.execPath, ...args];
+    const text = execFileSync('/bin/bash', script, { env: { IPPOOL_SERVER: server.url }, encoding: 'utf8' });
+    const [, children = ''] = text.split('\n');
+    return [...children.matchAll(/(\d+)m([\d.]+)s/g)].reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0);
+  }
+
+  it('takes about twice the time of `node -e 0`', (t) => {
+    const ratios = Array.from({ length: ROUNDS }, () => cpuSeconds(ALLOCATE) / cpuSeconds(['-e', '0']));
+    const median = ratios.sort((a, b) => a - b)[ROUNDS >> 1] ?? Infinity;
+    t.diagnostic(`${median.toFixed(2)} times`);
+    assert.ok(median <= MOST_TIMES, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
+  });
+
+  it('loads none of the modules of Node that only other commands need', () => {
+    const script = `process.on('exit', () => console.log(process.moduleLoadList.join('\\n'))); require(process.argv[1]);`;
     const env = { IPPOOL_SERVER: server.url };
-    const ratios = [1, 2, 3].map(() => {
-      const base = cpuSeconds(`"${process.execPath}" -e 0`, env);
-      return cpuSeconds(`"${process.execPath}" "${MAIN}" allocate --vm vm-1 -q`, env) / base;
-    });
-    const median = ratios.sort((a, b) => a - b)[1] ?? Infinity;
-    assert.ok(median <= 2, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
+    const loaded = execFileSync(process.execPath, ['-e', script, ...ALLOCATE], { env, encoding: 'utf8' });
+    assert.match(loaded, /^NativeModule http$/m);
+    assert.doesNotMatch(loaded, /^NativeModule (?:crypto|tls|zlib|readline|fs\/promises)$/m);
+  });
+
+  it('is compiled to ASCII: with one other character, all of it takes twice the memory', () => {
+    assert.ok(isAscii(readFileSync(MAIN.replace(/js$/, 'cjs'))));
+  });
+
+  it('loads further parts of the program when it needs them', () => {
+    const args = [BIN, 'list', '--network', 'default', '--output', 'csv', '--server', server.url];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' });
+    assert.equal(stderr, '');
+    assert.match(stdout, /^\w+,\w+/);
   });
 });

@@ -1,5 +1,4 @@
 import { type Command, NETWORK_FLAG } from '../command.ts';
-import { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeFile } from '../exchange/export.ts';
 import { refused } from '../input.ts';
 
 const FORMATS = ['csv', 'json'] as const;
@@ -30,6 +29,7 @@ export const exporting: Command = {
     const format = input.oneOf('format', FORMATS) ?? (isOfNetworks || file?.endsWith('.csv') ? 'csv' : 'json');
     if (isOfNetworks && format === 'json') throw refused('networks', 'needs --format csv: json has everything');
     if (isOfNetworks && network !== undefined) throw refused('networks', 'cannot be combined with --network');
+    const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeFile } = await import('../exchange/export.ts');
     const service = await client();
     const rows = () => (isOfNetworks ? exportNetworks(service) : exportCsv(service, network));
     const text = format === 'csv' ? rows() : service.export({ network });

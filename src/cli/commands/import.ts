@@ -1,8 +1,4 @@
 import type { Command } from '../command.ts';
-import { adapt } from '../exchange/adapt.ts';
-import { openImportFile } from '../exchange/import-file.ts';
-import { checkImport, runImport } from '../exchange/import-run.ts';
-import { reportImport } from '../exchange/import-summary.ts';
 import type { ImportPart } from '../exchange/parts.ts';
 import { warnOfColumns } from '../exchange/headings.ts';
 import { startProgress } from '../progress.ts';
@@ -34,6 +30,12 @@ export const importing: Command = {
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
     const { operand: file = '' } = input;
+    const [{ adapt }, { openImportFile }, { checkImport, runImport }, { reportImport }] = await Promise.all([
+      import('../exchange/adapt.ts'),
+      import('../exchange/import-file.ts'),
+      import('../exchange/import-run.ts'),
+      import('../exchange/import-summary.ts'),
+    ]);
     const source = await openImportFile(file, input.oneOf('format', FORMATS));
     warnOfColumns(source.ignored, out.isJson);
     const progress = await startProgress(process.stderr, 0, 'importing');

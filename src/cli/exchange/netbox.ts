@@ -14,7 +14,7 @@ export const NETBOX_COLUMNS: ReadonlySet<string> = new Set([
   ...['virtual_machine', 'vm', 'nic', 'interface', 'mac', 'mac_address'],
 ]);
 /** What tables of NetBox show for nothing. */
-const NOTHING = /^(?:—|–|-|none|null)$/i;
+const NOTHING = /^(?:\u2014|\u2013|-|none|null)$/i;
 
 /** A row as a request, with what could not be taken as it is; or why it is left out. */
 export type NetBoxRow<T> = { readonly item: T; readonly changes: readonly string[] } | { readonly skipped: string };
