@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { type HashList, keyAt, RepeatedHashes } from '../../src/collections/repeated-hashes.ts';
+
+const LISTS = 40;
+/** Every fourth hash has the same lower word, so that they meet in filters and slots. */
+const listOf = (values: readonly number[]) =>
+  Int32Array.from(values.flatMap((n) => [n % 4 === 0 ? 0 : Math.imul(n, 0x9e3779b1), Math.imul(n, 0x85ebca6b)]));
+const ownValues = (index: number) => Array.from({ length: 10 }, (_, n) => 1000 + 10 * index + n);
+
+/** The obvious way. */
+function countAll(lists: readonly HashList[]) {
+  const holders = new Map<number, HashList[]>();
+  for (const list of lists)
+    for (let at = 0; at < list.length; at += 2)
+      holders.set(keyAt(list, at), [...(holders.get(keyAt(list, at)) ?? []), list]);
+  const repeated = [...holders].filter(([, { length }]) => length > 1);
+  return { keys: new Set(repeated.map(([key]) => key)), lists: new Set(repeated.flatMap(([, all]) => all)) };
+}
+
+function finish<Result>(steps: Generator<number, Result, void>): { result: Result; work: number } {
+  let [step, work] = [steps.next(), 0];
+  for (; !step.done; step = steps.next()) work += step.value;
+  return { result: step.value, work };
+}
+
+describe('RepeatedHashes', () => {
+  it('finds what a count of all finds, after any replacements and next to a search that has paused', () => {
+    const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
+    const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }));
+    const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
+    fc.assert(
+      fc.property(fc.array(round, { minLength: 5 }), (rounds) => {
+        const hashes = new RepeatedHashes();
+        const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index)));
+        for (const [replacements, steps] of rounds) {
+          const before = [...lists];
+          const paused = hashes.find(before);
+          let step: ReturnType<typeof paused.next> | undefined;
+          for (let n = 0; n < steps && !step?.done; n++) step = paused.next();
+          for (const [index, kept, more] of replacements)
+            lists[index] = listOf([...ownValues(index).slice(0, kept), ...more]);
+          assert.deepEqual(finish(hashes.find([...lists])).result, countAll(lists));
+          if (steps % 2 === 1) assert.deepEqual(step?.done ? step.value : finish(paused).result, countAll(before));
+        }
+      }),
+    );
+  });
+
+  it('looks at all lists only for a new hash, and then once', () => {
+    const hashes = new RepeatedHashes();
+    const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index)));
+    const workAfter = (values: readonly number[]) => finish(hashes.find([listOf(values), ...lists])).work;
+    assert.deepEqual([workAfter([1]), workAfter([1]), workAfter([2])], [2 * 401, 3, 2 + 401]);
+  });
+});
