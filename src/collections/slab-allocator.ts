@@ -44,6 +44,7 @@ export class SlabAllocator {
     for (let at = 0; at < length; at++) bytes[start + at] = source[at] ?? 0;
     for (let at = start + length; at < end; at++) bytes[at] = 0;
     block.filter?.add(bytes, start, end);
+    block.skippedBy = undefined;
     return block.number * BLOCK_UNITS + place;
   }
 
@@ -117,6 +118,19 @@ export class SlabAllocator {
     this.#block(slot).refreshFilter();
   }
 
+  /** Lets a search skip the block of a slot, until the block gets another slot or another search skips it. */
+  skip(slot: number, search: object): void {
+    this.#block(slot).skippedBy = search;
+  }
+
+  /** The index of the first slot that a search does not {@link skip}, from an index on; the number of slots if there is none. */
+  firstFor(search: object, slots: readonly number[], from: number): number {
+    const blocks = this.#blocks;
+    let at = from;
+    while (at < slots.length && blocks[(slots[at] as number) >>> BLOCK_BITS]?.skippedBy === search) at++;
+    return at;
+  }
+
   #block(slot: number): Block {
     return this.#blocks[slot >>> BLOCK_BITS] as Block;
   }
@@ -163,6 +177,7 @@ class Block {
   /** Made by the first search, so that it costs nothing where nobody searches. */
   filter: GramFilter | undefined;
   marks = 0;
+  skippedBy: object | undefined;
   readonly #slots: number;
   readonly #mostAdded: number;
   /** The number of slots that have ever been used; they are the first ones. */
@@ -197,14 +212,15 @@ class Block {
     this.used++;
     const place = this.#firstFree;
     if (place < 0) return this.#touched++ * this.units;
-    this.#firstFree = this.doubles[place] ?? -1;
+    // As an integer: a double here would make V8 store slots as doubles, and compile again all code that reads them.
+    this.#firstFree = (this.doubles[place] as number) | 0;
     return place;
   }
 
   /** The places that have been used, and are free now. */
   freePlaces(): ReadonlySet<number> {
     const places = new Set<number>();
-    for (let place = this.#firstFree; place >= 0; place = this.doubles[place] ?? -1) places.add(place);
+    for (let place = this.#firstFree; place >= 0; place = (this.doubles[place] as number) | 0) places.add(place);
     return places;
   }
 

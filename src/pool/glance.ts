@@ -6,6 +6,11 @@ import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-forma
 const ZERO = 0x30;
 const UNKNOWN = -1;
 
+interface Records {
+  read(record: number): Allocation;
+  last(record: number): bigint;
+}
+
 /** Chooses the allocations that are worth reading. It must not keep the glance, which moves on to the next record. */
 export type Sieve = (glance: Glance) => boolean;
 
@@ -20,7 +25,8 @@ export function factsOf(...facts: readonly Fact[]): number {
  */
 export class Glance {
   readonly #slabs: SlabAllocator;
-  readonly #records: { read(record: number): Allocation };
+  readonly #records: Records;
+  #sieve: object = {};
   #record = 0;
   #facts = UNKNOWN;
   #bytes = new Uint8Array(0);
@@ -29,21 +35,23 @@ export class Glance {
   /** A record whose block had no filter. */
   #unindexed: number | undefined;
 
-  constructor(slabs: SlabAllocator, records: { read(record: number): Allocation }) {
+  constructor(slabs: SlabAllocator, records: Records) {
     this.#slabs = slabs;
     this.#records = records;
   }
 
   /** The index of the first record that passes a sieve, from an index on; -1: none does. */
   find(records: readonly number[], from: number, sieve: Sieve): number {
-    let at = from;
-    for (; at < records.length; at++) {
+    const slabs = this.#slabs;
+    this.#sieve = sieve;
+    let at = slabs.firstFor(sieve, records, from);
+    for (; at < records.length; at = slabs.firstFor(sieve, records, at + 1)) {
       this.#record = records[at] as number;
       this.#facts = UNKNOWN;
       if (sieve(this)) break;
     }
     // One filter at most, so that a call stays short, and only for a search that is long.
-    if (this.#unindexed !== undefined && at === records.length) this.#slabs.index(this.#unindexed);
+    if (this.#unindexed !== undefined && at === records.length) slabs.index(this.#unindexed);
     this.#unindexed = undefined;
     return at < records.length ? at : -1;
   }
@@ -60,6 +68,11 @@ export class Glance {
 
   get hasVm(): boolean {
     return this.facts !== UNKNOWN && this.#bounds[0] !== this.#bounds[1];
+  }
+
+  /** The offset of its last address. */
+  get last(): bigint {
+    return this.#records.last(this.#record);
   }
 
   /** When the lease expires; milliseconds since 1970. Infinity: never. */
@@ -90,6 +103,12 @@ export class Glance {
     const isNear = this.#slabs.mayContain(this.#record, pattern);
     if (isNear === undefined) this.#unindexed = this.#record;
     return isNear ?? true;
+  }
+
+  /** Spares the sieve the records nearby, when {@link factsNearby} or {@link isNear} show that none of them can pass. */
+  skipNearby(): false {
+    this.#slabs.skip(this.#record, this.#sieve);
+    return false;
   }
 
   read(): Allocation {

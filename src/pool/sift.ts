@@ -21,19 +21,13 @@ export function* sift(table: Table, records: AllocationRecords, { first, last }:
   for (let next = first, isFirst = true; next <= last; isFirst = false) {
     const { version } = table;
     let batch = table.batch(next);
-    const beginsBefore = (offset: bigint, at: number) => records.offset(batch[at] as number) < offset;
     if (batch.length === 0) return;
-    if (!isFirst && beginsBefore(next, 0)) {
+    if (!isFirst && records.offset(batch[0] as number) < next) {
       next = records.last(batch[0] as number) + 1n; // a longer one has replaced the previous one
       continue;
     }
-    if (!beginsBefore(last + 1n, batch.length - 1)) {
-      batch = batch.slice(
-        0,
-        batch.findIndex((record) => records.offset(record) > last),
-      );
-      if (batch.length === 0) return;
-    }
+    batch = until(last, batch, records);
+    if (batch.length === 0) return;
     let at = 0;
     while (table.version === version) {
       const found = records.glance.find(batch, at, sieve);
@@ -45,4 +39,15 @@ export function* sift(table: Table, records: AllocationRecords, { first, last }:
     }
     yield batch.length;
   }
+}
+
+/** The records of a batch that begin at an offset or before it. */
+function until(last: bigint, batch: readonly number[], records: AllocationRecords): readonly number[] {
+  let [low, high] = [0, batch.length];
+  // The first try is at the end, because a long span has all of most batches.
+  for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
+    if (records.offset(batch[middle] as number) <= last) low = middle + 1;
+    else high = middle;
+  }
+  return low === batch.length ? batch : batch.slice(0, low);
 }

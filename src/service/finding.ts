@@ -155,7 +155,7 @@ export class Finding {
         at = (at + tried - 1) % Math.max(1, networks.length);
         if (pace.isDue(tried)) await pace.pause();
         if ((tries -= tried - 1) >= 0) continue;
-        const sieve: Sieve = (glance) => glance.isNear(pattern) && glance.contains(pattern);
+        const sieve: Sieve = (glance) => (glance.isNear(pattern) ? glance.contains(pattern) : glance.skipNearby());
         for await (const each of oneByOne(networks, sieve, isFound, pace)) if (isNew(each)) yield each;
         return;
       }

@@ -39,8 +39,8 @@ export function sieveOf(scope: Scope, filter: ContentFilter, now: number): Sieve
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;
   return (glance) => {
-    if (nearby !== 0 && (glance.factsNearby & nearby) !== nearby) return false;
-    if (indexed && !glance.isNear(indexed)) return false;
+    if (nearby !== 0 && (glance.factsNearby & nearby) !== nearby) return glance.skipNearby();
+    if (indexed && !glance.isNear(indexed)) return glance.skipNearby();
     if (facts !== 0 && (glance.facts & facts) !== facts) return false;
     if (until !== undefined && glance.expiry > until) return false;
     for (const pattern of patterns) if (!glance.contains(pattern)) return glance.isWide;

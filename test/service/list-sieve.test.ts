@@ -22,13 +22,14 @@ async function startSite(count: number, more: Partial<IpAllocated> = {}) {
   const { listing, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
   const add = (n: number, own: Partial<IpAllocated>) =>
     pool.apply({ type: 'ip_allocated', ip: ipAt(n), vm_id: `vm-${n}`, ...ELSEWHERE, ...own });
+  const release = (n: number) => pool.apply({ type: 'ip_released', ip: ipAt(n), vm_id: `vm-${n}`, ...ELSEWHERE });
   for (let n = 0; n < count; n++) add(2 * n, more);
   const list = async (filter: ListFilter, scope: Scope = SCOPE) => {
     const found = [];
     for await (const slice of listing.list(scope, filter)) found.push(...slice.map(({ allocation }) => allocation));
     return found;
   };
-  return { add, list, network: pool.network('default') };
+  return { add, release, list, listing, network: pool.network('default') };
 }
 
 /** The obvious way. */
@@ -116,6 +117,21 @@ describe('a filtered list of allocations', () => {
       assert.ok(read.mock.callCount() <= 2, `${read.mock.callCount()} allocations were read`);
     });
   }
+
+  it('asks about a block once, and again when it has got an allocation during the list', async (t) => {
+    const { add, release, listing } = await startSite(12_000);
+    const gold = () => listing.list(SCOPE, { tag: 'gold' });
+    const nearby = t.mock.getter(Glance.prototype, 'factsNearby');
+    for await (const slice of gold()) assert.equal(slice.length, 0);
+    assert.ok(nearby.mock.callCount() < 20, `${nearby.mock.callCount()} of 12,000 allocations were looked at`);
+
+    const found = [];
+    release(2000); // the next allocation of this size gets its slot
+    for await (const slice of gold()) {
+      if (found.push(slice.length) === 1) add(23_999, { vm_id: 'v', tags: ['gold'] });
+    }
+    assert.deepEqual(found, [0, 1]);
+  });
 
   it('finds more leases than it sorts', async () => {
     const { add, list } = await startSite(4100, { expires_at: NOW + 60_000 });
