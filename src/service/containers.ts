@@ -15,7 +15,7 @@ import { stateOf } from '../pool/snapshot.ts';
 import type { Block } from '../pool/tree.ts';
 import { newId } from './id.ts';
 import { decideIf, type Precondition } from './precondition.ts';
-import type { Scope } from './scope.ts';
+import { isLimited, type Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import { isFrom, parseTreePosition } from './tree-position.ts';
 import type { Visibility } from './visibility.ts';
@@ -160,29 +160,41 @@ export class Containers {
 
   /** @param runs each a container, or networks between which none begins */
   async *#entries(scope: Scope, runs: Iterable<readonly Block[]>): AsyncGenerator<TreeEntry[]> {
-    const { visibility } = this.#options;
+    const add = this.#placer(scope);
     let slice: TreeEntry[] = [];
     let visited = 0;
-    /** The containers around the last entry that the caller may see, the largest first. */
-    let around: Container[] | undefined;
     for (const run of runs) {
-      let isSettled = false;
-      for (const block of run) {
-        if (!visibility.canSee(scope, block)) continue;
-        around ??= this.#around(scope, block);
-        if (!isSettled) {
-          while (!isIn(around.at(-1), block)) around.pop();
-          isSettled = isIn(around.at(-1), run.at(-1) ?? block); // then the rest has the same parent
-        }
-        slice.push({ block, parent: around[around.length - 1], depth: around.length });
-        if (block.kind === 'container') around.push(block);
-      }
+      add(run, slice);
       if ((visited += run.length) < SLICE) continue;
       yield slice;
       [slice, visited] = [[], 0];
       await new Promise(setImmediate);
     }
     yield slice;
+  }
+
+  /**
+   * Returns what adds the entries of a run to a slice; call it with the runs in order. It is apart from {@link #entries} because V8
+   * takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as a list of 100,000 networks takes.
+   */
+  #placer(scope: Scope): (run: readonly Block[], slice: TreeEntry[]) => void {
+    const { visibility } = this.#options;
+    /** The containers around the last entry that the caller may see, the largest first. */
+    let around: Container[] | undefined;
+    return (run, slice) => {
+      const blocks = isLimited(scope) ? run.filter((block) => visibility.canSee(scope, block)) : run;
+      for (let at = 0; at < blocks.length;) {
+        const first = blocks[at] as Block;
+        around ??= this.#around(scope, first);
+        while (!isIn(around.at(-1), first)) around.pop();
+        const parent = around.at(-1);
+        // If the last one is in it, the rest has the same parent.
+        const end = isIn(parent, blocks.at(-1) ?? first) ? blocks.length : at + 1;
+        addSiblings(slice, blocks.slice(at, end), parent, around.length);
+        if (first.kind === 'container') around.push(first);
+        at = end;
+      }
+    };
   }
 
   #around(scope: Scope, block: Block): Container[] {
@@ -214,6 +226,10 @@ export class Containers {
 /** @param container undefined: the top of the tree */
 function isIn(container: Container | undefined, block: Block): boolean {
   return !container || (container.vrf === block.vrf && contains(container.cidr, block.cidr));
+}
+
+function addSiblings(slice: TreeEntry[], blocks: readonly Block[], parent: Container | undefined, depth: number): void {
+  for (const block of blocks) slice.push({ block, parent, depth });
 }
 
 function* singly(blocks: Iterable<Block>): Generator<Block[]> {

@@ -38,7 +38,7 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
     tests.push(({ settings }) => hasWantedMetadata(settings.meta));
   }
   if (within ?? containing) tests.push(({ cidr }) => isPlaced(rangeOf(cidr), filter));
-  return (block) => tests.every((test) => test(block));
+  return tests.length === 0 ? () => true : (block) => tests.every((test) => test(block));
 }
 
 /** Returns the test of a filter for metadata alone, such as those of a network that is only planned. */

@@ -134,8 +134,8 @@ class Count {
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
-  /** `use` is 1 for a full one. */
-  readonly #fullest = new FirstFew<{ network: Network; use: number }>(MOST_FULL, (a, b) => b.use - a.use);
+  /** By their use, which is 1 for a full one. */
+  readonly #fullest = new FirstFew<number, Network>(MOST_FULL, (a, b) => b - a);
   #expiring = 0;
   #missing = 0n;
 
@@ -160,7 +160,7 @@ class Count {
     all.reserved += Math.max(0, total - allocated - available - cooling);
     const capacity = allocated + available + cooling;
     const use = capacity === 0 ? 0 : allocated / capacity;
-    this.#fullest.add({ network, use });
+    this.#fullest.add(use, network);
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, total, allocated);
     if (allocated === 0) return;
@@ -184,7 +184,7 @@ class Count {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
       addresses,
       levels: this.#levels,
-      fullest: this.#fullest.sorted().map(({ network }) => statsOf(network)),
+      fullest: this.#fullest.sorted().map(statsOf),
       containers: largest(this.#containers.values(), ({ allocated }) => allocated, MOST_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),

@@ -30,8 +30,8 @@ const KEYS = {
   available_ips: (block) => (block.kind === 'network' ? block.available : -1),
   utilization_percent: (block) => {
     if (block.kind === 'container') return -1;
-    const allocated = Number(block.allocated);
-    return allocated === 0 ? 0 : allocated / Number(capacityOf(block));
+    const { allocated } = block;
+    return allocated === 0n ? 0 : Number(allocated) / Number(capacityOf(block));
   },
 } as const satisfies Record<string, (block: Block) => Key>;
 
@@ -50,7 +50,8 @@ export async function sortTree(slices: AsyncIterable<TreeEntry[]>, order: Order,
     if (a === b) return 0;
     return typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
   };
-  const first = new FirstFew<{ key: Key; entry: TreeEntry }>(count, (a, b) => sign * compare(a.key, b.key));
-  for await (const slice of slices) for (const entry of slice) first.add({ key: keyOf(entry.block), entry });
-  return first.sorted().map(({ entry }) => entry);
+  const first = new FirstFew<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
+  const add = (entry: TreeEntry) => first.add(keyOf(entry.block), entry);
+  for await (const slice of slices) slice.forEach(add);
+  return first.sorted();
 }

@@ -9,10 +9,9 @@ describe('FirstFew', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { size: 'medium' }), anyCount, (keys, count) => {
         const values = keys.map((key, index) => ({ key, index }));
-        const compare = (a: { key: number }, b: { key: number }) => a.key - b.key;
-        const first = new FirstFew(count, compare);
-        for (const value of values) first.add(value);
-        assert.deepEqual(first.sorted(), values.sort(compare).slice(0, count));
+        const first = new FirstFew(count, (a: number, b: number) => a - b);
+        for (const value of values) first.add(value.key, value);
+        assert.deepEqual(first.sorted(), values.sort((a, b) => a.key - b.key).slice(0, count));
       }),
     );
   });
@@ -20,7 +19,7 @@ describe('FirstFew', () => {
   it('compares most values once', (t) => {
     const compare = t.mock.fn((a: number, b: number) => a - b);
     const first = new FirstFew(10, compare);
-    for (let n = 0; n < 5000; n++) first.add((n * 7919) % 5003);
+    for (let n = 0; n < 5000; n++) first.add((n * 7919) % 5003, n);
     assert.ok(compare.mock.callCount() < 6000, `${compare.mock.callCount()} comparisons`);
   });
 });
