@@ -41,6 +41,7 @@ export class AllocationTable {
   readonly #byVm: HashIndex;
   /** Snapshots that are being read; weak, because a reader may stop at any time. */
   #views: WeakRef<SnapshotView>[] = [];
+  #watchers: ((offset: bigint) => void)[] | undefined;
   #addresses = 0n;
   readonly #amount = new Amount();
 
@@ -107,10 +108,6 @@ export class AllocationTable {
     return first ? [first, ...others] : others;
   }
 
-  withMac(mac: string): Allocation[] {
-    return this.macs.all(mac);
-  }
-
   /** The allocations from an offset on, in the order of their addresses. The table may change between two steps. */
   *from(offset: bigint): Generator<Allocation, void, void> {
     for (const record of this.#recordsFrom(offset)) yield this.#records.read(record);
@@ -142,6 +139,11 @@ export class AllocationTable {
     const snapshotView = new SnapshotView((offset) => this.#read(this.#byAddress.next(offset)));
     this.#views.push(new WeakRef(snapshotView));
     return snapshotView;
+  }
+
+  /** From now on, passes the first offset of each allocation that is added, replaced, or removed. A watcher must not read the table. */
+  watch(watcher: (offset: bigint) => void): void {
+    (this.#watchers ??= []).push(watcher);
   }
 
   /** Adds an allocation, or replaces the one of the same owner and address. @returns whether it is new */
@@ -226,8 +228,9 @@ export class AllocationTable {
   }
 
   #count(allocation: Allocation, size: bigint): void {
-    const { attributes } = allocation;
+    const { attributes, offset } = allocation;
     this.version++;
+    if (this.#watchers) for (const watcher of this.#watchers) watcher(offset);
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);

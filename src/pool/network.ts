@@ -8,7 +8,6 @@ import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Assignable } from './assignable.ts';
 import { formatGateway, hasSameAssignable, type NetworkShape } from './network-shape.ts';
-import type { LeaseExpiry } from './lease-expiry.ts';
 import type { CoolingSpan } from './cooling-span.ts';
 import { Cooldown } from './cooldown.ts';
 import type { Offsets } from '../collections/offsets.ts';
@@ -115,7 +114,7 @@ export class Network {
   get count(): number {
     return this.#allocations.count;
   }
-  get leases(): LeaseExpiry {
+  get leases(): AllocationTable['leases'] {
     return this.#allocations.leases;
   }
   /** How many addresses are free, including those that are held for decisions that are not durable yet. */
@@ -160,7 +159,7 @@ export class Network {
     return this.#allocations.hasOddSpelling;
   }
   byMac(mac: string): readonly Allocation[] {
-    return this.#allocations.withMac(mac);
+    return this.#allocations.macs.all(mac);
   }
   /** Every MAC that several VMs have, and perhaps others. */
   get sharedMacs(): Iterable<string> {
@@ -169,6 +168,10 @@ export class Network {
   /** The allocations that pass a sieve; see {@link ./sift.ts}. */
   sift(sieve: Sieve, span = this.assignable.space): ReturnType<AllocationTable['sift']> {
     return this.#allocations.sift(span, sieve);
+  }
+  /** See {@link AllocationTable.watch}. */
+  watch(watcher: (offset: bigint) => void): void {
+    this.#allocations.watch(watcher);
   }
   /** The allocations from an offset on, in the order of their addresses. Safe against changes between two steps. */
   allocations(from = this.assignable.space.first): Iterable<Allocation> {
@@ -205,10 +208,7 @@ export class Network {
     for (const cooled of this.released?.expire(now) ?? []) this.freeSpace.release(cooled);
   }
 
-  /**
-   * Changes the CIDR, the gateway, or the settings. An allocation stays even if its address is no longer assignable;
-   * released addresses that are now outside the network are forgotten.
-   */
+  /** Changes the CIDR, gateway, or settings. Allocations stay, assignable or not; released addresses outside the CIDR are forgotten. */
   reshape(shape: NetworkShape, updated_at: number): void {
     const before = this.#shape;
     this.#shape = shape;

@@ -7,8 +7,8 @@ import { NameHashes } from '../plan/check/name-hashes.ts';
 import { NameCheck } from '../plan/check/names.ts';
 import { checkBlock } from '../plan/check/networks.ts';
 import { checkOverlaps } from '../plan/check/overlaps.ts';
+import { type Part, Surveys } from '../plan/check/survey.ts';
 import { RuleSwitches } from '../plan/check/switches.ts';
-import type { Glance } from '../pool/glance.ts';
 import type { Network } from '../pool/network.ts';
 import { byPosition } from '../pool/network-order.ts';
 import type { Block } from '../pool/tree.ts';
@@ -54,14 +54,15 @@ interface CheckReport {
 const MOST_FINDINGS = 1000;
 /** Steps that it takes to read and check an allocation, and a network. */
 const [READ, BLOCK] = [8, 40] as const;
-/** Allocations that can be glanced at in a step. */
-const GLANCES = 2;
 
 /** Looks for what an operator should know about networks and allocations, without holding up other requests. */
 export class Checks {
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
   readonly #turns = new Turns();
+  // Made by the first check.
+  #hashes: NameHashes | undefined;
+  #surveys: Surveys | undefined;
 
   constructor(options: ChecksOptions) {
     this.#options = options;
@@ -108,7 +109,8 @@ export class Checks {
         if (pace.isDue(BLOCK)) await pace.pause();
       }
     }
-    const allocations = await this.#checkAllocations(networks, found, byId, pace);
+    const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
+    const allocations = await this.#checkAllocations(networks, view, found, byId, pace);
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
   }
 
@@ -120,35 +122,35 @@ export class Checks {
     return visibility.blocks(scope, block.vrf).filter(({ cidr }) => contains(block.cidr, cidr));
   }
 
-  /** @returns how many there are */
+  /** @param view what has selected the networks @returns how many allocations there are */
   async #checkAllocations(
     networks: readonly Network[],
+    view: string,
     found: Findings,
     tenants: ReadonlyMap<string, string | undefined>,
     pace: Pace,
   ): Promise<number> {
     const { transactions, random } = this.#options;
     const count = networks.reduce((sum, network) => sum + network.count, 0);
-    const hashes = new NameHashes(Math.floor(random() * 2 ** 32));
+    const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
+    const surveys = (this.#surveys ??= new Surveys(hashes));
+    const all: Part[] = [];
     for (const network of networks) {
-      if (network.count === 0) continue;
-      const [check, note] = [new AllocationCheck(network), hashes.noter(network)];
-      const tenant = tenants.get(network.id);
-      const sieve = (glance: Glance) => {
-        check.add(glance);
-        note(glance);
-        return false;
-      };
-      for (const step of network.sift(sieve)) if (pace.isDue(stepsOf(step))) await pace.pause();
+      if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
+      const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
+      const reading = surveys.partsOf(network);
+      let step = reading.next();
+      for (; !step.done; step = reading.next()) if (pace.isDue(stepsOf(step.value))) await pace.pause();
+      for (const part of step.value) all.push(part);
+      found.add(check.findings(step.value, transactions.now()), tenant);
       for (const finding of check.macs()) {
         if (finding) found.add([finding], tenant);
         if (pace.isDue(BLOCK)) await pace.pause();
       }
-      found.add(check.findings(transactions.now()), tenant);
       if (pace.isDue(BLOCK)) await pace.pause();
     }
     const names = new NameCheck();
-    for (const step of hashes.repeated()) {
+    for (const step of hashes.repeated(all, view)) {
       if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
       if (pace.isDue(stepsOf(step))) await pace.pause();
     }
@@ -160,9 +162,9 @@ export class Checks {
   }
 }
 
-/** @param step an allocation that was read, or how many were glanced at */
+/** @param step an allocation that was read, or how many were glanced at: each is a step */
 function stepsOf(step: object | number): number {
-  return typeof step === 'number' ? step / GLANCES : READ;
+  return typeof step === 'number' ? step : READ;
 }
 
 /** Collects the findings of the rules that are on, up to a number of each rule. */

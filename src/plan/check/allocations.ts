@@ -2,7 +2,6 @@ import { BITS } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
-import { factsOf, type Glance } from '../../pool/glance.ts';
 import type { Network } from '../../pool/network.ts';
 import {
   amount,
@@ -14,44 +13,21 @@ import {
   type Subject,
   subjectOf,
 } from './finding.ts';
+import { ownSpanOf } from './name-hashes.ts';
+import { type Lack, LACKS, type Part } from './survey.ts';
 
 /** A network in use for this time shows what it needs. */
 const GROWN_DAYS = 90;
 /** It should have room for this many times its allocations. */
 const ROOM = 4n;
 
-const LEASE = factsOf('expires_at');
-/** What tells who uses an address without a VM. */
-const OWNER = factsOf('hostname', 'description', 'host');
-
-/** Allocations of one kind: how many, and the first ones. */
-class Some {
-  count = 0;
-  readonly first: Allocation[] = [];
-
-  add(glance: Glance): void {
-    if (++this.count <= MOST_SUBJECTS) this.first.push(glance.read());
-  }
-}
-
 /** Finds what is wrong with the allocations of a network. */
 export class AllocationCheck {
   readonly #network: Network;
   readonly #ids = new AllocationIds();
-  readonly #withoutOwner = new Some();
-  readonly #withoutLease = new Some();
-  #leases = 0;
 
   constructor(network: Network) {
     this.#network = network;
-  }
-
-  /** Call it with all allocations, in the order of their addresses. */
-  add(glance: Glance): void {
-    const { facts } = glance;
-    if ((facts & OWNER) === 0 && !glance.hasVm) this.#withoutOwner.add(glance);
-    if ((facts & LEASE) === 0) this.#withoutLease.add(glance);
-    else this.#leases++;
   }
 
   /** Finds MACs that several VMs have. @returns undefined for each step without a finding */
@@ -59,22 +35,23 @@ export class AllocationCheck {
     for (const mac of [...this.#network.sharedMacs].sort()) yield this.#checkMac(mac);
   }
 
-  /** What all allocations together show. @param now milliseconds since 1970 */
-  findings(now: number): Finding[] {
+  /** What all allocations together show. @param parts of the network @param now milliseconds since 1970 */
+  findings(parts: readonly Part[], now: number): Finding[] {
     const network = this.#network;
     const { id, cidrText } = network;
     const found = [this.#checkSize(now)];
-    const [owner, lease] = [this.#withoutOwner, this.#withoutLease];
-    const subjectsOf = ({ first }: Some) => first.map((allocation) => this.subjectOf(allocation));
-    const [nobody, ...unowned] = subjectsOf(owner);
+    const sumOf = (field: Lack | 'count') => parts.reduce((sum, part) => sum + part[field], 0);
+    const [withoutOwner, withoutLease] = [sumOf('withoutOwner'), sumOf('withoutLease')];
+    const leases = sumOf('count') - withoutLease;
+    const [nobody, ...unowned] = this.#firstWith('withoutOwner', parts);
     if (nobody) {
-      const problem = `${cidrText} has ${amount(owner.count, 'allocation')} without a VM, a host name, or a description`;
+      const problem = `${cidrText} has ${amount(withoutOwner, 'allocation')} without a VM, a host name, or a description`;
       const remedy = ['Find out who uses them', `ippool allocation edit ${nobody.at} --description WHO`] as const;
       found.push(findingOf('no_owner', [nobody, ...unowned], problem, remedy, { key: id }));
     }
-    const [endless, ...unleased] = this.#leases > lease.count ? subjectsOf(lease) : [];
+    const [endless, ...unleased] = leases > withoutLease ? this.#firstWith('withoutLease', parts) : [];
     if (endless) {
-      const problem = `${cidrText} has ${amount(lease.count, 'allocation')} without a lease, and ${this.#leases} with one`;
+      const problem = `${cidrText} has ${amount(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
       const remedy = [
         'Give them a lease if they should end',
         `ippool allocation renew ${endless.at} --ttl 24h`,
@@ -88,6 +65,17 @@ export class AllocationCheck {
     const network = this.#network;
     const id = this.#ids.of({ network, allocation });
     return { kind: 'allocation', id, vrf: network.vrf, at: network.ipAt(allocation.offset) };
+  }
+
+  #firstWith(lack: Lack, parts: readonly Part[]): Subject[] {
+    const network = this.#network;
+    const subjects: Subject[] = [];
+    for (const part of parts) {
+      if (part[lack] === 0) continue;
+      for (const step of network.sift(({ facts, hasVm }) => LACKS[lack](facts, hasVm), ownSpanOf(network, part)))
+        if (typeof step !== 'number' && subjects.push(this.subjectOf(step)) === MOST_SUBJECTS) return subjects;
+    }
+    return subjects;
   }
 
   #checkMac(mac: string): Finding | undefined {

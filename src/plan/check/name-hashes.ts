@@ -1,24 +1,28 @@
+import { type HashList, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
+import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { factsOf, type Glance } from '../../pool/glance.ts';
 import type { Network } from '../../pool/network.ts';
-import { NUMBER_OF } from '../../pool/record-format.ts';
+import { NUMBER_OF, WIDE } from '../../pool/record-format.ts';
 
 const HOSTNAME = factsOf('hostname');
 const DOT = 0x2e;
 const HAS_DOT = 0x100;
 /** The bit by which letters of ASCII differ from their capitals. */
 const CASE = 0x20;
-/** Names whose allocations are looked at again if one of them is repeated. */
-const PART = 1024;
-/** 16 MiB for each of the two sets. */
-const MOST_BITS = 2 ** 27;
+/** Names that can be noted before their hashes have to be taken. */
+export const MOST_NOTED = 128;
+/** Hashes that are compared in the time of a glance. */
+const COMPARED = 8;
+/** Searches that are remembered. Each may keep as many replaced hashes alive as it has compared. */
+const MOST_VIEWS = 4;
+/** With fewer spans, to begin anew takes a millisecond or two. */
+const LEAST_SPANS = 256;
 
-/** Some names, and where their allocations are. */
-interface Part {
-  /** Two words for each name. */
-  readonly hashes: Int32Array;
-  length: number;
-  readonly places: { readonly network: Network; readonly span: { first: bigint; last: bigint } }[];
+/** The hashes of the names of the allocations that begin in a span. */
+export interface NamedSpan extends Span {
+  readonly network: Network;
+  readonly hashes: HashList;
 }
 
 /** The whole DNS name of a VM, in lower case; undefined: it has none. */
@@ -28,67 +32,74 @@ export function nameOf({ settings }: Network, { vm_id, attributes: { hostname } 
   return (domain === undefined || hostname.includes('.') ? hostname : `${hostname}.${domain}`).toLowerCase();
 }
 
+/** A span without the rest of a range that begins before it. */
+export function ownSpanOf(network: Network, { first, last }: Span): Span {
+  const range = network.byOffset(first);
+  return { first: range && range.offset < first ? range.last + 1n : first, last };
+}
+
 /** Finds the allocations whose DNS name may occur twice in a VRF, by hashes: 8 bytes for each name. */
 export class NameHashes {
   readonly #seed: number;
-  readonly #parts: Part[] = [];
   readonly #encoder = new TextEncoder();
   /** Of the name that was hashed last. */
   readonly #hash = new Int32Array(2);
+  /** The hashes since the last {@link take}, and how many words of it they fill. */
+  readonly #noted = new Int32Array(2 * MOST_NOTED);
+  #length = 0;
+  /** By view, the least recently used first. */
+  readonly #searches = new Map<string, RepeatedHashes>();
 
+  /** @param seed if it is secret, clients cannot choose names that collide */
   constructor(seed: number) {
     this.#seed = seed;
   }
 
-  /** Returns what notes the allocations of a network. Call that with all of them, in the order of their addresses. */
+  /** Returns what notes the name of an allocation of a network, for {@link take}. */
   noter(network: Network): (glance: Glance) => void {
     const [hash, hasName] = [this.#hash, this.#hasher(network)];
-    let part: Part | undefined;
     return (glance) => {
       if (!hasName(glance)) return;
-      if (!part || part.length === 2 * PART) part = this.#continue(network, glance.read().offset);
-      part.hashes[part.length++] = hash[0] as number;
-      part.hashes[part.length++] = hash[1] as number;
+      this.#noted[this.#length++] = hash[0] as number;
+      this.#noted[this.#length++] = hash[1] as number;
     };
   }
 
-  /** The allocations whose hash was noted more than once, in order; between them, about how many names were looked at. */
-  *repeated(): Generator<readonly [Network, Allocation] | number, void, void> {
-    const words = Math.min(MOST_BITS / 32, 2 ** Math.ceil(Math.log2(PART * this.#parts.length + 1)));
-    const [once, again] = [new Int32Array(words), new Int32Array(words)];
-    for (const part of this.#parts) {
-      setBits(part, once, again);
-      yield PART;
-    }
-    // One name in thirty shares its bit with another one.
-    const firstParts = new Map<number, Part>();
-    const [repeated, parts] = [new Set<number>(), new Set<Part>()];
-    for (const part of this.#parts) {
-      for (const key of keysWithBit(part, again)) {
-        const first = firstParts.get(key);
-        if (first) {
-          repeated.add(key);
-          parts.add(first).add(part);
-        } else firstParts.set(key, part);
-      }
-      yield PART;
-    }
-    for (const { network, span } of this.#parts.flatMap((part) => (parts.has(part) ? part.places : []))) {
+  /** The hashes that were noted since the previous call. */
+  take(): HashList {
+    const hashes = this.#noted.slice(0, this.#length);
+    this.#length = 0;
+    return hashes;
+  }
+
+  /**
+   * The allocations whose hash occurs more than once in some spans, in order; between them, the work done, in glances.
+   *
+   * @param view the same for calls with mostly the same spans; only the speed depends on it
+   */
+  *repeated(spans: readonly NamedSpan[], view: string): Generator<readonly [Network, Allocation] | number, void, void> {
+    const search = (spans.length < LEAST_SPANS ? new RepeatedHashes() : this.#searchOf(view)).find(
+      spans.map(({ hashes }) => hashes),
+    );
+    let compared = search.next();
+    for (; !compared.done; compared = search.next()) yield compared.value / COMPARED;
+    const { keys, lists } = compared.value;
+    for (const span of spans.filter(({ hashes }) => lists.has(hashes))) {
+      const { network } = span;
       const hasName = this.#hasher(network);
-      for (const step of network.sift((glance) => hasName(glance) && repeated.has(keyAt(this.#hash, 0)), span))
+      const isRepeated = (glance: Glance) => hasName(glance) && keys.has(keyAt(this.#hash, 0));
+      for (const step of network.sift(isRepeated, ownSpanOf(network, span)))
         yield typeof step === 'number' ? step : [network, step];
     }
   }
 
-  /** The part for the names of a network from an offset on. */
-  #continue(network: Network, first: bigint): Part {
-    let part = this.#parts.at(-1);
-    const before = part?.places.at(-1);
-    if (before?.network === network) before.span.last = first - 1n;
-    if (!part || part.length === 2 * PART)
-      this.#parts.push((part = { hashes: new Int32Array(2 * PART), length: 0, places: [] }));
-    part.places.push({ network, span: { first, last: network.assignable.space.last } });
-    return part;
+  #searchOf(view: string): RepeatedHashes {
+    const searches = this.#searches;
+    const search = searches.get(view) ?? new RepeatedHashes();
+    searches.delete(view);
+    searches.set(view, search);
+    for (const old of [...searches.keys()].slice(0, -MOST_VIEWS)) searches.delete(old);
+    return search;
   }
 
   /** Returns what hashes the VRF and {@link nameOf}, if possible without a text, and tells whether there is a name. */
@@ -96,18 +107,19 @@ export class NameHashes {
     const hash = this.#hash;
     const encode = (text: string) => this.#encoder.encode(text.toLowerCase()).map((byte) => byte & 0x7f);
     const domain = network.settings.meta?.domain;
-    const suffix = encode(domain === undefined ? '' : `.${domain}`);
+    const suffix = domain === undefined ? undefined : encode(`.${domain}`);
     let seed = this.#seed;
     for (let at = 0; at < network.vrf.length; at++) seed = Math.imul(seed ^ network.vrf.charCodeAt(at), 0x01000193);
     const isAscii = (bytes: Uint8Array, from: number, until: number) => {
       hash[0] = hash[1] = seed;
       const kinds = mix(hash, bytes, from, until);
-      if ((kinds & HAS_DOT) === 0) mix(hash, suffix, 0, suffix.length);
+      if (suffix && (kinds & HAS_DOT) === 0) mix(hash, suffix, 0, suffix.length);
       return (kinds & 0x80) === 0;
     };
     return (glance) => {
-      if ((glance.facts & HOSTNAME) === 0 || !glance.hasVm) return false;
-      if (!glance.isWide && glance.scan(NUMBER_OF.hostname, isAscii) === true) return true;
+      const { facts } = glance;
+      if ((facts & HOSTNAME) === 0 || !glance.hasVm) return false;
+      if ((facts & WIDE) === 0 && glance.scan(NUMBER_OF.hostname, isAscii) === true) return true;
       const name = encode(nameOf(network, glance.read()) ?? '');
       hash[0] = hash[1] = seed;
       mix(hash, name, 0, name.length);
@@ -132,28 +144,4 @@ function mix(hash: Int32Array, bytes: Uint8Array, from: number, until: number): 
   hash[0] = low;
   hash[1] = high;
   return kinds;
-}
-
-/** Sets the bit of each hash in one set of 2^n bits, and in another one if it was set already. */
-function setBits({ hashes, length }: Part, once: Int32Array, again: Int32Array): void {
-  for (let at = 0; at < length; at += 2) {
-    const hash = hashes[at] as number;
-    const word = (hash >>> 5) & (once.length - 1);
-    if ((once[word] as number) & (1 << hash)) (again[word] as number) |= 1 << hash;
-    (once[word] as number) |= 1 << hash;
-  }
-}
-
-function keysWithBit({ hashes, length }: Part, bits: Int32Array): number[] {
-  const keys = [];
-  for (let at = 0; at < length; at += 2) {
-    const hash = hashes[at] as number;
-    if ((bits[(hash >>> 5) & (bits.length - 1)] as number) & (1 << hash)) keys.push(keyAt(hashes, at));
-  }
-  return keys;
-}
-
-/** 52 bits of a hash, as one number. */
-function keyAt(hashes: Int32Array, at: number): number {
-  return ((hashes[at + 1] as number) >>> 12) * 2 ** 32 + ((hashes[at] as number) >>> 0);
 }
