@@ -1,4 +1,4 @@
-import { clipSpans, type Span } from '../collections/span.ts';
+import { clipSpans, type Span, spanAt } from '../collections/span.ts';
 import { BITS } from '../net/address.ts';
 import { type Cidr, sizeOf } from '../net/cidr.ts';
 import type { Allocation } from '../pool/allocation.ts';
@@ -63,12 +63,12 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
   const end = start + sizeOf(prefix);
   // From one address that is not free to the next: most cells of a large network are free, and need no look.
-  for (let at = network.free.gap(start, end); at < end;) {
+  for (let at = nextTaken(network, start); at < end;) {
     const index = (at - start) / size;
     const cell = { first: start + index * size, last: start + (index + 1n) * size - 1n };
     const mark = markOf(network, cell);
     found[Number(index)] = valueOf && mark >= '1' && mark <= '9' ? { value: commonest(network, cell, valueOf) } : mark;
-    at = network.free.gap(cell.last + 1n, end);
+    at = nextTaken(network, cell.last + 1n);
   }
   const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
   const marks = found.map((each) => (typeof each === 'string' ? each : letterOf(values, each.value)));
@@ -89,6 +89,15 @@ export function labelKeysOf(network: Network): string[] {
 
 type Found = string | { readonly value: string | undefined };
 type ValueOf = (allocation: Allocation) => string | undefined;
+
+/** The first offset from one on that is not free. The set of free ones would read all before it: 2 MB in a /8. */
+function nextTaken(network: Network, from: bigint): bigint {
+  const last = network.free.has(from) ? spanAt(network.assignable.spans, from)?.last : undefined;
+  if (last === undefined) return from;
+  const used = network.within({ first: from, last })?.offset ?? last + 1n;
+  const [cooling] = network.cooldown.from(from);
+  return cooling && cooling.offset < used ? cooling.offset : used;
+}
 
 /** The state of a cell: free, reserved, cooling, or how much of it is in use, from 1 to 9. */
 function markOf(network: Network, { first, last }: Span): string {
