@@ -55,7 +55,7 @@ export class JournalHistory implements History {
     if (!committed) return;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
     let newer = Number.POSITIVE_INFINITY; // base of the file behind
-    for (const base of await this.#bases(committed.base)) {
+    for await (const base of this.#basesFrom(committed.base)) {
       const begins = newer;
       newer = base;
       if (!(base + 1 < before)) continue;
@@ -156,6 +156,12 @@ export class JournalHistory implements History {
     } catch (error) {
       throw ioError(`read the history in ${this.#dir}`, error);
     }
+  }
+
+  /** As {@link #bases}. Most searches end in the newest file, and need no list of the folder. */
+  async *#basesFrom(newest: number): AsyncGenerator<number> {
+    yield newest;
+    yield* await this.#bases(newest - 1);
   }
 
   /** Lists twice: a file that is renamed while a folder is listed may be missing from that list under both names. */
