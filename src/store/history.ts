@@ -4,7 +4,6 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { StoredUse } from '../pool/use-by-hour.ts';
 import { isSameVm } from '../pool/spelling.ts';
 import type { DomainEvent } from './families.ts';
-import { parsePosition } from './position.ts';
 
 /** A recorded event. */
 export interface Recorded {
@@ -120,7 +119,7 @@ export function isBehind(id: string, other: string): boolean {
 
 /** The id of a record in a history whose positions are numbers of records: the last event of a delivery has its number. */
 export function numberedId({ position, events }: Pick<Delivered, 'position' | 'events'>, place: number): string {
-  return String((parsePosition(position) ?? 0) + 1 + place - events.length);
+  return String(Number(position) + 1 + place - events.length);
 }
 
 /** Whether an event matches a query; ignores `after`. */
