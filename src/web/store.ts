@@ -10,8 +10,8 @@ import { loadSession, type Session } from './session.ts';
 /** After the service could not say who is signed in; milliseconds. */
 const RETRY_MS = 2000;
 
-/** Whether a change concerns what is loaded. */
-export type Concerns = (change: Change) => boolean;
+/** Whether a change concerns what is loaded. @param activity the message that has it */
+export type Concerns = (change: Change, activity: Activity) => boolean;
 
 type Follower = Pick<Load<unknown>, 'run' | 'changed' | 'hurry'>;
 
@@ -94,7 +94,8 @@ export class Store {
       if (!activity) load.run();
       else if (activity.has_more) load.changed(activity.count);
       else {
-        const count = activity.changes.filter(concerns).reduce((sum, change) => sum + change.count, 0);
+        const changes = activity.changes.filter((change) => concerns(change, activity));
+        const count = changes.reduce((sum, change) => sum + change.count, 0);
         if (count > 0) load.changed(count);
       }
     }

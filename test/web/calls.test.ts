@@ -37,4 +37,29 @@ describe('the calls of a page', () => {
     const paths = calls.map((call) => call.replace(/\?.*/, '')).sort();
     assert.deepEqual(paths, ['/audit', '/networks/default/summary', '/networks/default/usage']);
   });
+
+  it('are not repeated for changes of a network that the connection has told, but for those that it left out', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const client = new Client({ server: server.url });
+    await client.networks.add({ cidr: '198.19.80.0/24', name: 'busy' });
+    await client.ip.allocate({ vm_id: 'loaded' });
+    const { page } = await openPage((await consoleSite()).browser, `${server.url}/#/networks/default`);
+    const entries = page.locator('.changes li');
+    await entries.filter({ hasText: 'loaded' }).waitFor();
+    const calls = callsOf(page);
+    const audits = () => calls.filter((call) => call.startsWith('/audit')).length;
+    const owners = async () => (await entries.locator('.text').allTextContents()).map((text) => text.split(' ').at(-1));
+
+    for (const vm_id of ['told-1', 'told-2']) await client.ip.allocate({ vm_id });
+    await entries.filter({ hasText: 'told-2' }).waitFor();
+    assert.deepEqual((await owners()).slice(0, 3), ['told-2', 'told-1', 'loaded']);
+    assert.equal(audits(), 0);
+
+    const others = Array.from({ length: 20 }, (_, index) => ({ network: 'busy', vm_id: `other-${index}` }));
+    await client.allocations.bulk({ requests: [{ network: 'default', vm_id: 'hidden' }, ...others] });
+    await entries.filter({ hasText: 'hidden' }).waitFor();
+    assert.deepEqual((await owners()).slice(0, 4), ['hidden', 'told-2', 'told-1', 'loaded']);
+    assert.equal(audits(), 1);
+  });
 });

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { auditText } from '../../api/audit-text.ts';
 import type { Activity, AuditEntry } from '../../client/client.ts';
+import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
 import type { PageProps } from '../page.ts';
 
@@ -58,7 +59,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     const receive = ({ count, latest = [] }: Activity) => {
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
-      show(latest.map(({ type, data, ...event }) => toChange({ ...event, action: type, details: data })).reverse());
+      show(latest.map(entryOf).map(toChange).reverse());
     };
     const listening = live.started.then(() => {
       void catchUp();
@@ -75,6 +76,6 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
 
 const minuteOf = (time: Date) => Math.floor(time.getTime() / MINUTE_MS);
 
-function toChange(entry: Pick<AuditEntry, 'id' | 'timestamp' | 'action' | 'resource' | 'user' | 'details'>): Change {
+function toChange(entry: AuditEntry): Change {
   return { id: entry.id, at: entry.timestamp, text: auditText(entry), user: entry.user };
 }
