@@ -1,64 +1,76 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import type { Browser } from 'playwright-core';
+import type { Browser, Response } from 'playwright-core';
+import { Client, type NetworkSummary } from '../../../src/client/client.ts';
 import { openPage } from '../../support/chromium.ts';
 import { Door } from '../connection.ts';
+import { cpuMicroseconds } from '../machine.ts';
 import type { Options } from '../options.ts';
 import type { BenchServer } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
 import { CONSOLES } from './tables.ts';
 
-/** Allocations between which consoles are opened or closed: they take about as long as the longest pause of a page. */
+/** Allocations of a round: they take longer than the longest pause of a page. */
 export const BATCH = 50_000;
 const AT_ONCE = 32;
-/** A page shows the last change about so long after it. Without pages, the server is watched as long: it collects garbage. */
-const AFTER_MS = 1500;
 const SLOW = { timeout: 120_000 };
 
 /**
- * CPU time of an allocation of a busy server with open consoles ÷ the same without, in turn. It counts from when the consoles have
- * loaded until all of them show the last allocation, so that a page gains nothing by putting its work off.
+ * CPU time of an allocation of a busy server with open consoles ÷ the same without. Two servers with the same data get the same
+ * requests at the same time on one core, so that the noise of the machine, which is larger than the goal, is the same for both. It
+ * counts from when the consoles have loaded until all of them list and count the last allocation, so that a page gains nothing by
+ * putting its work off.
  *
  * @param hash of the page of the default network
  */
 export async function measureConsoles(
   browser: Browser,
-  server: BenchServer,
+  { watched, alone }: Readonly<Record<'watched' | 'alone', BenchServer>>,
   hash: string,
   options: Pick<Options, 'quick' | 'rounds'>,
   progress: Progress,
 ): Promise<Spread> {
   const count = options.quick ? 64 : BATCH;
+  const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${watched.url}/${hash}`)));
+  for (const { page } of open) {
+    for (const part of ['.legend', '.chart canvas', '.changes li']) await page.locator(part).first().waitFor(SLOW);
+  }
+  const cpuOf = ({ pid }: BenchServer) => cpuMicroseconds(pid);
+  const ratios = [];
+  // Round 0 does not count: V8 compiles the code for the consoles then.
+  for (let round = 0; round <= options.rounds; round++) {
+    progress(`allocating with ${CONSOLES} open consoles, round ${round} of ${options.rounds}`);
+    const { allocated_ips } = await new Client({ server: watched.url }).networks.stats('default');
+    const before = [cpuOf(watched), cpuOf(alone)] as const;
+    const hasText = `console-${(round + 1) * count - 1}`;
+    await Promise.all([
+      ...open.map(({ page }) =>
+        page.waitForResponse((response) => counts(response, Number(allocated_ips) + count), SLOW),
+      ),
+      ...[watched, alone].map((server) => allocate(server, round * count, count)),
+    ]);
+    for (const { page } of open) await page.locator('.changes', { hasText }).waitFor(SLOW);
+    if (round > 0) ratios.push((cpuOf(watched) - before[0]) / (cpuOf(alone) - before[1]));
+  }
+  await Promise.all(open.map(({ page }) => page.close()));
+  return spreadOf(ratios);
+}
+
+/** Whether a response is the summary of a network with so many addresses in use. */
+async function counts(response: Response, addresses: number): Promise<boolean> {
+  if (!response.url().includes('/summary')) return false;
+  return ((await response.json()) as NetworkSummary).addresses?.stats.allocated_ips === addresses;
+}
+
+/** The last VM is the last one to get an address. @param from the number of the first VM */
+async function allocate(server: BenchServer, from: number, count: number): Promise<void> {
   const first = new Door(server);
   const doors = [first, ...Array.from({ length: AT_ONCE - 1 }, () => new Door(server))];
-  let vm = 0;
-  /** @returns the VM of the last one */
-  const allocate = async () => {
-    const last = vm + count - 1;
-    const next = async (door: Door) => {
-      while (vm < last) await door.post('/ip/allocate', { vm_id: `console-${vm++}` });
-    };
-    await Promise.all(doors.map(next));
-    await first.post('/ip/allocate', { vm_id: `console-${vm++}` });
-    return `console-${last}`;
+  const last = from + count - 1;
+  let vm = from;
+  const next = async (door: Door) => {
+    while (vm < last) await door.post('/ip/allocate', { vm_id: `console-${vm++}` });
   };
-  const measureAlone = () => first.cpuOf(() => allocate().then(() => delay(options.quick ? 0 : AFTER_MS)));
-  await measureAlone();
-  const ratios = [];
-  for (let round = 0; round < options.rounds; round++) {
-    progress(`allocating with ${CONSOLES} open consoles, round ${round + 1} of ${options.rounds}`);
-    const alone = await measureAlone();
-    const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${server.url}/${hash}`)));
-    for (const { page } of open) {
-      for (const part of ['.legend', '.chart canvas', '.changes li']) await page.locator(part).first().waitFor(SLOW);
-    }
-    const watched = await first.cpuOf(async () => {
-      const hasText = await allocate();
-      for (const { page } of open) await page.locator('.changes', { hasText }).waitFor(SLOW);
-    });
-    ratios.push(watched / alone);
-    await Promise.all(open.map(({ page }) => page.close()));
-  }
+  await Promise.all(doors.map(next));
+  await first.post('/ip/allocate', { vm_id: `console-${last}` });
   for (const door of doors) door.close();
-  return spreadOf(ratios);
 }

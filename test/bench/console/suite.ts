@@ -70,9 +70,11 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       map.push(await readyAfter(browser, `${large.url}/${PAGE}`, '.map'));
     }
     // Before the /8 is filled, which would leave no room for these allocations.
-    const ratio = await measureConsoles(browser, large, PAGE, options, progress);
+    const alone = await start(allocationEvents(allocations));
+    const ratio = await measureConsoles(browser, { watched: large, alone }, PAGE, options, progress);
+    await alone.stop();
     progress('the map of a full /8, while it changes');
-    await fill(large, allocations + (2 * rounds + 1) * BATCH);
+    await fill(large, allocations + (rounds + 1) * BATCH);
     const frames = [await measureFrames(browser, large, ['map of a full /8', PAGE, '.legend'], seconds)];
     await large.stop();
     progress(`writing ${formatNumber(networks, 0)} networks`);

@@ -46,7 +46,8 @@ export function tables({ allocations, networks, pages, lists, readyMs, frames, r
         [`an allocation with ${CONSOLES} open consoles ÷ without`, formatSpread(ratio, 2), '1.05'],
       ],
       notes: [
-        'The last row is CPU time of the server, until every console shows the last allocation. Median (lowest–highest).',
+        'The last row is CPU time of two servers side by side, until every console shows the last allocation.',
+        'Median (lowest–highest).',
       ],
     },
     {
