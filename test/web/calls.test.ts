@@ -24,7 +24,7 @@ describe('the calls of a page', () => {
     assert.equal(new Set(calls).size, 1);
   });
 
-  it('are shared by two parts that load the same', async (t) => {
+  it('are shared by the map by last change and the list of changes', async (t) => {
     const server = await startServer({ args: ['--memory'] }); // on which nothing changes
     t.after(() => server.stop());
     await new Client({ server: server.url }).ip.allocate({ vm_id: 'shared' });

@@ -2,22 +2,23 @@ import { useState } from 'preact/hooks';
 import { auditText } from '../../api/audit-text.ts';
 import type { AuditEntry, Network } from '../../client/client.ts';
 import { take } from '../lists.ts';
-import { useLoaded } from '../live.ts';
+import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { differencesOf } from './differences.ts';
-import { LISTED, useChanges } from './use-changes.ts';
+import { LISTED } from './use-changes.ts';
 
 interface ChangesProps extends PageProps {
   readonly network: Network;
+  readonly changes: Loaded<AuditEntry[]>;
 }
 
 /** The latest changes of a network, and on request those of its settings. */
 export function Changes(props: ChangesProps) {
   const { id: resource } = props.network;
   const [hasSettings, setSettings] = useState(false);
-  const { value = [], error } = useChanges(props, resource);
+  const { value = [], error } = props.changes;
   return (
     <section>
       <h2>Changes</h2>

@@ -1,13 +1,12 @@
 import { useMemo } from 'preact/hooks';
-import type { Network, NetworkMap } from '../../client/client.ts';
+import type { AuditEntry, Network, NetworkMap } from '../../client/client.ts';
 import { AddressMap } from '../map/address-map.tsx';
 import { byLastChange } from '../map/last-changes.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Problem } from '../parts.tsx';
+import { Command } from '../parts.tsx';
 import { setQuery } from '../route.ts';
 import { About } from './about.tsx';
 import type { RangeForm } from './range-forms.tsx';
-import { useChanges } from './use-changes.ts';
 
 const SUBJECTS = [
   ['use', 'Use'],
@@ -34,6 +33,8 @@ export function viewIn(query: URLSearchParams) {
 interface SectionProps extends PageProps {
   readonly network: Network;
   readonly map: NetworkMap;
+  /** Newest first; undefined until they are loaded. */
+  readonly changes: readonly AuditEntry[] | undefined;
   readonly label_keys: readonly string[];
   readonly onRange: (addresses: string) => void;
   readonly onOpen: (form: RangeForm, addresses: string) => void;
@@ -41,19 +42,17 @@ interface SectionProps extends PageProps {
 
 /** The map of a network. What it shows is in the URL. */
 export function MapSection(props: SectionProps) {
-  const { client, route, can, network, label_keys, onRange, onOpen } = props;
+  const { client, route, can, network, changes, label_keys, onRange, onOpen } = props;
   const { id } = network;
   const [at, by] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
-  const { value: changes = [], error } = useChanges(props, id, by === 'change');
   const map = useMemo(
-    () => (by === 'change' ? byLastChange(props.map, changes, new Date()) : props.map),
+    () => (by === 'change' ? byLastChange(props.map, changes ?? [], new Date()) : props.map),
     [props.map, by === 'change' && changes],
   );
   const view = Object.entries(viewIn(route.query));
   const query = new URLSearchParams(view.map(([name, value]) => [name, String(value)])).toString();
   return (
     <section>
-      <Problem error={error} />
       <AddressMap
         map={map}
         choice={

@@ -5,6 +5,7 @@ import { MapSection, viewIn } from './map-section.tsx';
 import { RangeDialog, type RangeForm } from './range-forms.tsx';
 import { Decommission, LetGo, RealizationState, Realize } from './realization.tsx';
 import { Pools, Reservations, Settings } from './settings.tsx';
+import { useChanges } from './use-changes.ts';
 import { UseOverTime } from './use-over-time.tsx';
 import { PagedTree } from '../networks/paged-tree.tsx';
 import { SelectionBar } from '../networks/selection-bar.tsx';
@@ -32,6 +33,8 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     [id, view.prefix, view.by],
     ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended)/.test(type),
   );
+  const hasChanges = value?.addresses !== undefined && props.can('GET /api/v1/audit');
+  const changes = useChanges(props, hasChanges ? value.network.id : undefined);
   const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();
   const [dragged, setDragged] = useState('');
@@ -94,10 +97,11 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
               {...props}
               {...addresses}
               network={network}
+              changes={changes.value}
               onRange={setDragged}
               onOpen={(next, range) => setRanged({ form: next, range })}
             />
-            {hasPanels && props.can('GET /api/v1/audit') && <Changes {...props} network={network} />}
+            {hasPanels && hasChanges && <Changes {...props} network={network} changes={changes} />}
           </div>
           <div>
             <section>

@@ -17,16 +17,14 @@ interface Timed {
 }
 
 /**
- * The latest changes of a network, newest first. Its map and its list ask for the same number, so that they share the request. The
- * list asks again only after changes that the connection has left out.
+ * The latest changes of a network, newest first, for its list and its map. The list alone is loaded again only after changes that
+ * the connection has left out.
+ *
+ * @param resource the id of the network; undefined: nothing is loaded
  */
-export function useChanges(
-  { client, live, route }: PageProps,
-  resource: string,
-  isNeeded = true,
-): Loaded<AuditEntry[]> {
+export function useChanges({ client, live, route }: PageProps, resource: string | undefined): Loaded<AuditEntry[]> {
   const limit = route.query.get('by') === 'change' ? MAPPED : LISTED;
-  const told = (activity: Activity) => (isNeeded && limit === LISTED ? toldBy(activity, resource) : undefined);
+  const told = (activity: Activity) => (resource && limit === LISTED ? toldBy(activity, resource) : undefined);
   const [messages, setMessages] = useState<readonly Timed[]>([]);
   useLayoutEffect(
     () =>
@@ -39,13 +37,13 @@ export function useChanges(
   );
   const load = async (): Promise<Timed> => ({
     time: performance.now(),
-    entries: isNeeded ? await take(client.audit({ resource, limit })) : [],
+    entries: resource ? await take(client.audit({ resource, limit })) : [],
   });
   const { value, error } = useLoaded(
     live,
     load,
     [resource, limit],
-    ({ network_id }, activity) => isNeeded && network_id === resource && !told(activity),
+    ({ network_id }, activity) => network_id === resource && !told(activity),
   );
   if (!value) return { error };
   const later = messages.flatMap(({ entries, time }) => (time >= value.time ? entries : []));
