@@ -24,6 +24,8 @@ export function factsOf(...facts: readonly Fact[]): number {
  * microseconds; a glance takes a fiftieth of that, because it creates no object and no text.
  */
 export class Glance {
+  /** How many records the sieve saw in the last {@link find}. */
+  seen = 0;
   readonly #slabs: SlabAllocator;
   readonly #records: Records;
   #sieve: object = {};
@@ -44,10 +46,12 @@ export class Glance {
   find(records: readonly number[], from: number, sieve: Sieve): number {
     const slabs = this.#slabs;
     this.#sieve = sieve;
+    this.seen = 0;
     let at = slabs.firstFor(sieve, records, from);
     for (; at < records.length; at = slabs.firstFor(sieve, records, at + 1)) {
       this.#record = records[at] as number;
       this.#facts = UNKNOWN;
+      this.seen++;
       if (sieve(this)) break;
     }
     // One filter at most, so that a call stays short, and only for a search that is long.

@@ -3,7 +3,12 @@ import type { Allocation } from './allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Sieve } from './glance.ts';
 
-/** Allocations in the order of their addresses; between them, about how many were looked at, so that the caller can pause. */
+/** Records that are skipped in the time of a glance. */
+const SKIPPED = 8;
+/** Glances after which the caller may pause. */
+const STEP = 1000;
+
+/** Allocations in the order of their addresses; between them, the work done, in glances, so that the caller can pause. */
 export type Sifted = Generator<Allocation | number, void, void>;
 
 /** The records of a network in the order of their addresses. */
@@ -18,27 +23,33 @@ interface Table {
  * with the first allocation that begins behind the previous one.
  */
 export function* sift(table: Table, records: AllocationRecords, { first, last }: Span, sieve: Sieve): Sifted {
+  const { glance } = records;
+  let work = 0;
   for (let next = first, isFirst = true; next <= last; isFirst = false) {
     const { version } = table;
     let batch = table.batch(next);
-    if (batch.length === 0) return;
+    if (batch.length === 0) break;
     if (!isFirst && records.offset(batch[0] as number) < next) {
       next = records.last(batch[0] as number) + 1n; // a longer one has replaced the previous one
       continue;
     }
     batch = until(last, batch, records);
-    if (batch.length === 0) return;
+    if (batch.length === 0) break;
     let at = 0;
     while (table.version === version) {
-      const found = records.glance.find(batch, at, sieve);
+      const found = glance.find(batch, at, sieve);
+      work += glance.seen;
       const record = batch[found < 0 ? batch.length - 1 : found] as number;
       next = records.last(record) + 1n;
       if (found < 0) break;
       at = found + 1;
       yield records.read(record);
     }
-    yield batch.length;
+    if ((work += Math.ceil(batch.length / SKIPPED)) < STEP) continue;
+    yield work;
+    work = 0;
   }
+  if (work > 0) yield work;
 }
 
 /** The records of a batch that begin at an offset or before it. */

@@ -8,6 +8,7 @@ import { Glance } from '../../src/pool/glance.ts';
 import { hasMetadata } from '../../src/pool/metadata.ts';
 import { isSameHost, isSameVm } from '../../src/pool/spelling.ts';
 import { mentions } from '../../src/service/mentions.ts';
+import { sieveOf } from '../../src/service/list-sieve.ts';
 import type { ListFilter } from '../../src/service/listing.ts';
 import type { Scope } from '../../src/service/scope.ts';
 import { createTestApp, NOW } from '../support/app.ts';
@@ -29,7 +30,7 @@ async function startSite(count: number, more: Partial<IpAllocated> = {}) {
     for await (const slice of listing.list(scope, filter)) found.push(...slice.map(({ allocation }) => allocation));
     return found;
   };
-  return { add, release, list, listing, network: pool.network('default') };
+  return { add, release, list, network: pool.network('default') };
 }
 
 /** The obvious way. */
@@ -119,18 +120,23 @@ describe('a filtered list of allocations', () => {
   }
 
   it('asks about a block once, and again when it has got an allocation during the list', async (t) => {
-    const { add, release, listing } = await startSite(12_000);
-    const gold = () => listing.list(SCOPE, { tag: 'gold' });
-    const nearby = t.mock.getter(Glance.prototype, 'factsNearby');
-    for await (const slice of gold()) assert.equal(slice.length, 0);
-    assert.ok(nearby.mock.callCount() < 20, `${nearby.mock.callCount()} of 12,000 allocations were looked at`);
-
-    const found = [];
+    const { add, release, network } = await startSite(3000);
+    add(3001, { description: 'long enough for a block with larger slots', tags: ['gold'] });
     release(2000); // the next allocation of this size gets its slot
-    for await (const slice of gold()) {
-      if (found.push(slice.length) === 1) add(23_999, { vm_id: 'v', tags: ['gold'] });
+    const nearby = t.mock.getter(Glance.prototype, 'factsNearby');
+    const found = [];
+    for (const step of network.sift(sieveOf(SCOPE, { tag: 'gold' }, NOW))) {
+      if (typeof step === 'number' || found.push(step.vm_id) > 1) continue;
+      assert.ok(nearby.mock.callCount() < 10, `${nearby.mock.callCount()} of 1,500 allocations were looked at`);
+      add(5001, { vm_id: 'v', tags: ['gold'] });
     }
-    assert.deepEqual(found, [0, 1]);
+    assert.deepEqual(found, ['vm-3001', 'v']);
+  });
+
+  it('counts an eighth of a glance for what it skips, so that a list still pauses', async () => {
+    const { network } = await startSite(4000);
+    const work = [...network.sift(sieveOf(SCOPE, { tag: 'gold' }, NOW))].reduce<number>((sum, n) => sum + Number(n), 0);
+    assert.ok(work >= 500 && work < 550, `${work} glances`);
   });
 
   it('finds more leases than it sorts', async () => {

@@ -7,13 +7,14 @@ const HELD = 20_000;
 const [READ, SKIPPED] = [250, 10_000];
 
 describe('listing.list', () => {
-  it('yields to other requests after every 250 allocations that it reads, and every 10,000 that it skips', async () => {
+  it('yields to other requests after every 250 allocations that it reads, and every 10,000 that it glances at', async () => {
     const { listing, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     for (let n = 0; n < HELD; n++) {
       const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
       pool.apply({ type: 'ip_allocated', ip, vm_id: `vm-${n}`, ...ELSEWHERE });
     }
-    const scope = { actor: 'test', requestId: 'r' };
+    // For a limited caller, it skips no blocks of records.
+    const scope = { actor: 'test', requestId: 'r', networks: new Set(['default']) };
     for (const vmIdPrefix of ['', 'vm-19999', 'none-']) {
       let turns = 0;
       let counting = true;
