@@ -15,7 +15,7 @@ import { stateOf } from '../pool/snapshot.ts';
 import type { Block } from '../pool/tree.ts';
 import { newId } from './id.ts';
 import { decideIf, type Precondition } from './precondition.ts';
-import { isLimited, type Scope } from './scope.ts';
+import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 import { isFrom, parseTreePosition } from './tree-position.ts';
 import type { Visibility } from './visibility.ts';
@@ -31,6 +31,14 @@ export interface TreeEntry {
   readonly depth: number;
 }
 
+interface TreeQuery {
+  readonly vrf?: string | undefined;
+  /** A position, as {@link ./tree-position.ts} writes it. */
+  readonly after?: string | undefined;
+  /** Networks that fail it are left out, for far less than their entries would cost. */
+  readonly isNeeded?: ((block: Block) => boolean) | undefined;
+}
+
 export interface ContainersOptions {
   readonly pool: Pool;
   readonly transactions: Transactions;
@@ -43,6 +51,8 @@ export interface ContainersOptions {
 
 /** Entries that a list visits between two turns of the event loop: about a millisecond of work. */
 const SLICE = 250;
+/** Networks that it leaves out in the time of one entry. */
+const SKIPPED = 8;
 
 /** The use cases of containers, and of the tree that they make with the networks. */
 export class Containers {
@@ -116,13 +126,9 @@ export class Containers {
    * Networks and containers in the order of their addresses, each container before what is in it. They come in slices, between
    * which other requests are served.
    *
-   * @param where in one VRF; after a position, as {@link ./tree-position.ts} writes it
    * @throws PoolError `invalid_request`
    */
-  async *tree(
-    scope: Scope,
-    { vrf, after }: { readonly vrf?: string | undefined; readonly after?: string | undefined },
-  ): AsyncGenerator<TreeEntry[]> {
+  async *tree(scope: Scope, { vrf, after, isNeeded }: TreeQuery): AsyncGenerator<TreeEntry[]> {
     const { pool, transactions, visibility } = this.#options;
     const position = after === undefined ? undefined : parseTreePosition(after);
     if (after !== undefined && !position)
@@ -130,14 +136,14 @@ export class Containers {
     transactions.local();
     if ((scope.networks ?? scope.tenant) !== undefined) {
       const own = visibility.blocks(scope, vrf).filter((block) => !position || isFrom(position, block));
-      yield* this.#entries(scope, singly(own.sort(byPosition)));
+      yield* this.#entries(scope, singly(own.sort(byPosition)), isNeeded);
       return;
     }
     for (const name of vrf === undefined ? pool.tree.vrfs : [vrf]) {
       for (const family of [4, 6] as const) {
         const order = position ? compareVrfs(name, position.vrf) || family - position.family : 1;
         if (order < 0) continue;
-        yield* this.#entries(scope, pool.tree.from(name, family, order === 0 ? position : undefined));
+        yield* this.#entries(scope, pool.tree.from(name, family, order === 0 ? position : undefined), isNeeded);
       }
     }
   }
@@ -159,13 +165,19 @@ export class Containers {
   }
 
   /** @param runs each a container, or networks between which none begins */
-  async *#entries(scope: Scope, runs: Iterable<readonly Block[]>): AsyncGenerator<TreeEntry[]> {
+  async *#entries(
+    scope: Scope,
+    runs: Iterable<readonly Block[]>,
+    isNeeded?: TreeQuery['isNeeded'],
+  ): AsyncGenerator<TreeEntry[]> {
     const add = this.#placer(scope);
+    const isListed = (block: Block) =>
+      this.#options.visibility.canSee(scope, block) && (isNeeded?.(block) !== false || block.kind === 'container');
     let slice: TreeEntry[] = [];
     let visited = 0;
     for (const run of runs) {
-      add(run, slice);
-      if ((visited += run.length) < SLICE) continue;
+      add(run.filter(isListed), slice);
+      if (slice.length + (visited += run.length) / SKIPPED < SLICE) continue;
       yield slice;
       [slice, visited] = [[], 0];
       await new Promise(setImmediate);
@@ -178,11 +190,9 @@ export class Containers {
    * takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as a list of 100,000 networks takes.
    */
   #placer(scope: Scope): (run: readonly Block[], slice: TreeEntry[]) => void {
-    const { visibility } = this.#options;
     /** The containers around the last entry that the caller may see, the largest first. */
     let around: Container[] | undefined;
-    return (run, slice) => {
-      const blocks = isLimited(scope) ? run.filter((block) => visibility.canSee(scope, block)) : run;
+    return (blocks, slice) => {
       for (let at = 0; at < blocks.length;) {
         const first = blocks[at] as Block;
         around ??= this.#around(scope, first);
@@ -190,9 +200,8 @@ export class Containers {
         const parent = around.at(-1);
         // If the last one is in it, the rest has the same parent.
         const end = isIn(parent, blocks.at(-1) ?? first) ? blocks.length : at + 1;
-        addSiblings(slice, blocks.slice(at, end), parent, around.length);
+        for (; at < end; at++) slice.push({ block: blocks[at] as Block, parent, depth: around.length });
         if (first.kind === 'container') around.push(first);
-        at = end;
       }
     };
   }
@@ -226,10 +235,6 @@ export class Containers {
 /** @param container undefined: the top of the tree */
 function isIn(container: Container | undefined, block: Block): boolean {
   return !container || (container.vrf === block.vrf && contains(container.cidr, block.cidr));
-}
-
-function addSiblings(slice: TreeEntry[], blocks: readonly Block[], parent: Container | undefined, depth: number): void {
-  for (const block of blocks) slice.push({ block, parent, depth });
 }
 
 function* singly(blocks: Iterable<Block>): Generator<Block[]> {

@@ -41,8 +41,14 @@ type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
 /**
  * The first entries of the tree in another order; equal ones stay in the order of their addresses. It drops the others as it goes,
  * so that a first page never needs one long sort of all networks, which would block other requests.
+ *
+ * @param list the tree; it may leave out the networks that fail the test that it gets
  */
-export async function sortTree(slices: AsyncIterable<TreeEntry[]>, order: Order, count: number): Promise<TreeEntry[]> {
+export async function sortTree(
+  list: (isNeeded: (block: Block) => boolean) => AsyncIterable<TreeEntry[]>,
+  order: Order,
+  count: number,
+): Promise<TreeEntry[]> {
   const keyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
   const sign = order.startsWith('-') ? -1 : 1;
   const collator = new Intl.Collator('en', { numeric: true });
@@ -52,6 +58,6 @@ export async function sortTree(slices: AsyncIterable<TreeEntry[]>, order: Order,
   };
   const first = new FirstFew<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
   const add = (entry: TreeEntry) => first.add(keyOf(entry.block), entry);
-  for await (const slice of slices) slice.forEach(add);
+  for await (const slice of list((block) => first.admits(keyOf(block)))) slice.forEach(add);
   return first.sorted();
 }

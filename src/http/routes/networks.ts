@@ -72,8 +72,8 @@ export function networkHandlers(
         return;
       }
       const isExpanded = outsideOf(collapsed?.split(',') ?? []);
-      const entries = (after?: string) =>
-        only(containers.tree(scope, { vrf, after }), (entry) => isExpanded(entry) && isWanted(entry.block));
+      const entries = (after?: string, isNeeded?: (block: Block) => boolean) =>
+        only(containers.tree(scope, { vrf, after, isNeeded }), (entry) => isExpanded(entry) && isWanted(entry.block));
       const toEntry = (entry: SpacedEntry) =>
         Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
       const selection = selectionOf(ctx, limit);
@@ -85,7 +85,7 @@ export function networkHandlers(
       }
       const start = parseCursor(cursor, (text) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined)) ?? 0;
       const end = start + (limit ?? Infinity);
-      const sorted = await sortTree(entries(), sort, end + 1);
+      const sorted = await sortTree((isNeeded) => entries(undefined, isNeeded), sort, end + 1);
       await respondList(ctx, selection, slicesOf(sorted.slice(start)), toEntry, () => String(end));
     },
 
