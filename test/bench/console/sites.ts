@@ -6,7 +6,7 @@ import { heldEvents } from '../restart/full-start.ts';
 const RARE = 10;
 const HALF_A_DAY_MS = 12 * 60 * 60 * 1000;
 
-/** The /8 with `count` allocations, each with a host name, which the health check has to compare. */
+/** The /8 with `count` allocations, each with a host name and a MAC, which the health check has to compare. */
 export function* allocationEvents(count: number): Generator<PoolEvent> {
   const every = Math.ceil(count / RARE);
   let n = 0;
@@ -16,7 +16,8 @@ export function* allocationEvents(count: number): Generator<PoolEvent> {
       continue;
     }
     const rare = n % every === 0 && { expires_at: Date.now() + HALF_A_DAY_MS, missing_since: event.at };
-    yield { ...event, hostname: `host-${n++}`, ...rare };
+    const mac = `02:00:00${n.toString(16).padStart(6, '0').replaceAll(/../g, ':$&')}`;
+    yield { ...event, hostname: `host-${n++}`, mac, ...rare };
   }
 }
 
