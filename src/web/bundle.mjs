@@ -32,7 +32,8 @@ export async function bundleConsole() {
   });
   const files = [
     fileOf('/', 'text/html; charset=utf-8', readFileSync(`${FOLDER}index.html`)),
-    fileOf('/console.svg', 'image/svg+xml', readFileSync(`${FOLDER}icon.svg`)),
+    // For an icon in SVG, a browser builds a whole document, on the thread that draws the page.
+    fileOf('/console.png', 'image/png', readFileSync(`${FOLDER}icon.png`)),
     ...outputFiles.map(({ path, contents }) => {
       const type = path.endsWith('.css') ? 'css' : 'javascript';
       return fileOf(path, `text/${type}; charset=utf-8`, contents);
