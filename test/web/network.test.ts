@@ -9,9 +9,10 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
     const { page, problems } = await open(`#/networks/${id}`);
-    const { form, shows, point, drag, says, choose } = networkPage(page);
+    const { form, shows, point, drag, says, choose, outline } = networkPage(page);
     await drag(4, 6);
     await says('10.11.0.4-10.11.0.6');
+    assert.deepEqual(await outline(), { x: 4, y: 0, width: 3, height: 1 });
     await choose('Reserve');
     await shows('These 3 addresses will be allocated to nobody');
     await form.submit('Reserve', { Reason: 'routers' });

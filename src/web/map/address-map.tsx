@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
-import { drawCells, drawSelection, type Picture } from './draw.ts';
+import { drawCells, type Picture } from './draw.ts';
 import { Legend } from './legend.tsx';
+import { Outline } from './outline.tsx';
 import { Part } from './part.ts';
 import { type Tiles, tilesFor } from './tiles.ts';
 import { useScheme, useWidth } from './surroundings.ts';
@@ -47,7 +48,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const side = Math.floor(width / Math.max(columns, 32));
   const [from, to] = [part.indexOf(selection.from), part.indexOf(selection.to)];
   const [first, last] = [Math.min(from, to), Math.max(from, to)];
-  const { cells, marked, tiles } = usePicture(part, side, first, last);
+  const { cells, tiles } = usePicture(part, side);
   const range = first === last ? '' : part.textOf(first, last);
   useEffect(() => onRange(range), [range]);
 
@@ -151,7 +152,7 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
           onDblClick={(event) => move(part.closer(indexOf(event) ?? to))}
         >
           <canvas ref={cells} />
-          <canvas ref={marked} />
+          <Outline grid={part.grid} side={side} first={first} last={last} />
         </div>
       )}
       {tiles && <Legend map={map} tiles={tiles} />}
@@ -159,10 +160,9 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   );
 }
 
-/** Draws the cells when they change, and the border of the selected ones above them. */
-function usePicture(part: Part, side: number, first: number, last: number) {
+/** Draws the cells when they change. */
+function usePicture(part: Part, side: number) {
   const cells = useRef<HTMLCanvasElement>(null);
-  const marked = useRef<HTMLCanvasElement>(null);
   const scheme = useScheme();
   const [tiles, setTiles] = useState<Tiles>();
   const before = useRef<Picture | undefined>(undefined);
@@ -177,8 +177,5 @@ function usePicture(part: Part, side: number, first: number, last: number) {
     before.current = picture;
     return end;
   }, [part, tiles]);
-  useLayoutEffect(() => {
-    if (marked.current) drawSelection(marked.current, part.grid, Math.round(side * scale), first, last);
-  }, [part, tiles, first, last]);
-  return { cells, marked, tiles };
+  return { cells, tiles };
 }

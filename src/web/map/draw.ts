@@ -32,9 +32,10 @@ export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: P
   const ground = commonest(map.marks);
   context.fillStyle = context.createPattern(tiles(ground), 'repeat') ?? '';
   context.fillRect(0, 0, canvas.width, canvas.height);
-  for (let index = 0; index < part.count; index++) {
-    const [mark = '.', previous] = [map.marks[index], old[index]];
-    const fades = previous !== undefined && previous !== mark && !isStill;
+  for (let index = 0; index < map.marks.length; index++) {
+    const mark = map.marks.charAt(index);
+    const previous = index < old.length ? old.charAt(index) : mark;
+    const fades = previous !== mark && !isStill;
     const first = fades ? previous : mark;
     if (first !== ground) put(first, index);
     if (fades) changed.push(index);
@@ -57,31 +58,9 @@ export function drawCells(canvas: HTMLCanvasElement, picture: Picture, before: P
 }
 
 function commonest(marks: string): string {
-  const counts = new Map<string, number>();
-  for (const mark of marks) counts.set(mark, (counts.get(mark) ?? 0) + 1);
-  const [most] = [...counts].sort(([, a], [, b]) => b - a);
+  const counts = [...new Set(marks)].map((mark) => [mark, marks.split(mark).length] as const);
+  const [most] = counts.sort(([, a], [, b]) => b - a);
   return most?.[0] ?? '.';
-}
-
-/** Draws a border around the cells from `first` to `last`. */
-export function drawSelection(canvas: HTMLCanvasElement, grid: Grid, size: number, first: number, last: number) {
-  const context = sized(canvas, grid, size);
-  const { columns, rows, placeOf, indexAt } = grid;
-  const line = Math.max(2, Math.round(size / 6));
-  const isSelected = (x: number, y: number) => {
-    const index = x < 0 || y < 0 || x >= columns || y >= rows ? undefined : indexAt[y * columns + x];
-    return index !== undefined && index >= first && index <= last;
-  };
-  context.fillStyle = getComputedStyle(canvas).color;
-  for (let index = first; index <= last; index++) {
-    const place = placeOf[index] ?? 0;
-    const [x, y] = [place % columns, Math.floor(place / columns)];
-    const [left, top] = [x * size, y * size];
-    if (!isSelected(x - 1, y)) context.fillRect(left, top, line, size);
-    if (!isSelected(x + 1, y)) context.fillRect(left + size - line, top, line, size);
-    if (!isSelected(x, y - 1)) context.fillRect(left, top, size, line);
-    if (!isSelected(x, y + 1)) context.fillRect(left, top + size - line, size, line);
-  }
 }
 
 function sized(canvas: HTMLCanvasElement, { columns, rows }: Grid, size: number): CanvasRenderingContext2D {

@@ -23,26 +23,30 @@ const TURNS = [1, 0, 0, 2] as const;
  */
 export function gridOf(count: number, turn?: number): Grid {
   const columns = turn === undefined ? Math.min(count, IN_ROW) : Math.sqrt(count);
-  const placeOf = Uint16Array.from({ length: count }, (_, index) =>
-    turn === undefined ? index : onCurve(index, columns, turn),
-  );
+  const placeOf = turn === undefined ? new Uint16Array(count).map((_, index) => index) : curveOf(columns, turn);
   const indexAt = new Uint16Array(count);
-  for (const [index, place] of placeOf.entries()) indexAt[place] = index;
+  placeOf.forEach((place, index) => (indexAt[place] = index));
   return { columns, rows: Math.ceil(count / columns), placeOf, indexAt };
 }
 
-function onCurve(index: number, columns: number, begin: number): number {
-  let [x, y, turn] = [0, 0, begin];
-  for (let side = columns >> 1; side >= 1; side >>= 1) {
-    const quarter = Math.floor(index / (side * side)) & 3;
-    const [right, down] = [quarter === 1 || quarter === 2 ? 1 : 0, quarter >> 1];
+/** The places of a square in the order of the curve. */
+function curveOf(columns: number, begin: number): Uint16Array {
+  const places = new Uint16Array(columns * columns);
+  let index = 0;
+  const visit = (corner: number, side: number, turn: number): void => {
     const isFlipped = turn >> 1;
     const isSwapped = (turn ^ isFlipped) & 1;
-    x += side * ((isSwapped ? down : right) ^ isFlipped);
-    y += side * ((isSwapped ? right : down) ^ isFlipped);
-    turn ^= TURNS[quarter as 0 | 1 | 2 | 3];
-  }
-  return y * columns + x;
+    const half = side >> 1;
+    for (let quarter = 0; quarter < 4; quarter++) {
+      const right = (quarter === 1 || quarter === 2 ? 1 : 0) ^ isFlipped;
+      const down = (quarter >> 1) ^ isFlipped;
+      const place = corner + half * (isSwapped ? right * columns + down : down * columns + right);
+      if (half > 1) visit(place, half, turn ^ TURNS[quarter as 0 | 1 | 2 | 3]);
+      else places[index++] = place;
+    }
+  };
+  visit(0, columns, begin);
+  return places;
 }
 
 /**

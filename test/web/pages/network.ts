@@ -23,6 +23,15 @@ export function networkPage(page: Page) {
       await map.hover({ position: await placeOf(to) });
       await page.mouse.up();
     },
+    /** Where the border around the selection is, in cells. */
+    outline: async () => {
+      const side = Number(await map.getAttribute('data-side'));
+      const [whole, box] = [await map.boundingBox(), await map.locator('path').boundingBox()];
+      if (!whole || !box) return undefined;
+      const pixels = [box.x - whole.x, box.y - whole.y, box.width, box.height];
+      const [x, y, width, height] = pixels.map((length) => Math.round(Math.abs(length) / side));
+      return { x, y, width, height };
+    },
     /** Waits until the page says this about what is selected, or under the mouse. */
     says: (text: string | RegExp) => page.locator('#selected', { hasText: text }).waitFor(),
     /** Presses a button for the selected addresses. */
