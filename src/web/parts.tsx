@@ -2,8 +2,14 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { amount } from './amount.ts';
+import { timeFormat } from './dates.ts';
 
 export { amount };
+
+const DAY_AND_TIME = { weekday: 'short', day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' } as const;
+const ofToday = timeFormat({ hour: '2-digit', minute: '2-digit', second: '2-digit' });
+const ofThisYear = timeFormat(DAY_AND_TIME);
+const ofAnotherYear = timeFormat({ ...DAY_AND_TIME, year: 'numeric' });
 
 /** An error in the words of the API. */
 export function Problem({ error }: { readonly error: unknown }) {
@@ -38,29 +44,14 @@ export function Command({ method = 'GET', path, body }: { method?: string; path:
  * @param props.hasDay names the day even if it is today, as the end of a period must
  */
 export function Time({ at, hasDay = false }: { readonly at: string; readonly hasDay?: boolean }) {
-  const date = new Date(at);
-  const isToday = date.toDateString() === new Date().toDateString();
-  const text =
-    isToday && !hasDay
-      ? date.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' })
-      : date.toLocaleString([], {
-          weekday: 'short',
-          day: 'numeric',
-          month: 'short',
-          ...(date.getFullYear() !== new Date().getFullYear() && { year: 'numeric' }),
-          hour: '2-digit',
-          minute: '2-digit',
-        });
+  const [date, now] = [new Date(at), new Date()];
+  const isToday = date.toDateString() === now.toDateString();
+  const withDay = date.getFullYear() === now.getFullYear() ? ofThisYear : ofAnotherYear;
   return (
     <time dateTime={at} title={at}>
-      {text}
+      {isToday && !hasDay ? ofToday(date) : withDay(date)}
     </time>
   );
-}
-
-/** A day of the API, such as `2026-01-31`. These are days in UTC, so the reader's time zone does not shift them. */
-export function formatDay(day: string): string {
-  return new Date(day).toLocaleDateString([], { dateStyle: 'medium', timeZone: 'UTC' });
 }
 
 /** Labels or tags as `team=web, tier=1`. */

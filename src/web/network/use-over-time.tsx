@@ -3,9 +3,10 @@ import type { Network, NetworkForecast, NetworkUse } from '../../client/client.t
 import type { Series } from '../chart/draw.ts';
 import { Plot } from '../chart/plot.tsx';
 import { colorsOf } from '../colors.ts';
+import { formatDay } from '../dates.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, formatDay, Problem } from '../parts.tsx';
+import { amount, Command, Problem } from '../parts.tsx';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Days that the chart looks back, and days that it looks ahead at most. */

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import type { ClusterStatus, Summary, SummaryForecast } from '../../client/client.ts';
+import { formatDay, formatDayOfYear } from '../dates.ts';
 import type { Loaded } from '../live.ts';
-import { amount, counted, formatDay, percent, Problem, Time, UseBar } from '../parts.tsx';
+import { amount, counted, percent, Problem, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { Columns, Donut } from './charts.tsx';
 import type { Change } from './recent.ts';
@@ -95,7 +96,7 @@ export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
 
 /** How many addresses were allocated on each day. */
 export function Created({ days }: Pick<SummaryForecast, 'days'>) {
-  const points = days.map(({ day, added }) => ({ title: dayOf(day), value: added }));
+  const points = days.map(({ day, added }) => ({ title: formatDayOfYear(day), value: added }));
   const total = points.reduce((sum, { value }) => sum + value, 0);
   const [first, last] = [points[0]?.title ?? '', points.at(-1)?.title ?? ''];
   return (
@@ -114,10 +115,6 @@ export function Created({ days }: Pick<SummaryForecast, 'days'>) {
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-
-function dayOf(day: string): string {
-  return new Date(day).toLocaleDateString([], { day: 'numeric', month: 'short', timeZone: 'UTC' });
-}
 
 /** Who has the allocated addresses. */
 export function Accounts({

@@ -3,7 +3,8 @@ import type { UseOfGroup } from '../../client/client.ts';
 import { Plot } from '../chart/plot.tsx';
 import { colorsOf } from '../colors.ts';
 import { Panel } from '../overview/panels.tsx';
-import { amount, formatDay } from '../parts.tsx';
+import { formatDay } from '../dates.ts';
+import { amount } from '../parts.tsx';
 
 /** The networks that one line stands for. */
 export interface Group {
