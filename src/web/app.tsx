@@ -1,26 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { OperationId } from '../access/rules.ts';
 import { Login } from './login.tsx';
-import { AllocationPage } from './allocation/page.tsx';
-import { AllocationsPage } from './allocations/page.tsx';
-import { AuditPage } from './audit/page.tsx';
-import { AccessPage } from './access/page.tsx';
-import { ApiPage } from './api/page.tsx';
-import { DiscoveryPage } from './discovery/page.tsx';
-import { DriftPage } from './drift/page.tsx';
-import { NetworkPage } from './network/page.tsx';
-import { NetworksPage } from './networks/page.tsx';
-import { OverviewPage } from './overview/page.tsx';
-import { HealthPage } from './health/page.tsx';
-import { PlansPage } from './plans/page.tsx';
-import { ProposalsPage } from './proposals/page.tsx';
-import { ReportsPage } from './reports/page.tsx';
 import type { PageProps } from './page.ts';
 import type { Entry } from './palette/entries.ts';
 import { Palette } from './palette/palette.tsx';
 import { Problem } from './parts.tsx';
 import { linkTo } from './route.ts';
 import { type Session, signOut } from './session.ts';
+import { ShownPage } from './shown-page.tsx';
 import { type Store, StoreContext } from './store.ts';
 
 /** The pages, and what a role must permit to see them. */
@@ -127,7 +114,7 @@ function Shell({ store: { client, can, route: requested }, session, live }: Shel
         </span>
       </header>
       <main>
-        <Page key={`${route.page}/${route.id ?? ''}`} client={client} live={live} route={route} can={can} />
+        <ShownPage client={client} live={live} route={route} can={can} />
       </main>
       {isSearching && <Palette client={client} commands={commandsFor(can)} onClose={() => setSearching(false)} />}
     </>
@@ -142,21 +129,4 @@ function commandsFor(can: PageProps['can']): Entry[] {
     ),
     ...ACTIONS.map(([title, note, href, operation]) => ({ kind: 'action', title, note, href, operation }) as const),
   ].filter(({ operation }) => can(operation));
-}
-
-function Page(props: PageProps) {
-  const { page, id } = props.route;
-  if (page === 'networks') return id === undefined ? <NetworksPage {...props} /> : <NetworkPage {...props} id={id} />;
-  if (page === 'allocations')
-    return id === undefined ? <AllocationsPage {...props} /> : <AllocationPage {...props} id={id} />;
-  if (page === 'plans') return <PlansPage {...props} />;
-  if (page === 'discovery') return <DiscoveryPage {...props} />;
-  if (page === 'drift') return <DriftPage {...props} />;
-  if (page === 'proposals') return <ProposalsPage {...props} />;
-  if (page === 'health') return <HealthPage {...props} />;
-  if (page === 'reports') return <ReportsPage {...props} />;
-  if (page === 'audit') return <AuditPage {...props} />;
-  if (page === 'access') return <AccessPage {...props} />;
-  if (page === 'api') return <ApiPage {...props} />;
-  return <OverviewPage {...props} />;
 }

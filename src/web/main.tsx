@@ -1,5 +1,8 @@
 import { render } from 'preact';
 import { App } from './app.tsx';
+import { routeOf } from './route.ts';
+import { preloadPage } from './shown-page.tsx';
 import { Store } from './store.ts';
 
 new Store((store) => render(<App store={store} />, document.body)).identify();
+preloadPage(routeOf(location.hash));

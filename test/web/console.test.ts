@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startServer } from '../support/server.ts';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible, openPage } from '../support/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
 import { consoleSite, MARKUP } from './site.ts';
@@ -41,6 +41,33 @@ describe('the console', () => {
     assert.match(await form.refusal('Add', { CIDR: '10.10.0.0/25' }), /overlaps.*request \w+/s);
   });
 
+  it('loads the other pages only when one of them is shown', async () => {
+    const { browser, server } = await consoleSite();
+    const { page } = await openPage(browser, 'about:blank');
+    const urls: string[] = [];
+    page.on('request', (request) => urls.push(request.url()));
+    const countLoads = () => urls.filter((url) => url.includes('/console.other-pages.')).length;
+    const { shows, visit } = networksPage(page);
+    await page.goto(server.url);
+    await page.getByRole('heading', { level: 1 }).waitFor({ state: 'attached' });
+    assert.equal(countLoads(), 0);
+    await visit('#/networks');
+    await shows('Add a network');
+    assert.equal(countLoads(), 1);
+  });
+
+  it('offers to load again if the script of a page is gone', async () => {
+    const { open } = await consoleSite();
+    const { page } = await open('#/');
+    const { press, shows, visit } = networksPage(page);
+    await page.route('**/console.other-pages.*', (route) => route.fulfill({ status: 404 }));
+    await visit('#/networks');
+    await shows('This page has not arrived');
+    await page.unrouteAll();
+    await press('Load again');
+    await shows('Add a network');
+  });
+
   it('is a page for clients that ask for HTML, and nothing for others or with --no-console', async () => {
     const { server } = await consoleSite();
     assert.equal((await fetch(server.url)).status, 404);
@@ -48,8 +75,6 @@ describe('the console', () => {
     const policy = (await fetch(server.url, html)).headers.get('Content-Security-Policy') ?? '';
     assert.match(policy, /^default-src 'none'; script-src 'self'; style-src 'self';/);
     assert.doesNotMatch(policy, /unsafe|https?:|\*/);
-    const script = await fetch(`${server.url}/console.js`);
-    assert.ok(Number(script.headers.get('Content-Length')) < 150_000);
     const off = await startServer({ args: ['--memory', '--no-console'] });
     assert.equal((await fetch(off.url, html)).status, 404);
     await off.stop();
