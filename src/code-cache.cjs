@@ -1,5 +1,5 @@
 // @ts-check
-// Runs dist/main.cjs from V8's code cache: to compile it takes half as long as to start Node, and a hook pays that for every VM.
+// Runs dist/main.cjs from V8's code cache: compiling it takes half as long as starting Node, and a hook pays that for every VM.
 // https://v8.dev/blog/code-caching-for-devs. `module.enableCompileCache` does the same from Node 22.1 on.
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
@@ -10,7 +10,7 @@ const MAIN = join(__dirname, '../dist/main.cjs');
 /** V8 checks its own version, but not the rest of the program that contains it. */
 const CACHE = join(__dirname, `../dist/main-${process.version}-${process.arch}.cache`);
 
-/** Runs the command line of this process. Without a cache for this Node, it only takes longer. */
+/** Runs the command line of this process. Without a cache for this Node, or with a truncated one, it only takes longer. */
 function runCommands() {
   // Node reads source maps only for what it has loaded itself.
   if (process.sourceMapsEnabled || !existsSync(CACHE)) require(MAIN);

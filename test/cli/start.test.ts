@@ -9,8 +9,8 @@ import { MAIN, startServer } from '../support/server.ts';
 const BIN = fileURLToPath(new URL('../../src/bin.cjs', import.meta.url));
 const ALLOCATE = [BIN, 'allocate', '--vm', 'vm-1', '-q'];
 const ROUNDS = 15;
-/** The goal is 2, and so is the usual figure; the rest is for noise. Without the code cache, it is about 2.5. */
-const MOST_TIMES = 2.4;
+/** The goal is 2; a busy machine takes 2.2 or more. This finds only a large loss: the other tests check the causes of small ones. */
+const MOST_TIMES = 3;
 
 describe('a command', () => {
   let server: Awaited<ReturnType<typeof startServer>>;
@@ -31,6 +31,15 @@ describe('a command', () => {
     const median = ratios.sort((a, b) => a - b)[ROUNDS >> 1] ?? Infinity;
     t.diagnostic(`${median.toFixed(2)} times`);
     assert.ok(median <= MOST_TIMES, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
+  });
+
+  it('runs from a code cache that V8 accepts', () => {
+    const script = `vm.Script = class extends vm.Script {
+      constructor(...args) { super(...args); console.log('rejected:', this.cachedDataRejected); }
+    };
+    require(process.argv[1]);`;
+    const printed = execFileSync(process.execPath, ['-e', script, BIN, '--version'], { env: {}, encoding: 'utf8' });
+    assert.match(printed, /^rejected: false\nippool, /);
   });
 
   it('loads none of the modules of Node that only other commands need', () => {
