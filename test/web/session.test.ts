@@ -82,6 +82,9 @@ describe('a session with a token', () => {
       assert.deepEqual(await actions.allInnerTexts(), [], hash);
       assert.equal(await page.getByRole('checkbox').count(), 0, hash);
     }
+    await visit('#/networks/default?by=change');
+    await page.locator('.legend').waitFor();
+    assert.equal(await page.getByLabel('Color by').inputValue(), 'use');
   });
 
   it('shows a viewer what others change', async () => {

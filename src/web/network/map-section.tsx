@@ -33,7 +33,7 @@ export function viewIn(query: URLSearchParams) {
 interface SectionProps extends PageProps {
   readonly network: Network;
   readonly map: NetworkMap;
-  /** Newest first; undefined until they are loaded. */
+  /** Newest first; none until they are loaded. */
   readonly changes: readonly AuditEntry[] | undefined;
   readonly label_keys: readonly string[];
   readonly onRange: (addresses: string) => void;
@@ -44,7 +44,10 @@ interface SectionProps extends PageProps {
 export function MapSection(props: SectionProps) {
   const { client, route, can, network, changes, label_keys, onRange, onOpen } = props;
   const { id } = network;
-  const [at, by] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
+  const [at, subject] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
+  const hasChanges = can('GET /api/v1/audit');
+  // The link may come from somebody with another role.
+  const by = subject === 'change' && !hasChanges ? 'use' : subject;
   const map = useMemo(
     () => (by === 'change' ? byLastChange(props.map, changes ?? [], new Date()) : props.map),
     [props.map, by === 'change' && changes],
@@ -56,12 +59,7 @@ export function MapSection(props: SectionProps) {
       <AddressMap
         map={map}
         choice={
-          <Subject
-            keys={label_keys}
-            by={by}
-            hasChanges={can('GET /api/v1/audit')}
-            onSelect={(next) => setQuery({ at, by: next })}
-          />
+          <Subject keys={label_keys} by={by} hasChanges={hasChanges} onSelect={(next) => setQuery({ at, by: next })} />
         }
         onMove={(prefix) => setQuery({ at: prefix, by })}
         onRange={onRange}
