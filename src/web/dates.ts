@@ -11,7 +11,7 @@ export function timeFormat(options: Intl.DateTimeFormatOptions): (date: Date) =>
 /**
  * A day of the API, such as `2026-01-31`, as `Jan 31`. These are days in UTC, so the reader's time zone does not shift them.
  *
- * It writes what `Intl.DateTimeFormat` does in English. The first use of that takes longer than to draw the overview.
+ * It writes what `Intl.DateTimeFormat` does in English. The first use of that takes longer than drawing the overview.
  */
 export function formatDayOfYear(day: string): string {
   const date = new Date(day);

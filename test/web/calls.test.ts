@@ -38,7 +38,7 @@ describe('the calls of a page', () => {
     assert.deepEqual(paths, ['/audit', '/networks/default/summary', '/networks/default/usage']);
   });
 
-  it('are not repeated for changes of a network that the connection has told, but for those that it left out', async (t) => {
+  it('are repeated only for changes of a network that the connection has left out', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());
     const client = new Client({ server: server.url });
@@ -51,15 +51,15 @@ describe('the calls of a page', () => {
     const audits = () => calls.filter((call) => call.startsWith('/audit')).length;
     const owners = async () => (await entries.locator('.text').allTextContents()).map((text) => text.split(' ').at(-1));
 
-    for (const vm_id of ['told-1', 'told-2']) await client.ip.allocate({ vm_id });
-    await entries.filter({ hasText: 'told-2' }).waitFor();
-    assert.deepEqual((await owners()).slice(0, 3), ['told-2', 'told-1', 'loaded']);
+    for (const vm_id of ['live-1', 'live-2']) await client.ip.allocate({ vm_id });
+    await entries.filter({ hasText: 'live-2' }).waitFor();
+    assert.deepEqual((await owners()).slice(0, 3), ['live-2', 'live-1', 'loaded']);
     assert.equal(audits(), 0);
 
     const others = Array.from({ length: 20 }, (_, index) => ({ network: 'busy', vm_id: `other-${index}` }));
     await client.allocations.bulk({ requests: [{ network: 'default', vm_id: 'hidden' }, ...others] });
     await entries.filter({ hasText: 'hidden' }).waitFor();
-    assert.deepEqual((await owners()).slice(0, 4), ['hidden', 'told-2', 'told-1', 'loaded']);
+    assert.deepEqual((await owners()).slice(0, 4), ['hidden', 'live-2', 'live-1', 'loaded']);
     assert.equal(audits(), 1);
   });
 });

@@ -5,7 +5,7 @@ import { take } from '../lists.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
-/** In a list: as many as a message of the connection has. */
+/** In a list. With more than a message has (`MOST_LATEST` of the API), a busy network would load it again and again. */
 export const LISTED = 8;
 /** That a map by last change is from. */
 const MAPPED = 1000;
@@ -24,12 +24,12 @@ interface Timed {
  */
 export function useChanges({ client, live, route }: PageProps, resource: string | undefined): Loaded<AuditEntry[]> {
   const limit = route.query.get('by') === 'change' ? MAPPED : LISTED;
-  const told = (activity: Activity) => (resource && limit === LISTED ? toldBy(activity, resource) : undefined);
+  const added = (activity: Activity) => (resource && limit === LISTED ? addedBy(activity, resource) : undefined);
   const [messages, setMessages] = useState<readonly Timed[]>([]);
   useLayoutEffect(
     () =>
       live.listen((activity) => {
-        const entries = activity && told(activity);
+        const entries = activity && added(activity);
         if (entries?.length)
           setMessages((before) => [{ entries, time: performance.now() }, ...before].slice(0, LISTED));
       }),
@@ -43,7 +43,7 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
     live,
     load,
     [resource, limit],
-    ({ network_id }, activity) => network_id === resource && !told(activity),
+    ({ network_id }, activity) => network_id === resource && !added(activity),
   );
   if (!value) return { error };
   const later = messages.flatMap(({ entries, time }) => (time >= value.time ? entries : []));
@@ -51,8 +51,8 @@ export function useChanges({ client, live, route }: PageProps, resource: string 
   return { value: [...new Map([...later, ...value.entries].map((entry) => [entry.id, entry])).values()], error };
 }
 
-/** What a message adds to the list of a network, newest first. Undefined: some of that is missing in it. */
-function toldBy({ changes, latest = [], has_more }: Activity, network: string): AuditEntry[] | undefined {
+/** What a message adds to the list of a network, newest first. Undefined: the message has left some of that out. */
+function addedBy({ changes, latest = [], has_more }: Activity, network: string): AuditEntry[] | undefined {
   const isOwn = ({ network_id }: { readonly network_id: string | null }) => network_id === network;
   const count = changes.filter(isOwn).reduce((sum, change) => sum + change.count, 0);
   const events = latest.filter(isOwn);
