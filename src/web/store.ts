@@ -28,8 +28,6 @@ export class Store {
   readonly #onChange: (store: Store) => void;
   /** Those that follow the changes. */
   readonly #loads = new Map<Follower, Concerns>();
-  /** Requests that are on their way, by URL, unless something has changed since they were sent. */
-  readonly #reading = new Map<string, Promise<Response>>();
 
   /** @param onChange called when one of the public members has changed */
   constructor(onChange: (store: Store) => void) {
@@ -82,14 +80,12 @@ export class Store {
 
   #begin(session: Session): void {
     this.session = session;
-    this.#reading.clear();
     this.live?.close();
     this.live = session.actor === null ? undefined : new Connection(() => this.#onChange(this), this.identify);
     this.live?.listen((activity) => this.#receive(activity));
   }
 
   #receive(activity: Activity | undefined): void {
-    this.#reading.clear();
     for (const [load, concerns] of this.#loads) {
       if (!activity) load.run();
       else if (activity.has_more) load.changed(activity.count);
@@ -103,28 +99,14 @@ export class Store {
 
   readonly #fetch: Fetch = async (url, { headers, ...init }) => {
     const token = this.session?.csrf_token ?? null;
-    const send = () =>
-      fetch(url, { ...init, headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) } });
-    const isShared = init.method === 'GET' && headers.Accept === 'application/json'; // the others may have no end
-    const response = await (isShared ? this.#share(url, send) : send());
+    const response = await fetch(url, {
+      ...init,
+      headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) },
+    });
     if (response.status === 401) this.identify();
-    if (init.method !== 'GET') {
-      this.#reading.clear();
-      for (const load of this.#loads.keys()) load.hurry();
-    }
+    if (init.method !== 'GET') for (const load of this.#loads.keys()) load.hurry();
     return response;
   };
-
-  /** Parts of a page that load the same get one request. */
-  async #share(url: string, send: () => Promise<Response>): Promise<Response> {
-    const response = this.#reading.get(url) ?? send();
-    this.#reading.set(url, response);
-    try {
-      return (await response).clone();
-    } finally {
-      if (this.#reading.get(url) === response) this.#reading.delete(url);
-    }
-  }
 }
 
 export const StoreContext = createContext<Store | undefined>(undefined);
