@@ -5,6 +5,8 @@ import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-forma
 
 const ZERO = 0x30;
 const UNKNOWN = -1;
+/** Glances that the filter of a block counts as. */
+const FILTER = 2000;
 
 interface Records {
   read(record: number): Allocation;
@@ -24,8 +26,8 @@ export function factsOf(...facts: readonly Fact[]): number {
  * microseconds; a glance takes a fiftieth of that, because it creates no object and no text.
  */
 export class Glance {
-  /** How many records the sieve saw in the last {@link find}. */
-  seen = 0;
+  /** What the last {@link find} took, in glances, apart from the records that it skipped. */
+  work = 0;
   readonly #slabs: SlabAllocator;
   readonly #records: Records;
   #sieve: object = {};
@@ -46,16 +48,19 @@ export class Glance {
   find(records: readonly number[], from: number, sieve: Sieve): number {
     const slabs = this.#slabs;
     this.#sieve = sieve;
-    this.seen = 0;
+    this.work = 0;
     let at = slabs.firstFor(sieve, records, from);
     for (; at < records.length; at = slabs.firstFor(sieve, records, at + 1)) {
       this.#record = records[at] as number;
       this.#facts = UNKNOWN;
-      this.seen++;
+      this.work++;
       if (sieve(this)) break;
     }
     // One filter at most, so that a call stays short, and only for a search that is long.
-    if (this.#unindexed !== undefined && at === records.length) slabs.index(this.#unindexed);
+    if (this.#unindexed !== undefined && at === records.length) {
+      slabs.index(this.#unindexed);
+      this.work += FILTER;
+    }
     this.#unindexed = undefined;
     return at < records.length ? at : -1;
   }

@@ -5,6 +5,8 @@ import type { Sieve } from './glance.ts';
 
 /** Records that are skipped in the time of a glance. */
 const SKIPPED = 8;
+/** Glances that any batch counts as: to find a single record in a large network may take a scan of 1,024 addresses. */
+const BATCH = 32;
 /** Glances after which the caller may pause. */
 const STEP = 1000;
 
@@ -38,14 +40,14 @@ export function* sift(table: Table, records: AllocationRecords, { first, last }:
     let at = 0;
     while (table.version === version) {
       const found = glance.find(batch, at, sieve);
-      work += glance.seen;
+      work += glance.work;
       const record = batch[found < 0 ? batch.length - 1 : found] as number;
       next = records.last(record) + 1n;
       if (found < 0) break;
       at = found + 1;
       yield records.read(record);
     }
-    if ((work += Math.ceil(batch.length / SKIPPED)) < STEP) continue;
+    if ((work += Math.max(BATCH, Math.ceil(batch.length / SKIPPED))) < STEP) continue;
     yield work;
     work = 0;
   }

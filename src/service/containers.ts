@@ -122,6 +122,7 @@ export class Containers {
       decideIf(precondition?.(container), () => decideRemoveContainer(container, origin, keepMs)),
     );
   }
+
   /**
    * Networks and containers in the order of their addresses, each container before what is in it. They come in slices, between
    * which other requests are served.

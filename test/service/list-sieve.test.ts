@@ -6,6 +6,7 @@ import { AllocationRecords } from '../../src/pool/allocation-records.ts';
 import type { IpAllocated } from '../../src/pool/events.ts';
 import { Glance } from '../../src/pool/glance.ts';
 import { hasMetadata } from '../../src/pool/metadata.ts';
+import type { Network } from '../../src/pool/network.ts';
 import { isSameHost, isSameVm } from '../../src/pool/spelling.ts';
 import { mentions } from '../../src/service/mentions.ts';
 import { sieveOf } from '../../src/service/list-sieve.ts';
@@ -31,6 +32,11 @@ async function startSite(count: number, more: Partial<IpAllocated> = {}) {
     return found;
   };
   return { add, release, list, network: pool.network('default') };
+}
+
+/** What a filter without a match takes, in glances. */
+function workOf(network: Network, filter: ListFilter): number {
+  return [...network.sift(sieveOf(SCOPE, filter, NOW))].reduce<number>((sum, step) => sum + Number(step), 0);
 }
 
 /** The obvious way. */
@@ -135,8 +141,22 @@ describe('a filtered list of allocations', () => {
 
   it('counts an eighth of a glance for what it skips, so that a list still pauses', async () => {
     const { network } = await startSite(4000);
-    const work = [...network.sift(sieveOf(SCOPE, { tag: 'gold' }, NOW))].reduce<number>((sum, n) => sum + Number(n), 0);
+    const work = workOf(network, { tag: 'gold' });
     assert.ok(work >= 500 && work < 550, `${work} glances`);
+  });
+
+  it('counts the search for allocations that are far apart', async () => {
+    const { pool } = await createTestApp({ cidr: '10.0.0.0/8' });
+    for (let n = 0; n < 100; n++)
+      pool.apply({ type: 'ip_allocated', ...ELSEWHERE, ip: `10.${n}.0.5`, vm_id: `vm-${n}` });
+    const work = workOf(pool.network('default'), { tag: 'gold' });
+    assert.ok(work >= 100 * 32, `${work} glances`);
+  });
+
+  it('counts the filters that it makes', async () => {
+    const { network } = await startSite(5);
+    const [first, second] = [workOf(network, { text: 'none' }), workOf(network, { text: 'none' })];
+    assert.ok(first > second + 1000, `${first} glances, and then ${second}`);
   });
 
   it('finds more leases than it sorts', async () => {

@@ -7,8 +7,8 @@ import { MOST_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-h
 const PART = MOST_NOTED;
 /** A part with fewer is joined to a neighbor that is read. */
 const SMALL = PART / 2;
-/** Parts that are read in one step: less than a millisecond. */
-const PARTS_AT_ONCE = 32;
+/** Glances after which a step ends with the next part: about a millisecond. */
+const STEP = 4000;
 
 const LEASE = factsOf('expires_at');
 /** What tells who uses an address without a VM. */
@@ -52,7 +52,7 @@ export class Surveys {
    * The parts of a network in order, with every change before the call and perhaps later ones. Several callers may take turns, and
    * each may stop at any step.
    *
-   * @returns between its steps, how many allocations it has looked at
+   * @returns between its steps, the work done, in glances
    */
   partsOf(network: Network): Generator<number, Part[], void> {
     const known = this.#surveys.get(network);
@@ -116,27 +116,28 @@ class Survey {
     return entries.findIndex(({ part }) => !part); // entries move when they are joined, also by another caller
   }
 
-  /** Reads an entry with its small and unread neighbors, or the beginning of them. @returns how many allocations that were */
+  /** Reads an entry with its small and unread neighbors, or the beginning of them. @returns the work, in glances */
   #readAround(at: number): number {
     const entries = this.#entries;
     const isSmall = (entry: Entry | undefined) => entry !== undefined && (entry.part?.count ?? 0) < SMALL;
     const from = isSmall(entries[at - 1]) ? at - 1 : at;
     let to = at;
     while (isSmall(entries[to + 1])) to++;
-    const read = this.#read({ first: (entries[from] as Entry).first, last: (entries[to] as Entry).last });
+    const { read, work } = this.#read({ first: (entries[from] as Entry).first, last: (entries[to] as Entry).last });
     entries.splice(from, to - from + 1, ...read);
-    return read.reduce((sum, { part }) => sum + (part?.count ?? 0), 0);
+    return work;
   }
 
   /** Entries that cover a span. The last one is unread if there is more than a step can do. */
-  #read({ first, last }: Span): Entry[] {
+  #read({ first, last }: Span): { read: Entry[]; work: number } {
     const network = this.#network;
-    const entries: Entry[] = [];
+    const read: Entry[] = [];
+    let work = 0;
     const note = this.#hashes.noter(network);
     let [count, withoutOwner, withoutLease] = [0, 0, 0];
     const endAt = (end: bigint) => {
       const part = { network, first, last: end, hashes: this.#hashes.take(), count, withoutOwner, withoutLease };
-      entries.push(entryOf(part, part));
+      read.push(entryOf(part, part));
       [first, count, withoutOwner, withoutLease] = [end + 1n, 0, 0, 0];
     };
     const isStepOver = (glance: Glance) => {
@@ -145,12 +146,14 @@ class Survey {
       if (LACKS.withoutLease(facts)) withoutLease++;
       note(glance);
       if (++count === PART && glance.last < last) endAt(glance.last);
-      return entries.length === PARTS_AT_ONCE;
+      return count === 0 && work >= STEP;
     };
-    for (const step of network.sift(isStepOver, ownSpanOf(network, { first, last })))
-      if (typeof step !== 'number') return [...entries, entryOf({ first, last })];
+    for (const step of network.sift(isStepOver, ownSpanOf(network, { first, last }))) {
+      if (typeof step !== 'number') return { read: [...read, entryOf({ first, last })], work };
+      work += step;
+    }
     endAt(last);
-    return entries;
+    return { read, work };
   }
 }
 
