@@ -6,6 +6,8 @@ const STEP = 32;
 const REPLACED = 4;
 /** Repeated hashes that are remembered for the next search. With more, it begins anew. */
 const MOST_REPEATED = 10_000;
+/** Hashes that are looked at in the time in which a suspect is counted. */
+const COUNTED = 16;
 const TAKEN = -1;
 
 /** Hashes of 64 bits, each as two words. A list never changes: another one replaces it. */
@@ -18,7 +20,7 @@ export interface Repeated {
   readonly lists: ReadonlySet<HashList>;
 }
 
-/** Between the steps of a search: how many hashes it has looked at. */
+/** Between the steps of a search: the work done, in hashes that are looked at. */
 type Steps<Result> = Generator<number, Result, void>;
 
 /**
@@ -37,7 +39,7 @@ export class RepeatedHashes {
     const added = lists.filter((list) => !previous?.all.has(list));
     const removed = [...(previous?.all ?? [])].filter((list) => !all.has(list));
     let repeated: Repeated;
-    if (previous && Math.max(added.length, removed.length) * REPLACED <= lists.length) {
+    if (previous && isMostlyKnown(Math.max(added.length, removed.length), lists.length)) {
       const fresh = yield* findNew(added, removed);
       const { keys, lists: known } = previous.repeated;
       const searched = fresh.length > 0 ? lists : [...added, ...[...known].filter((list) => all.has(list))];
@@ -46,6 +48,11 @@ export class RepeatedHashes {
     this.#previous = repeated.keys.size <= MOST_REPEATED ? { all, repeated } : undefined;
     return repeated;
   }
+}
+
+/** Whether a search can build on the previous one if so many of its lists are new. */
+export function isMostlyKnown(replaced: number, lists: number): boolean {
+  return replaced * REPLACED <= lists;
 }
 
 /** 52 bits of the hash that begins at an index, as one number. */
@@ -104,16 +111,22 @@ function* countSuspects(suspects: readonly number[], lists: readonly HashList[])
   for (const key of suspects) (filter[key & mask] as number) |= bitsOf((key / 2 ** 32) << 12);
   const firstLists = new Map<number, HashList>();
   const repeated = { keys: new Set<number>(), lists: new Set<HashList>() };
+  let counted = 0;
   const count = (key: number, list: HashList) => {
+    counted++;
     const first = firstLists.get(key);
     if (first) {
       repeated.keys.add(key);
       repeated.lists.add(first).add(list);
     } else firstLists.set(key, list);
   };
-  yield* visit(lists, (list) => {
+  const countIn = (list: HashList) => {
     for (let at = indexIn(filter, list, 0); at >= 0; at = indexIn(filter, list, at + 2)) count(keyAt(list, at), list);
-  });
+  };
+  for (const seen of visit(lists, countIn)) {
+    yield seen + COUNTED * counted;
+    counted = 0;
+  }
   return repeated;
 }
 

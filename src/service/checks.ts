@@ -135,6 +135,7 @@ export class Checks {
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
     const all: Part[] = [];
+    let passing = 0;
     for (const network of networks) {
       if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
       const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
@@ -142,6 +143,7 @@ export class Checks {
       let step = reading.next();
       for (; !step.done; step = reading.next()) if (pace.isDue(stepsOf(step.value))) await pace.pause();
       for (const part of step.value) all.push(part);
+      if (!surveys.has(network)) passing += step.value.length;
       found.add(check.findings(step.value, transactions.now()), tenant);
       for (const finding of check.macs()) {
         if (finding) found.add([finding], tenant);
@@ -150,7 +152,7 @@ export class Checks {
       if (pace.isDue(BLOCK)) await pace.pause();
     }
     const names = new NameCheck();
-    for (const step of hashes.repeated(all, view)) {
+    for (const step of hashes.repeated(all, view, passing)) {
       if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
       if (pace.isDue(stepsOf(step))) await pace.pause();
     }

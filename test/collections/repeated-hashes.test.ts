@@ -52,6 +52,14 @@ describe('RepeatedHashes', () => {
     const hashes = new RepeatedHashes();
     const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index)));
     const workAfter = (values: readonly number[]) => finish(hashes.find([listOf(values), ...lists])).work;
-    assert.deepEqual([workAfter([1]), workAfter([1]), workAfter([2])], [2 * 401, 3, 2 + 401]);
+    workAfter([1]);
+    const passes = [workAfter([1]), workAfter([2])].map((work) => Math.round(work / 401));
+    assert.deepEqual(passes, [0, 1]);
+  });
+
+  it('reports more work for hashes that it has to count, as when each VM has two addresses', () => {
+    const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
+    const { work } = finish(new RepeatedHashes().find(lists));
+    assert.ok(work >= 8 * 400, `${work} hashes`);
   });
 });

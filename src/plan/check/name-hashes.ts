@@ -1,4 +1,4 @@
-import { type HashList, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
+import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { factsOf, type Glance } from '../../pool/glance.ts';
@@ -76,11 +76,15 @@ export class NameHashes {
    * The allocations whose hash occurs more than once in some spans, in order; between them, the work done, in glances.
    *
    * @param view the same for calls with mostly the same spans; only the speed depends on it
+   * @param passing how many of the spans the next call will have anew, even if nothing changes
    */
-  *repeated(spans: readonly NamedSpan[], view: string): Generator<readonly [Network, Allocation] | number, void, void> {
-    const search = (spans.length < LEAST_SPANS ? new RepeatedHashes() : this.#searchOf(view)).find(
-      spans.map(({ hashes }) => hashes),
-    );
+  *repeated(
+    spans: readonly NamedSpan[],
+    view: string,
+    passing: number,
+  ): Generator<readonly [Network, Allocation] | number, void, void> {
+    const isWorthKeeping = spans.length >= LEAST_SPANS && isMostlyKnown(passing, spans.length);
+    const search = this.#searchOf(view, isWorthKeeping).find(spans.map(({ hashes }) => hashes));
     let compared = search.next();
     for (; !compared.done; compared = search.next()) yield compared.value / COMPARED;
     const { keys, lists } = compared.value;
@@ -93,11 +97,11 @@ export class NameHashes {
     }
   }
 
-  #searchOf(view: string): RepeatedHashes {
+  #searchOf(view: string, isWorthKeeping: boolean): RepeatedHashes {
     const searches = this.#searches;
     const search = searches.get(view) ?? new RepeatedHashes();
     searches.delete(view);
-    searches.set(view, search);
+    if (isWorthKeeping) searches.set(view, search);
     for (const old of [...searches.keys()].slice(0, -MOST_VIEWS)) searches.delete(old);
     return search;
   }
