@@ -37,6 +37,20 @@ describe('the page of a network', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('keeps the map in its place when the pointer is at a long name', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
+    const [vm_id, hostname] = ['vm-wordy-'.repeat(12), 'host-wordy.'.repeat(12) + 'example'];
+    await client.allocations.create({ network: id, vm_id, hostname, ip: '10.11.1.9' });
+    const { page } = await open(`#/networks/${id}`);
+    const { map, point, says } = networkPage(page);
+    await map.waitFor();
+    const before = await map.boundingBox();
+    await point(9);
+    await says('in use: vm-wordy');
+    assert.equal((await map.boundingBox())?.y, before?.y);
+  });
+
   it('looks closer at a large network with the wheel and by keyboard, down to one address', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });
