@@ -135,7 +135,8 @@ export class AllocationRecords implements Bounds<number> {
       const attributes = hostname === undefined ? {} : { hostname }; // the common case
       return new Allocation({ vm_id, nic: '' }, offset, offset, allocated_at, attributes);
     }
-    const { more = 0, nic = '', key, id, ...attributes } = named(facts);
+    const attributes = named(facts); // an allocation picks those that are attributes
+    const { more = 0, nic = '', key, id } = attributes;
     return new Allocation({ vm_id, nic, key }, offset, offset + BigInt(more), allocated_at, attributes, id);
   }
 
@@ -208,7 +209,8 @@ function named(
   facts: readonly (string | undefined)[],
 ): Attributes & Partial<Record<'more' | 'nic' | 'key' | 'id', string>> {
   const values: Record<string, unknown> = {};
-  for (const [index, text] of facts.entries()) {
+  for (let index = 0; index < facts.length; index++) {
+    const text = facts[index];
     const fact = FACTS[index];
     if (text === undefined || fact === undefined) continue;
     values[fact] = JSONS.includes(fact) ? JSON.parse(text) : NUMBERS.includes(fact) ? Number(text) : text;
