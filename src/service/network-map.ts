@@ -66,8 +66,9 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   for (let at = nextTaken(network, start); at < end;) {
     const index = (at - start) / size;
     const cell = { first: start + index * size, last: start + (index + 1n) * size - 1n };
-    const mark = markOf(network, cell);
-    found[Number(index)] = valueOf && mark >= '1' && mark <= '9' ? { value: commonest(network, cell, valueOf) } : mark;
+    const lowest = network.within(cell);
+    found[Number(index)] =
+      valueOf && lowest ? { value: commonest(network, cell, lowest, valueOf) } : markOf(network, cell, !!lowest);
     at = nextTaken(network, cell.last + 1n);
   }
   const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
@@ -100,9 +101,8 @@ function nextTaken(network: Network, from: bigint): bigint {
 }
 
 /** The state of a cell: free, reserved, cooling, or how much of it is in use, from 1 to 9. */
-function markOf(network: Network, { first, last }: Span): string {
+function markOf(network: Network, { first, last }: Span, isUsed: boolean): string {
   const free = network.free.share(first, last);
-  const isUsed = network.within({ first, last }) !== undefined;
   if (isUsed && free === 0) return '9';
   let assignable = 0;
   for (const span of clipSpans(network.assignable.spans, first, last))
@@ -117,11 +117,11 @@ function markOf(network: Network, { first, last }: Span): string {
   return String(1 + Math.floor(8 * Math.max(0, 1 - (free * Number(last - first + 1n)) / assignable)));
 }
 
-/** The value that most of a few allocations of a cell have. */
-function commonest(network: Network, { first, last }: Span, valueOf: ValueOf): string | undefined {
-  const counts = new Map<string | undefined, number>();
-  let at = first;
-  for (let sample = 0n; sample < SAMPLES; sample++) {
+/** The value that most of a few allocations of a cell have. @param lowest the first one in it */
+function commonest(network: Network, { first, last }: Span, lowest: Allocation, valueOf: ValueOf): string | undefined {
+  const counts = new Map([[valueOf(lowest), 1]]);
+  let at = lowest.last + 1n;
+  for (let sample = 1n; sample < SAMPLES; sample++) {
     const from = first + ((last - first + 1n) * sample) / SAMPLES;
     if (from < at) continue; // the last one reaches beyond
     const allocation = network.within({ first: from, last });
