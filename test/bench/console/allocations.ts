@@ -10,7 +10,7 @@ import type { Progress } from '../suite.ts';
 import { CONSOLES } from './tables.ts';
 
 /** Allocations of a round: they take longer than the longest pause of a page. */
-export const BATCH = 50_000;
+const BATCH = 50_000;
 const AT_ONCE = 32;
 const SLOW = { timeout: 120_000 };
 
@@ -32,7 +32,7 @@ export async function measureConsoles(
   const count = options.quick ? 64 : BATCH;
   const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${watched.url}/${hash}`)));
   for (const { page } of open) {
-    for (const part of ['.legend', '.chart canvas', '.changes li']) await page.locator(part).first().waitFor(SLOW);
+    for (const part of ['.legend', '.chart canvas']) await page.locator(part).first().waitFor(SLOW);
   }
   const cpuOf = ({ pid }: BenchServer) => cpuMicroseconds(pid);
   const ratios = [];

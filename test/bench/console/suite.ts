@@ -8,7 +8,7 @@ import type { Options } from '../options.ts';
 import { type BenchServer, Servers } from '../servers.ts';
 import { formatNumber, spreadOf } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
-import { BATCH, measureConsoles } from './allocations.ts';
+import { measureConsoles } from './allocations.ts';
 import { measureCalls, type MeasuredPage } from './calls.ts';
 import { framesDuring } from './frames.ts';
 import { allocationEvents, networkEvents } from './sites.ts';
@@ -69,14 +69,14 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       overview.push(await readyAfter(browser, large.url, '.tiles'));
       map.push(await readyAfter(browser, `${large.url}/${PAGE}`, '.map'));
     }
-    // Before the /8 is filled, which would leave no room for these allocations.
-    const alone = await start(allocationEvents(allocations));
-    const ratio = await measureConsoles(browser, { watched: large, alone }, PAGE, options, progress);
-    await alone.stop();
     progress('the map of a full /8, while it changes');
-    await fill(large, allocations + (rounds + 1) * BATCH);
+    await fill(large, allocations);
     const frames = [await measureFrames(browser, large, ['map of a full /8', PAGE, '.legend'], seconds)];
     await large.stop();
+    // Two new ones: they must differ in nothing but the consoles.
+    const [watched, alone] = [await start(allocationEvents(allocations)), await start(allocationEvents(allocations))];
+    const ratio = await measureConsoles(browser, { watched, alone }, PAGE, options, progress);
+    await Promise.all([watched.stop(), alone.stop()]);
     progress(`writing ${formatNumber(networks, 0)} networks`);
     const many = await start(networkEvents(networks));
     const lists = await callsOf(many, LISTS);
@@ -112,20 +112,21 @@ async function measureFrames(
   return { name, p95: frames[Math.floor(frames.length * 0.95)] ?? Number.NaN, max: frames.at(-1) ?? Number.NaN };
 }
 
+/** Milliseconds from the request of a page to the end of the first frame with an element. */
 async function readyAfter(browser: Browser, url: string, selector: string): Promise<number> {
   const { page } = await openPage(browser, 'about:blank');
   const session = await page.context().newCDPSession(page);
   await session.send('Emulation.setCPUThrottlingRate', { rate: 4 });
+  // The page tells: a locator would first make it run 300 kB of Playwright's own code.
   await page.addInitScript(`{
-    const look = () => document.querySelector('${selector}') ? (window.readyMs = performance.now()) : requestAnimationFrame(look);
+    const tell = () => console.debug('ready', performance.now());
+    const look = () => document.querySelector('${selector}') ? setTimeout(tell) : requestAnimationFrame(look);
     look();
   }`);
-  await page.goto(url);
-  await page.locator(selector).waitFor();
-  let time: unknown;
-  while (typeof time !== 'number') time = await page.evaluate('window.readyMs');
+  const told = page.waitForEvent('console', (message) => message.text().startsWith('ready '));
+  const [message] = await Promise.all([told, page.goto(url)]);
   await page.close();
-  return time;
+  return Number(message.text().split(' ')[1]);
 }
 
 /** Allocates the rest of the /8 in ranges, except the last /16 and a part of the first. */
