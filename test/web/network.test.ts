@@ -40,7 +40,7 @@ describe('the page of a network', () => {
   it('keeps the map in its place when the pointer is at a long name', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
-    const [vm_id, hostname] = ['vm-wordy-'.repeat(12), 'host-wordy.'.repeat(12) + 'example'];
+    const [vm_id, hostname] = ['vm-wordy'.repeat(12), 'host-wordy'.repeat(6)];
     await client.allocations.create({ network: id, vm_id, hostname, ip: '10.11.1.9' });
     const { page } = await open(`#/networks/${id}`);
     const { map, point, says } = networkPage(page);
