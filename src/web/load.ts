@@ -5,6 +5,8 @@ const SHORTEST_MS = 500;
 const LONGEST_MS = 8000;
 /** And each change of a message adds this to its pause: a busy service has better things to do; milliseconds. */
 const PER_CHANGE_MS = 20;
+/** That alone may make a pause as long as this, which takes 2,000 changes a second; milliseconds. */
+const BUSIEST_MS = 20_000;
 /** Without a message for so long, the changes have ended. The service sends one every 500 ms, and one may be late; milliseconds. */
 const QUIET_MS = 1200;
 /** After a response, it rests so many times as long as that took: a long list is loaded less often. */
@@ -73,7 +75,8 @@ export class Load<T> {
     }, QUIET_MS);
     if (this.#waiting !== undefined) return;
     const least = isCalm ? 0 : Math.max(2 * this.#pause, SHORTEST_MS);
-    this.#pause = this.#isAwaited ? 0 : Math.min(least + (count - 1) * PER_CHANGE_MS, LONGEST_MS);
+    const busy = Math.min((count - 1) * PER_CHANGE_MS, BUSIEST_MS);
+    this.#pause = this.#isAwaited ? 0 : Math.max(busy, Math.min(least + busy, LONGEST_MS));
     this.#isAwaited = false;
     this.#waiting = setTimeout(() => this.run(), this.#pause);
   }

@@ -49,9 +49,16 @@ describe('a load', () => {
 
   it('takes the longest pause from the start if there are very many changes', async (t) => {
     const { times, pass, change } = start(t);
-    await change(1000, 10_000);
+    await change(401, 10_000);
     await pass(10_000);
     assert.deepEqual(times, [8000, 10_700]);
+  });
+
+  it('leaves a service with thousands of changes a second alone for 20 s, but no longer', async (t) => {
+    const { times, pass, change } = start(t);
+    await change(5000, 25_000);
+    await pass(10_000);
+    assert.deepEqual(times, [20_000, 25_700]);
   });
 
   it('does not let a reader wait for their own change, whether the response or the message comes first', async (t) => {
