@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
@@ -19,6 +20,9 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
   // It is about days, so no event concerns it.
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
+  // The latest changes come a frame later: to format its first date, a slow browser needs 100 ms.
+  const [isDrawn, setDrawn] = useState(false);
+  useEffect(() => setDrawn(summary !== undefined), [summary]);
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
   const { cluster } = summary;
@@ -51,7 +55,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
         <div>
           <Accounts groups={summary.groups} onSelect={(account) => setQuery({ ...selection, account })} />
           {cluster && <Nodes cluster={cluster} />}
-          {recent && <Changes changes={recent.changes} />}
+          {recent && isDrawn && <Changes changes={recent.changes} />}
         </div>
       </div>
       <Command path={`/api/v1/summary${key === '{}' ? '' : `?${new URLSearchParams(route.query).toString()}`}`} />
