@@ -16,6 +16,7 @@ describe('the page of a network', () => {
     await choose('Reserve');
     await shows('These 3 addresses will be allocated to nobody');
     await form.submit('Reserve', { Reason: 'routers' });
+    await shows('0 of 59 addresses are in use');
     await drag(32, 33);
     await choose('Exclude');
     await form.submit('Exclude');

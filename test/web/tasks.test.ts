@@ -51,7 +51,7 @@ describe('a newcomer on the overview', () => {
     await link('Reserve a range').click();
     await form.submit('Reserve', { Addresses: '10.30.1.200 - 10.30.1.210', Reason: 'printers' });
     await reservation('10.30.1.200-10.30.1.210 printers').waitFor();
-    await shows('You have reserved 10.30.1.200-10.30.1.210.');
+    await shows('You have reserved these 11 addresses: 10.30.1.200-10.30.1.210.');
     assert.deepEqual(problems, []);
   });
 
@@ -60,7 +60,6 @@ describe('a newcomer on the overview', () => {
     const { page } = await open('#/networks?reserve=1');
     const { form } = networksPage(page);
     await form.fill({ Addresses: '10.20.0.250', Reason: 'a router' });
-    await form.dialog.getByRole('combobox').waitFor();
     await form.send('Reserve');
     await form.says('Several VRFs have');
     await assertAccessible(page);

@@ -76,6 +76,9 @@ export function MapSection(props: SectionProps) {
           )
         }
       />
+      {can('POST /api/v1/networks/{network}/reservations') && (
+        <p class="hint">Reserve addresses for a purpose; exclude those that ippool should never manage.</p>
+      )}
       <Command path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />
     </section>
   );

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import { Changes } from './changes.tsx';
 import { MapSection, viewIn } from './map-section.tsx';
-import { RangeDialog, type RangeForm } from './range-forms.tsx';
+import { countOf, RangeDialog, type RangeForm } from './range-forms.tsx';
 import { Decommission, LetGo, RealizationState, Realize } from './realization.tsx';
 import { Pools, Reservations, Settings } from './settings.tsx';
 import { useChanges } from './use-changes.ts';
@@ -86,7 +86,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
       </p>
       {reserved && (
         <p class="outcome text" role="status">
-          You have reserved {reserved.range}.
+          You have reserved {countOf(reserved.range).toLowerCase()}: {reserved.range}.
         </p>
       )}
       {realization && <RealizationState realization={realization} onOpen={selection.canChange ? setForm : undefined} />}
@@ -105,17 +105,19 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
           </div>
           <div>
             <section>
-              <h2>{percent(stats.utilization_percent)} in use</h2>
+              <h2>
+                {percent(stats.utilization_percent)} in use <small>of what is not reserved</small>
+              </h2>
               <UseBar stats={stats} />
               <p>
                 {amount(stats.allocated_ips)} used, {amount(stats.cooling_ips)} cooling, {amount(stats.reserved_ips)}{' '}
                 reserved, {amount(stats.available_ips)} free
               </p>
-              <p class="hint">Reserved is also what no VM can have, such as a gateway. The percentage leaves it out.</p>
+              <p class="hint">Reserved is also what no VM can have, such as a gateway.</p>
             </section>
             {hasPanels && (
               <>
-                <UseOverTime client={client} network={network} />
+                <UseOverTime client={client} network={network} reserved={stats.reserved_ips} />
                 <Reservations {...props} {...addresses} network={network} />
                 <Pools network={network} stats={stats} />
                 <Settings network={network} />

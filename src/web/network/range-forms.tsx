@@ -28,7 +28,8 @@ export function RangeDialog({ form, ...props }: FormProps & { readonly form: Ran
   return <Form {...props} />;
 }
 
-function countOf(text: string): string {
+/** `These 3 addresses`, for the start of a sentence. */
+export function countOf(text: string): string {
   const range = parseRange(text);
   if (!range) return 'These addresses';
   return range.first === range.last
@@ -97,20 +98,20 @@ export function Reserve({
   };
   return (
     <Dialog title="Reserve a range" action="Reserve" onClose={onClose} onSubmit={reserve}>
-      <Range range={text} onInput={setText} />
-      <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
-      {!network && candidates.length > 0 && (
+      {!network && (
         <label class="field">
           <span>Network</span>
           <select value={current?.id ?? ''} onChange={({ currentTarget }) => choose(currentTarget.value)}>
-            {candidates.length > 1 && <option value="">choose one</option>}
+            {candidates.length !== 1 && <option value="">choose one to see its free addresses</option>}
             {candidates.map(({ id, cidr, name, vrf }) => (
-              <option value={id}>{`${cidr} ${name} in VRF ${vrf}`}</option>
+              <option value={id}>{`${name} ${cidr} in VRF ${vrf}`}</option>
             ))}
           </select>
         </label>
       )}
       {current && <FreeRanges key={current.id} client={client} id={current.id} />}
+      <Range range={text} onInput={setText} />
+      <Field label="Reason" value={reason} onInput={setReason} placeholder="load balancers" isRequired />
       <p>
         {countOf(range)} will be allocated to nobody until you end the reservation. If one of them is in use, nothing
         changes.

@@ -132,7 +132,7 @@ export function Reservations({
         </button>
       )}
       {reservations.length === 0 && (
-        <p class="empty">Nothing is reserved. Select addresses in the map to reserve them.</p>
+        <p class="empty">There is no reservation. Select addresses in the map to reserve them.</p>
       )}
     </section>
   );

@@ -16,14 +16,20 @@ const PERIODS = [
   [182, 180, '6 months'],
 ] as const;
 
-/** How many addresses were allocated, and how that continues. It changes slowly, and is loaded once. */
-export function UseOverTime({ client, network }: Pick<PageProps, 'client'> & { readonly network: Network }) {
+interface UseProps extends Pick<PageProps, 'client'> {
+  readonly network: Network;
+  /** How many addresses. */
+  readonly reserved: number | string;
+}
+
+/** How many addresses were allocated, and how that continues. It changes slowly, and is loaded again only for another capacity. */
+export function UseOverTime({ client, network, reserved }: UseProps) {
   const [days, setDays] = useState<number>(30);
   const load = () => {
     const from = new Date(new Date().getTime() - days * DAY_MS).toISOString();
     return client.networks.usage(network.id, { from, include: 'forecast' });
   };
-  const { value, error } = useLoaded(undefined, load, [client, network.id, days]);
+  const { value, error } = useLoaded(undefined, load, [client, network.id, days, reserved]);
   const ahead = PERIODS.find(([back]) => back === days)?.[1] ?? 0;
   return (
     <section>
