@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { useLoaded } from '../live.ts';
 import { Changes } from './changes.tsx';
 import { MapSection, viewIn } from './map-section.tsx';
@@ -12,6 +12,7 @@ import { SelectionBar } from '../networks/selection-bar.tsx';
 import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
 import { amount, percent, Problem, UseBar } from '../parts.tsx';
+import { useDrawn } from '../use-drawn.ts';
 import { EditNetwork } from '../networks/edit.tsx';
 import { DeleteNetwork } from '../networks/forms.tsx';
 
@@ -41,8 +42,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
   // The map comes first, and the panels around it a frame later: on a slow machine, they take as long.
-  const [hasPanels, setPanels] = useState(false);
-  useEffect(() => setPanels(value !== undefined), [value]);
+  const hasPanels = useDrawn(value);
   if (!value) return <Problem error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;

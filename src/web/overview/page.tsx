@@ -1,5 +1,4 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
@@ -11,6 +10,7 @@ import { useRecent } from './recent.ts';
 import { useSummary } from './summary.ts';
 import { amount, Command, counted, percent, Problem } from '../parts.tsx';
 import { linkTo, setQuery } from '../route.ts';
+import { useDrawn } from '../use-drawn.ts';
 
 /** Whether all is well, at a glance. It waits for the summary only; the panels about past and future follow. */
 export function OverviewPage({ client, live, route, can }: PageProps) {
@@ -21,8 +21,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
   const forecast = useLoaded(undefined, () => client.forecast(selection), [client, key]);
   const recent = useRecent({ client, live, can });
   // The latest changes come a frame later: to format its first date, a slow browser needs 100 ms.
-  const [isDrawn, setDrawn] = useState(false);
-  useEffect(() => setDrawn(summary !== undefined), [summary]);
+  const isDrawn = useDrawn(summary);
   if (!summary) return <Problem error={error} />;
   if (summary.networks === 0 && key === '{}') return <FirstSteps />;
   const { cluster } = summary;
