@@ -3,7 +3,7 @@ import type { TokenTable } from '../access/token-table.ts';
 import type { Config } from '../config/config.ts';
 import { PoolError } from '../errors.ts';
 import { digestOf } from '../http/secret.ts';
-import type { Tokens } from '../service/tokens.ts';
+import type { Tokens } from '../service/access/tokens.ts';
 
 interface Callers {
   readonly log: Logger;

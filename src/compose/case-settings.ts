@@ -1,7 +1,7 @@
 import type { Config } from '../config/config.ts';
 import { scheduleOf, type Schedules } from '../config/schedule.ts';
 import { PoolError } from '../errors.ts';
-import { DEFAULT_SCHEDULES } from '../service/jobs.ts';
+import { DEFAULT_SCHEDULES } from '../service/reports/jobs.ts';
 import { RuleSwitches, type UseCasesOptions } from '../service/use-cases.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 

@@ -1,5 +1,5 @@
 import type { Metric, Sample } from '../http/metrics/sample.ts';
-import type { Cluster, ClusterState } from '../service/cluster.ts';
+import type { Cluster, ClusterState } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
 /** How long a scrape waits for the database of the cluster, so that it ends while that does not respond. Milliseconds. */

@@ -5,7 +5,7 @@ import { EtcdMembership } from '../etcd-member/membership.ts';
 import { Member } from '../etcd-member/process.ts';
 import { SpaceWatch } from '../etcd-member/space-watch.ts';
 import { thisProcess } from '../host/process-identity.ts';
-import { Cluster } from '../service/cluster.ts';
+import { Cluster } from '../service/cluster/cluster.ts';
 import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
 import { ClusterState } from '../migration/cluster-state.ts';

@@ -1,7 +1,7 @@
 import type { Config } from '../config/config.ts';
 import { memberResponds } from '../etcd-member/bootstrap.ts';
 import type { ThisProcess } from '../host/process-identity.ts';
-import type { Probe } from '../service/cluster.ts';
+import type { Probe } from '../service/cluster/cluster.ts';
 
 /** Milliseconds in which a live process responds. */
 const TIMEOUT_MS = 1000;

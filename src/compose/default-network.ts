@@ -9,7 +9,7 @@ import { PoolError } from '../errors.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
-import { DEFAULT_NETWORK_ID } from '../service/networks.ts';
+import { DEFAULT_NETWORK_ID } from '../service/networks/networks.ts';
 import type { Store } from '../store/store.ts';
 import { StartSettings } from './start-settings.ts';
 

@@ -7,7 +7,7 @@ import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric } from '../http/metrics/sample.ts';
 import type { Spans } from '../http/metrics/spans.ts';
 import type { CallOutcome } from '../provider/calls.ts';
-import type { ProviderAccess } from '../service/discovery/use-cases.ts';
+import type { ProviderAccess } from '../service/cloud/discovery/use-cases.ts';
 
 /** The attempts of one operation of one provider. */
 interface Measured {

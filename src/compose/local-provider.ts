@@ -2,8 +2,8 @@ import type { Resource } from '../drift/resource.ts';
 import { ProviderError } from '../provider/error.ts';
 import { kindsOf, listPages } from '../provider/listing.ts';
 import type { ProviderSettings } from '../provider/provider.ts';
-import { Connections, type ProviderAccess } from '../service/discovery/connections.ts';
-import type { PushedListing } from '../service/discovery/discovery.ts';
+import { Connections, type ProviderAccess } from '../service/cloud/discovery/connections.ts';
+import type { PushedListing } from '../service/cloud/discovery/discovery.ts';
 
 export interface LocalReading {
   readonly listings: readonly PushedListing[];

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { TokenAdded } from '../access/events.ts';
 import type { Config } from '../config/config.ts';
 import type { ClusterState } from '../migration/cluster-state.ts';
-import { exportText } from '../service/export-text.ts';
+import { exportText } from '../service/transfer/export-text.ts';
 import type { Families } from '../store/families.ts';
 import type { Membership } from '../store/membership.ts';
 import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
@@ -10,7 +10,7 @@ import { recover } from '../store/journal/recover.ts';
 import { formatOf, later, load, repair, setTime, verify } from '../store/journal/offline.ts';
 import { allFamilies } from './families.ts';
 
-export { FIRST_SET } from '../service/clock.ts';
+export { FIRST_SET } from '../service/core/clock.ts';
 
 /** Works on the whole state in a shared database while no node runs. The settings say where it is. */
 export async function withClusterState<T>(config: Config, work: (cluster: ClusterState) => Promise<T>): Promise<T> {

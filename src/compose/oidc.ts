@@ -5,7 +5,7 @@ import type { AppOptions } from '../http/app-options.ts';
 import { Login } from '../oidc/login.ts';
 import { People } from '../oidc/people.ts';
 import { Provider } from '../oidc/provider.ts';
-import type { Tokens } from '../service/tokens.ts';
+import type { Tokens } from '../service/access/tokens.ts';
 
 interface SigningInOptions {
   readonly tokens: TokenTable;

@@ -2,7 +2,7 @@ import type { Config } from '../config/config.ts';
 import { thisProcess } from '../host/process-identity.ts';
 import { packageVersion } from '../host/version.ts';
 import { ClusterState } from '../migration/cluster-state.ts';
-import { Cluster } from '../service/cluster.ts';
+import { Cluster } from '../service/cluster/cluster.ts';
 import { Servers, type Session } from '../store/postgres/connection.ts';
 import { PostgresEngine } from '../store/postgres/engine.ts';
 import { PostgresMembership } from '../store/postgres/membership.ts';

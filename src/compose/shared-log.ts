@@ -9,7 +9,7 @@ import { thisProcess } from '../host/process-identity.ts';
 import type { PoolEvent } from '../pool/events.ts';
 import { isPlanEvent } from '../plan/family.ts';
 import { isPoolEvent } from '../pool/family.ts';
-import type { SearchOrigin } from '../service/search-origin.ts';
+import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
 import type { Families } from '../store/families.ts';
 import type { Engine } from '../store/replicated/engine.ts';

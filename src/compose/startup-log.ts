@@ -7,7 +7,7 @@ import { notify } from '../host/systemd.ts';
 import { packageVersion } from '../host/version.ts';
 import { countOf } from '../net/count.ts';
 import type { Pool } from '../pool/pool.ts';
-import { type Clock, FIRST_SET } from '../service/clock.ts';
+import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import type { DefaultNetwork } from './default-network.ts';
 
 const HOUR_MS = 60 * 60 * 1000;

@@ -2,14 +2,14 @@ import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
-import type { SearchOrigin } from '../service/search-origin.ts';
+import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
 import type { Families } from '../store/families.ts';
 import { Journal } from '../store/journal/journal.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 import type { Store } from '../store/store.ts';
-import type { Cluster } from '../service/cluster.ts';
+import type { Cluster } from '../service/cluster/cluster.ts';
 import { word } from './offline.ts';
 
 /** The journal may be twice as long as its snapshot: this halves the number of snapshots and prolongs the start. */

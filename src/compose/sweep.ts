@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import type { Clock } from '../service/clock.ts';
+import type { Clock } from '../service/core/clock.ts';
 import type { Upkeep, UseCases } from '../service/use-cases.ts';
 import { logClockSet } from './startup-log.ts';
 

@@ -57,7 +57,7 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly checks: readonly string[];
   /** What the names of networks should match; undefined: anything. */
   readonly networkNames: RegExp | undefined;
-  /** Of background jobs. Those that are missing run as service/jobs.ts says, which checks the names. */
+  /** Of background jobs. Those that are missing run as service/reports/jobs.ts says, which checks the names. */
   readonly schedules: Schedules | 'off';
   readonly limits: LimitSettings;
   readonly compactBytes: number;

@@ -5,7 +5,7 @@ import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
 import { PoolError } from '../errors.ts';
 import type { People } from '../oidc/people.ts';
-import type { Scope } from '../service/scope.ts';
+import type { Scope } from '../service/core/scope.ts';
 import { digestOf } from './secret.ts';
 import { sessionOf } from './session.ts';
 

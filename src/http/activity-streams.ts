@@ -1,9 +1,9 @@
 import type { OperationId } from '../access/rules.ts';
 import type { Activity } from '../api/activity.ts';
 import { EVENT_TYPES } from '../api/events.ts';
-import type { Events } from '../service/events.ts';
-import type { Subscription } from '../service/feed.ts';
-import { hasSameRights, type Scope } from '../service/scope.ts';
+import type { Events } from '../service/history/events.ts';
+import type { Subscription } from '../service/core/feed.ts';
+import { hasSameRights, type Scope } from '../service/core/scope.ts';
 import { canCall } from './access.ts';
 import type { CallerIds } from './caller-ids.ts';
 import type { EventStream } from './event-stream.ts';

@@ -1,8 +1,8 @@
 import type { Middleware } from 'koa';
-import type { Cluster } from '../service/cluster.ts';
-import type { ClusterLog } from '../service/cluster-log.ts';
+import type { Cluster } from '../service/cluster/cluster.ts';
+import type { ClusterLog } from '../service/cluster/cluster-log.ts';
 import type { Deliveries } from './webhooks/deliveries.ts';
-import type { Health } from '../service/health.ts';
+import type { Health } from '../service/core/health.ts';
 import type { UseCases } from '../service/use-cases.ts';
 import type { Identify } from './access.ts';
 import type { Log } from './error-handler.ts';

@@ -1,6 +1,6 @@
 import type { BulkResponse } from '../api/allocations.ts';
-import type { AllocationResult, Outcome } from '../service/allocations.ts';
-import type { Network } from '../service/networks.ts';
+import type { AllocationResult, Outcome } from '../service/allocations/allocations.ts';
+import type { Network } from '../service/networks/networks.ts';
 import type { PoolError } from '../errors.ts';
 import { errorBody, STATUS } from './errors.ts';
 import type { Serializable, Views } from './view.ts';

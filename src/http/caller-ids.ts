@@ -1,5 +1,5 @@
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher, randomBytes } from 'node:crypto';
-import { isLimited, type Scope } from '../service/scope.ts';
+import { isLimited, type Scope } from '../service/core/scope.ts';
 import type { UseCases } from '../service/use-cases.ts';
 
 interface Ciphers {

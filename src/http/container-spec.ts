@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { ContainerSpec } from '../service/containers.ts';
+import type { ContainerSpec } from '../service/networks/containers.ts';
 
 /** The settings of a network that concern its addresses. The strategy and the cool-down policy are never empty, and mean nothing. */
 const OF_ADDRESSES: readonly string[] = [

@@ -6,9 +6,9 @@ import type { Reservation } from '../api/reservations.ts';
 import type { AddressReport } from '../api/search.ts';
 import { countOf } from '../net/count.ts';
 import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
-import type { Listing } from '../service/listing.ts';
-import type { Network } from '../service/networks.ts';
-import type { Scope } from '../service/scope.ts';
+import type { Listing } from '../service/allocations/listing.ts';
+import type { Network } from '../service/networks/networks.ts';
+import type { Scope } from '../service/core/scope.ts';
 import { scopeOf } from './access.ts';
 
 // The names of DotMac's IPAM in responses, next to ours: for requests that have one of its names, and for `?names=dotmac`.

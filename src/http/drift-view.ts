@@ -5,9 +5,9 @@ import type {
   Mapping as MappingBody,
   ObservedSide,
 } from '../api/drift.ts';
-import { type Drift, type Drifts, type Observation, problemOf } from '../service/drift/drifts.ts';
-import type { LocatedLink, Mapping } from '../service/drift/links.ts';
-import type { DriftProposalResult, Prospects } from '../service/realization/drift-proposals.ts';
+import { type Drift, type Drifts, type Observation, problemOf } from '../service/cloud/drift/drifts.ts';
+import type { LocatedLink, Mapping } from '../service/cloud/drift/links.ts';
+import type { DriftProposalResult, Prospects } from '../service/cloud/realization/drift-proposals.ts';
 import { confirmationOf } from './realization.ts';
 
 const time = (at: number) => new Date(at).toISOString();

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
-import type { Precondition } from '../service/precondition.ts';
+import type { Precondition } from '../service/core/precondition.ts';
 import { respondJson } from './respond.ts';
 
 /**

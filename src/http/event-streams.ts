@@ -1,9 +1,9 @@
 import { isEventType } from '../api/events.ts';
-import type { EventFilter, Events, EventStart, Selects } from '../service/events.ts';
-import type { Subscription } from '../service/feed.ts';
-import type { Recorded } from '../service/history.ts';
-import { hasSameLimits, isLimited, type Scope } from '../service/scope.ts';
-import { isBehind } from '../service/events.ts';
+import type { EventFilter, Events, EventStart, Selects } from '../service/history/events.ts';
+import type { Subscription } from '../service/core/feed.ts';
+import type { Recorded } from '../service/history/history.ts';
+import { hasSameLimits, isLimited, type Scope } from '../service/core/scope.ts';
+import { isBehind } from '../service/history/events.ts';
 import type { CallerIds } from './caller-ids.ts';
 import type { EventStream } from './event-stream.ts';
 import { EventViews } from './event-view.ts';

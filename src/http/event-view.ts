@@ -1,10 +1,10 @@
 import type { Since } from '../access/events.ts';
 import type { Event, EventType } from '../api/events.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { AllocationIds } from '../service/located-allocation.ts';
-import { statusOf } from '../service/networks.ts';
-import type { NetworkPart, NetworksReshaped } from '../service/reshaping.ts';
-import { type Recorded, resourceOf } from '../service/history.ts';
+import { AllocationIds } from '../service/core/located-allocation.ts';
+import { statusOf } from '../service/networks/networks.ts';
+import type { NetworkPart, NetworksReshaped } from '../service/planning/reshaping.ts';
+import { type Recorded, resourceOf } from '../service/history/history.ts';
 
 const ADDRESS = [
   'ip',

@@ -1,5 +1,5 @@
 import type { NetworkForecast as Body } from '../api/forecast.ts';
-import { LEAST_DAYS, type NetworkForecast } from '../service/usage.ts';
+import { LEAST_DAYS, type NetworkForecast } from '../service/reports/usage.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const PERCENTS = [80, 95, 100] as const;

@@ -2,8 +2,8 @@ import { MOST_FREE_BLOCKS } from '../api/limits.ts';
 import { PoolError } from '../errors.ts';
 import { rangeOf } from '../net/placement.ts';
 import { formatRange, type Range } from '../net/range.ts';
-import type { Block, TreeEntry } from '../service/containers.ts';
-import { isLimited, type Scope } from '../service/scope.ts';
+import type { Block, TreeEntry } from '../service/networks/containers.ts';
+import { isLimited, type Scope } from '../service/core/scope.ts';
 import type { UseCases } from '../service/use-cases.ts';
 
 /** An entry of the tree, with the free space of a container. */

@@ -1,5 +1,5 @@
 import type { Tenure as TenureResponse } from '../api/history.ts';
-import type { Tenure } from '../service/history.ts';
+import type { Tenure } from '../service/history/history.ts';
 
 const time = (at: number) => new Date(at).toISOString();
 

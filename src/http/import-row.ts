@@ -1,6 +1,6 @@
 import type { Checked } from '../api/validate.ts';
 import { PoolError } from '../errors.ts';
-import type { Row } from '../service/imports.ts';
+import type { Row } from '../service/transfer/imports.ts';
 
 /** What a row of an import means, or why it cannot be read. */
 export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknown, read: (row: T) => R): Row<R> {

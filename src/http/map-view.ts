@@ -1,6 +1,6 @@
 import type { NetworkMap } from '../api/map.ts';
 import { formatCidr } from '../net/cidr.ts';
-import type { Finding } from '../service/finding.ts';
+import type { Finding } from '../service/search/finding.ts';
 
 /** A map as the API has it. */
 export function viewMap({

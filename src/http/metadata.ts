@@ -2,7 +2,7 @@ import { addressField, cidrField, invalid } from '../api/fields.ts';
 import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
 import { formatAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
-import type { MetadataChange, Route } from '../service/networks.ts';
+import type { MetadataChange, Route } from '../service/networks/networks.ts';
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 /** Our name of each name that a request may use. */

@@ -1,7 +1,7 @@
 import type { Context, Middleware } from 'koa';
 import type { OperationId } from '../access/rules.ts';
 import type { Checked } from '../api/validate.ts';
-import type { Scope } from '../service/scope.ts';
+import type { Scope } from '../service/core/scope.ts';
 import { anonymous } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { bodyReader } from './body.ts';

@@ -3,7 +3,7 @@ import { addressField, cidrField, invalid, macField } from '../api/fields.ts';
 import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
-import type { PushedListing, Resource, ResourceKind } from '../service/discovery/discovery.ts';
+import type { PushedListing, Resource, ResourceKind } from '../service/cloud/discovery/discovery.ts';
 
 type Member = keyof ResourceBody;
 

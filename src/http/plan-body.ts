@@ -1,8 +1,8 @@
 import { cidrField, invalid } from '../api/fields.ts';
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../api/limits.ts';
 import type { PlanRequest, Requirement } from '../api/plans.ts';
-import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../service/plans.ts';
-import type { PlanSpec } from '../service/plan-draft.ts';
+import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../service/planning/plans.ts';
+import type { PlanSpec } from '../service/planning/plan-draft.ts';
 import { containerSpecOf } from './container-spec.ts';
 import { withOwnNames } from './own-names.ts';
 import { refuseRealizing, takeRealizing } from './realization.ts';

@@ -1,7 +1,7 @@
 import type { Proposal as ProposalResponse, Proposed } from '../api/proposals.ts';
-import type { ProposalResult } from '../service/proposals/proposals.ts';
-import { endOf, eventsOf, type Proposal, type Reviews } from '../service/proposals/reviews.ts';
-import type { Scope } from '../service/scope.ts';
+import type { ProposalResult } from '../service/cloud/proposals/proposals.ts';
+import { endOf, eventsOf, type Proposal, type Reviews } from '../service/cloud/proposals/reviews.ts';
+import type { Scope } from '../service/core/scope.ts';
 import { canCall } from './access.ts';
 
 const time = (at: number) => new Date(at).toISOString();

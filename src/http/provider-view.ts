@@ -1,13 +1,13 @@
 import type { DiscoveredResource } from '../api/discovery.ts';
 import type { Provider, ProviderListing, Sync } from '../api/providers.ts';
-import type { Discovered } from '../service/discovery/discovery.ts';
+import type { Discovered } from '../service/cloud/discovery/discovery.ts';
 import {
   type KnownListing,
   lastSuccess,
   nextSyncAt,
   type Source,
   type SyncEvent,
-} from '../service/discovery/providers.ts';
+} from '../service/cloud/discovery/providers.ts';
 
 const timeOf = (ms: number): string => new Date(ms).toISOString();
 const timeOrNull = (ms: number | undefined): string | null => (ms === undefined ? null : timeOf(ms));

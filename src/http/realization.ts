@@ -5,7 +5,7 @@ import type {
   Realization as RealizationBody,
   RealizationRequest as Requested,
 } from '../api/realization.ts';
-import type { Block } from '../service/containers.ts';
+import type { Block } from '../service/networks/containers.ts';
 import {
   type Proposing,
   type Realization,
@@ -14,8 +14,8 @@ import {
   type Realized,
   stateOfRealization,
   type Terms,
-} from '../service/realization/realizations.ts';
-import type { Scope } from '../service/scope.ts';
+} from '../service/cloud/realization/realizations.ts';
+import type { Scope } from '../service/core/scope.ts';
 import type { Views } from './view.ts';
 
 const ONLY_WITH = 'it works only with "realize":true';

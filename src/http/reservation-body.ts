@@ -1,7 +1,7 @@
 import { invalid, rangeField, timeField } from '../api/fields.ts';
 import type { ReservationRequest as ReservationBody } from '../api/reservations.ts';
 import { PoolError } from '../errors.ts';
-import type { ReservationRequest } from '../service/reservations.ts';
+import type { ReservationRequest } from '../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 
 /** Converts the body that describes a new reservation, including DotMac's names. @throws PoolError `invalid_request` */

@@ -1,8 +1,8 @@
 import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../api/exports.ts';
 import { checker } from '../api/validate.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import type { RestoreRow } from '../service/imports.ts';
-import { changeMetadata, lifecycleOf } from '../service/networks.ts';
+import type { RestoreRow } from '../service/transfer/imports.ts';
+import { changeMetadata, lifecycleOf } from '../service/networks/networks.ts';
 import { takeMetadata } from './metadata.ts';
 import { readRow } from './import-row.ts';
 import { timeField } from '../api/fields.ts';

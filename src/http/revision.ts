@@ -1,6 +1,6 @@
 import type { Context, Middleware } from 'koa';
 import { PoolError } from '../errors.ts';
-import { isLimited, type Scope } from '../service/scope.ts';
+import { isLimited, type Scope } from '../service/core/scope.ts';
 
 /** The progress of this node's replica. */
 export interface Revisions {

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { hasSameRights, type Scope } from '../service/scope.ts';
+import { hasSameRights, type Scope } from '../service/core/scope.ts';
 
 /** How often the caller of an open response is checked again; milliseconds. */
 const RECHECK_MS = 1000;

@@ -1,6 +1,6 @@
 import type { NetworkStats as StatsResponse } from '../api/networks.ts';
 import { countOf } from '../net/count.ts';
-import type { NetworkStats } from '../service/network-stats.ts';
+import type { NetworkStats } from '../service/networks/network-stats.ts';
 
 /** The counts of a network as a response. */
 export function viewStats(stats: NetworkStats): StatsResponse {

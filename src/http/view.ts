@@ -7,14 +7,14 @@ import { parseAddress } from '../net/address.ts';
 import { findSpecialUse } from '../net/special-use.ts';
 import { countOf } from '../net/count.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { AllocationIds, type LocatedAllocation } from '../service/located-allocation.ts';
-import type { AllocationResult } from '../service/allocations.ts';
-import type { PastAllocation } from '../service/history.ts';
-import { endOf } from '../service/tenure.ts';
-import type { Block, TreeEntry } from '../service/containers.ts';
-import type { DeletedBlock } from '../service/deleted-networks.ts';
-import { type Metadata, type Network, statusOf } from '../service/networks.ts';
-import type { LocatedReservation } from '../service/reservations.ts';
+import { AllocationIds, type LocatedAllocation } from '../service/core/located-allocation.ts';
+import type { AllocationResult } from '../service/allocations/allocations.ts';
+import type { PastAllocation } from '../service/history/history.ts';
+import { endOf } from '../service/history/tenure.ts';
+import type { Block, TreeEntry } from '../service/networks/containers.ts';
+import type { DeletedBlock } from '../service/networks/deleted-networks.ts';
+import { type Metadata, type Network, statusOf } from '../service/networks/networks.ts';
+import type { LocatedReservation } from '../service/allocations/reservations.ts';
 
 /**
  * A value that JSON.stringify, which omits undefined members, turns into a T. Objects that always have the same members are

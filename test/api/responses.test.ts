@@ -4,7 +4,7 @@ import request from 'supertest';
 import { BODY_LIMIT, BULK_BODY_LIMIT } from '../../src/api/limits.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
-import { Cluster } from '../../src/service/cluster.ts';
+import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { assertError } from '../support/error-response.ts';
 import { createTestApp } from '../support/app.ts';

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { address, startDriftSite, subnet } from '../service/drift/site.ts';
+import { address, startDriftSite, subnet } from '../service/cloud/drift/site.ts';
 
 it('repeats a remedy until nothing remains, and counts each drift once', async (t) => {
   const site = await startDriftSite({ cidr: '10.0.0.0/16' });

@@ -6,8 +6,8 @@ import { SETTINGS } from '../../src/config/load.ts';
 import { PoolError } from '../../src/errors.ts';
 import { STATUS } from '../../src/http/errors.ts';
 import { RULE_SEVERITIES } from '../../src/plan/check/finding.ts';
-import { DEFAULT_SCHEDULES } from '../../src/service/jobs.ts';
-import { CONFLICT_SEVERITIES } from '../../src/service/verification.ts';
+import { DEFAULT_SCHEDULES } from '../../src/service/reports/jobs.ts';
+import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
 import { SUITES } from '../faults/cluster/suites.ts';
 import { pageText, tableRows } from '../support/page.ts';
 

@@ -8,7 +8,7 @@ import type { NewToken } from '../../src/api/tokens.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
 import { byToken } from '../../src/http/access.ts';
 import { digestOf, newIdKey } from '../../src/http/secret.ts';
-import { Cluster } from '../../src/service/cluster.ts';
+import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { documentOf, operationsOf } from '../api/document.ts';
 import { assertError } from '../support/error-response.ts';
 import { FakeMembership, UNPROBED } from '../support/fake-membership.ts';

@@ -5,7 +5,7 @@ import { Compile } from 'typebox/compile';
 import { Activity } from '../../src/api/activity.ts';
 import { Client, type Fetch } from '../../src/client/client.ts';
 import { anonymous } from '../../src/http/access.ts';
-import type { Scope } from '../../src/service/scope.ts';
+import type { Scope } from '../../src/service/core/scope.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';
 import { serve } from './serve-handler.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { ContainerBlock } from '../../src/api/carving.ts';
 import type { Network } from '../../src/api/networks.ts';
 import { anonymous } from '../../src/http/access.ts';
-import type { Scope } from '../../src/service/scope.ts';
+import type { Scope } from '../../src/service/core/scope.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';
 

@@ -5,7 +5,7 @@ import type { NetworkAllocation } from '../../src/api/allocations.ts';
 import { cellsOf, COLUMNS, itemOf } from '../../src/cli/exchange/columns.ts';
 import { logReady } from '../../src/compose/startup-log.ts';
 import { loadConfig } from '../../src/config/load.ts';
-import { FillLevels } from '../../src/service/fill-levels.ts';
+import { FillLevels } from '../../src/service/reports/fill-levels.ts';
 import { startSite } from '../support/site.ts';
 
 /** The places of whole numbers that a double cannot represent exactly. A float next to a text may be large. */

@@ -6,7 +6,7 @@ import type { Summary } from '../../src/api/summary.ts';
 import type { NetworkUse } from '../../src/api/usage.ts';
 import { PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
-import { Cluster } from '../../src/service/cluster.ts';
+import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { assertError } from '../support/error-response.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
 import { startSite } from '../support/site.ts';

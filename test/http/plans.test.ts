@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import type { Plan } from '../../src/api/plans.ts';
 import { anonymous } from '../../src/http/access.ts';
 import { Templates } from '../../src/http/templates.ts';
-import type { Scope } from '../../src/service/scope.ts';
+import type { Scope } from '../../src/service/core/scope.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';
 

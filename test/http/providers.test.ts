@@ -4,7 +4,7 @@ import type { DiscoveredResource } from '../../src/api/discovery.ts';
 import type { Event } from '../../src/api/events.ts';
 import type { AuditEntry } from '../../src/api/history.ts';
 import type { Provider, ProviderTest, Sync } from '../../src/api/providers.ts';
-import { AMS, startLab, subnet } from '../service/discovery/lab.ts';
+import { AMS, startLab, subnet } from '../service/cloud/discovery/lab.ts';
 import { NOW } from '../support/app.ts';
 import { assertError } from '../support/error-response.ts';
 import { SCOPE } from '../support/service.ts';

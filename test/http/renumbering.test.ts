@@ -4,7 +4,7 @@ import type { NetworkAllocation } from '../../src/api/allocations.ts';
 import type { Network } from '../../src/api/networks.ts';
 import type { RenumberedAddress, Renumbering } from '../../src/api/renumberings.ts';
 import { anonymous } from '../../src/http/access.ts';
-import type { Scope } from '../../src/service/scope.ts';
+import type { Scope } from '../../src/service/core/scope.ts';
 import { assertError } from '../support/error-response.ts';
 import { PATH, startRenumberable as start } from '../support/renumbering.ts';
 

@@ -6,7 +6,7 @@ import type { Network } from '../../src/api/networks.ts';
 import type { SavedPlan, ListedPlan } from '../../src/api/plans.ts';
 import { MOST_PLANS } from '../../src/plan/plan-table.ts';
 import { anonymous } from '../../src/http/access.ts';
-import type { Scope } from '../../src/service/scope.ts';
+import type { Scope } from '../../src/service/core/scope.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { assertError } from '../support/error-response.ts';
 import { SCOPE } from '../support/service.ts';

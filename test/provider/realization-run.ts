@@ -3,7 +3,7 @@ import type { Drift } from '../../src/api/drift.ts';
 import type { Network } from '../../src/api/networks.ts';
 import { LISTING_LAG_MS } from '../../src/drift/realizations/realization.ts';
 import type { ProviderType } from '../../src/provider/provider.ts';
-import { RecordingStore } from '../service/discovery/lab.ts';
+import { RecordingStore } from '../service/cloud/discovery/lab.ts';
 import { startSite } from '../support/site.ts';
 import { testContext } from './context.ts';
 import { listedIn, type WritableSite } from './writing.ts';

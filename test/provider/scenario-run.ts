@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Drift, RemedyReport } from '../../src/api/drift.ts';
 import { ProviderError } from '../../src/provider/error.ts';
 import type { ProviderContext, ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
-import { RecordingStore } from '../service/discovery/lab.ts';
+import { RecordingStore } from '../service/cloud/discovery/lab.ts';
 import { startSite } from '../support/site.ts';
 import { testContext, type TestContextOptions } from './context.ts';
 

@@ -1,4 +1,4 @@
-import type { ClusterOptions } from '../../src/service/cluster.ts';
+import type { ClusterOptions } from '../../src/service/cluster/cluster.ts';
 import type { LiveNode, Member, Membership } from '../../src/store/membership.ts';
 
 /** Options of a cluster whose members and nodes respond as the membership says. */

@@ -1,4 +1,4 @@
-import { Feed } from '../../src/service/feed.ts';
+import { Feed } from '../../src/service/core/feed.ts';
 import type { Store } from '../../src/store/store.ts';
 
 /** The feed of a store. Whoever opens the store publishes what it delivers. */

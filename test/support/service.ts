@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import type { AllocationRequest } from '../../src/service/allocations.ts';
+import type { AllocationRequest } from '../../src/service/allocations/allocations.ts';
 import type { LocatedAllocation } from '../../src/pool/located-allocation.ts';
 import { type AppOptions, createTestApp, NOW } from './app.ts';
 import { ManualStore, settled } from './manual-store.ts';

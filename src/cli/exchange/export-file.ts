@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { readText } from '../file.ts';
 import { linesOfItems, readJson } from './json.ts';
 
-// Reads what `ippool export` writes. See service/export-text.ts for the format.
+// Reads what `ippool export` writes. See service/transfer/export-text.ts for the format.
 
 export const LISTS = ['networks', 'reservations', 'allocations', 'released', 'accounts'] as const;
 export type ListName = (typeof LISTS)[number];

@@ -3,7 +3,7 @@ import type { OperationId } from '../../access/rules.ts';
 import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Range } from '../../net/range.ts';
-import type { Scope } from '../../service/scope.ts';
+import type { Scope } from '../../service/core/scope.ts';
 import { bearerOf } from '../access.ts';
 import { digestOf } from '../secret.ts';
 import { CLASS_OF, type LimitClass } from './classes.ts';

@@ -1,4 +1,4 @@
-import type { AddressCount } from '../../service/address-counts.ts';
+import type { AddressCount } from '../../service/reports/address-counts.ts';
 
 const NAME = 'ippool_addresses';
 const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;

@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
-import type { AddressCounts } from '../../service/address-counts.ts';
-import type { Outcomes } from '../../service/outcomes.ts';
-import { isLimited, type Scope } from '../../service/scope.ts';
+import type { AddressCounts } from '../../service/reports/address-counts.ts';
+import type { Outcomes } from '../../service/allocations/outcomes.ts';
+import { isLimited, type Scope } from '../../service/core/scope.ts';
 import { addressLines } from './addresses.ts';
 import { samplesOf } from './histograms.ts';
 import type { Requests } from './requests.ts';

@@ -1,7 +1,7 @@
 import type { Account, AccountRecord, AccountRequest } from '../../api/accounts.ts';
 import { timeField } from '../../api/fields.ts';
 import type { ACCOUNT_OPERATIONS } from '../../api/operations/accounts.ts';
-import type { AccountSet, AccountSpec } from '../../service/accounts.ts';
+import type { AccountSet, AccountSpec } from '../../service/access/accounts.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

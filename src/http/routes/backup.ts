@@ -1,5 +1,5 @@
 import type { BACKUP_OPERATIONS } from '../../api/operations/backup.ts';
-import type { Backups } from '../../service/backups.ts';
+import type { Backups } from '../../service/transfer/backups.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { LINES_TYPE } from '../ndjson.ts';

@@ -3,9 +3,9 @@ import type { Handlers } from '../endpoints.ts';
 import { crc32 } from 'node:zlib';
 import { type ClusterStatus } from '../../api/cluster.ts';
 import { PoolError } from '../../errors.ts';
-import type { Cluster, ClusterState } from '../../service/cluster.ts';
-import type { ClusterLog } from '../../service/cluster-log.ts';
-import type { Scope } from '../../service/scope.ts';
+import type { Cluster, ClusterState } from '../../service/cluster/cluster.ts';
+import type { ClusterLog } from '../../service/cluster/cluster-log.ts';
+import type { Scope } from '../../service/core/scope.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 

@@ -3,7 +3,7 @@ import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';
 import { isPlaced, rangeOf } from '../../net/placement.ts';
-import type { BlockState, CarveRequest as ServiceRequest } from '../../service/carving.ts';
+import type { BlockState, CarveRequest as ServiceRequest } from '../../service/networks/carving.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../container-spec.ts';

@@ -2,7 +2,7 @@ import type { Context } from 'koa';
 import { PROPOSAL_LIMIT, REMEDY_LIMIT } from '../../api/drift-words.ts';
 import { timeField } from '../../api/fields.ts';
 import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
-import type { Drift } from '../../service/drift/drifts.ts';
+import type { Drift } from '../../service/cloud/drift/drifts.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import { viewDrift, viewLink, viewMapping, viewProposed } from '../drift-view.ts';

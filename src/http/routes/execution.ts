@@ -1,6 +1,6 @@
 import type { Freeze as FreezeResponse, ProviderLimits as LimitsResponse } from '../../api/execution.ts';
 import type { EXECUTION_OPERATIONS } from '../../api/operations/execution.ts';
-import type { Freeze, ProviderLimits } from '../../service/execution/interventions.ts';
+import type { Freeze, ProviderLimits } from '../../service/cloud/execution/interventions.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

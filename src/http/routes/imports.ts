@@ -6,7 +6,7 @@ import { rowChecker } from '../../api/names.ts';
 import { Network } from '../../api/networks.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
-import type { ImportRow, ImportSummary } from '../../service/imports.ts';
+import type { ImportRow, ImportSummary } from '../../service/transfer/imports.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../allocation-body.ts';

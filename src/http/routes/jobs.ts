@@ -1,7 +1,7 @@
 import type { Job, JobResult, UseOfNetwork } from '../../api/jobs.ts';
 import type { JOB_OPERATIONS } from '../../api/operations/jobs.ts';
-import type { JobStatus } from '../../service/jobs.ts';
-import type { NetworkReport } from '../../service/reports.ts';
+import type { JobStatus } from '../../service/reports/jobs.ts';
+import type { NetworkReport } from '../../service/reports/reports.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

@@ -3,7 +3,7 @@ import type { Context } from 'koa';
 import { PoolError } from '../../errors.ts';
 import { type Attempt, CALLBACK, type Login } from '../../oidc/login.ts';
 import type { People } from '../../oidc/people.ts';
-import type { Tokens } from '../../service/tokens.ts';
+import type { Tokens } from '../../service/access/tokens.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
 
 const ATTEMPT_S = 600;

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import type { PROPOSAL_OPERATIONS } from '../../api/operations/proposals.ts';
-import { positionOf, type Proposal } from '../../service/proposals/reviews.ts';
-import type { ProposalUseCases } from '../../service/proposals/use-cases.ts';
+import { positionOf, type Proposal } from '../../service/cloud/proposals/reviews.ts';
+import type { ProposalUseCases } from '../../service/cloud/proposals/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';

@@ -1,7 +1,7 @@
 import { timeField } from '../../api/fields.ts';
 import type { RENUMBERING_OPERATIONS } from '../../api/operations/renumberings.ts';
 import type { RenumberedAddress, Renumbering } from '../../api/renumberings.ts';
-import type { Progress } from '../../service/renumberings.ts';
+import type { Progress } from '../../service/planning/renumberings.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

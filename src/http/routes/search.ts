@@ -1,8 +1,8 @@
 import { MOST_CELLS } from '../../api/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
-import type { Scope } from '../../service/scope.ts';
-import type { AddressReport } from '../../service/finding.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import type { AddressReport } from '../../service/search/finding.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

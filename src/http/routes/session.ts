@@ -1,7 +1,7 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { PoolError } from '../../errors.ts';
-import type { Scope } from '../../service/scope.ts';
+import type { Scope } from '../../service/core/scope.ts';
 import type { Identify } from '../access.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';

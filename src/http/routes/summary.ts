@@ -3,12 +3,12 @@ import { MOST_RESERVATIONS, type NetworkSummary } from '../../api/network-summar
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
 import type { Summary, SummaryForecast } from '../../api/summary.ts';
 import { PoolError } from '../../errors.ts';
-import type { Cluster } from '../../service/cluster.ts';
-import { labelKeysOf } from '../../service/network-map.ts';
-import type { Scope } from '../../service/scope.ts';
-import type { NetworkGroup } from '../../service/summaries.ts';
+import type { Cluster } from '../../service/cluster/cluster.ts';
+import { labelKeysOf } from '../../service/networks/network-map.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import type { NetworkGroup } from '../../service/reports/summaries.ts';
 import { sizeOf } from '../../net/cidr.ts';
-import type { Health } from '../../service/health.ts';
+import type { Health } from '../../service/core/health.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

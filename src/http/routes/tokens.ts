@@ -2,7 +2,7 @@ import type { TOKEN_OPERATIONS } from '../../api/operations/tokens.ts';
 import type { Tenant as TenantResponse, Token as TokenResponse } from '../../api/tokens.ts';
 import type { CallerQuota } from '../../access/quota.ts';
 import { timeField } from '../../api/fields.ts';
-import type { TenantSet, Token } from '../../service/tokens.ts';
+import type { TenantSet, Token } from '../../service/access/tokens.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

@@ -1,7 +1,7 @@
 import type { USAGE_OPERATIONS } from '../../api/operations/usage.ts';
 import type { StepOfUse } from '../../api/usage.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import type { UseOfStep } from '../../service/usage.ts';
+import type { UseOfStep } from '../../service/reports/usage.ts';
 import { scopeOf } from '../access.ts';
 import { viewForecast } from '../forecast-view.ts';
 import type { Handlers } from '../endpoints.ts';

@@ -3,7 +3,7 @@ import type { WEBHOOK_OPERATIONS } from '../../api/operations/webhooks.ts';
 import type { Webhook as WebhookResponse } from '../../api/webhooks.ts';
 import { urlOf } from '../webhooks/target.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import type { Webhook } from '../../service/webhooks.ts';
+import type { Webhook } from '../../service/history/webhooks.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';

@@ -1,7 +1,7 @@
-import type { Events } from '../../service/events.ts';
-import type { Subscription } from '../../service/feed.ts';
-import { type Recorded, resourceOf } from '../../service/history.ts';
-import type { Webhook, Webhooks } from '../../service/webhooks.ts';
+import type { Events } from '../../service/history/events.ts';
+import type { Subscription } from '../../service/core/feed.ts';
+import { type Recorded, resourceOf } from '../../service/history/history.ts';
+import type { Webhook, Webhooks } from '../../service/history/webhooks.ts';
 import { PoolError } from '../../errors.ts';
 import { published } from '../event-streams.ts';
 import { EventViews } from '../event-view.ts';

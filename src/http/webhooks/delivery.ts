@@ -1,4 +1,4 @@
-import type { Recorded } from '../../service/history.ts';
+import type { Recorded } from '../../service/history/history.ts';
 
 /** A message that is on its way, or waits for those of its network before it. */
 interface Waiting {

@@ -5,7 +5,7 @@ import type { OperationId } from '../../access/rules.ts';
 import type { Checked } from '../../api/validate.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { OvnUseCases } from '../../service/ovn/use-cases.ts';
-import type { Scope } from '../../service/scope.ts';
+import type { Scope } from '../../service/core/scope.ts';
 import { checkAllocation, checkRegistration, toMembership, toSubnets, toWorkload } from './requests.ts';
 import { allocationView, pageView, statusView } from './responses.ts';
 

@@ -1,6 +1,6 @@
 import { invalid } from '../../api/fields.ts';
-import type { LocatedAllocation } from '../../service/located-allocation.ts';
-import type { Network } from '../../service/networks.ts';
+import type { LocatedAllocation } from '../../service/core/located-allocation.ts';
+import type { Network } from '../../service/networks/networks.ts';
 import { ownerIn, referencesOf } from '../../service/ovn/reference.ts';
 import type { Membership } from '../../service/ovn/registrations.ts';
 

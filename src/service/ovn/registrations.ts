@@ -5,11 +5,11 @@ import { formatRange, normalizeRanges, type Range } from '../../net/range.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AllocationsOptions } from '../allocations.ts';
-import { newId } from '../id.ts';
-import { ALL } from '../inflight.ts';
-import type { Scope } from '../scope.ts';
-import type { Visibility } from '../visibility.ts';
+import type { AllocationsOptions } from '../allocations/allocations.ts';
+import { newId } from '../core/id.ts';
+import { ALL } from '../core/inflight.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
 import { referencesIn } from './reference.ts';
 
 /** A network of OVN-Kubernetes, as one of the clusters that share it names it. */

@@ -5,12 +5,12 @@ import { ownerOf } from '../../pool/allocation.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Network } from '../../pool/network.ts';
-import { type AllocationRequest, type AllocationResult, decidePart } from '../allocation-request.ts';
-import type { AllocationsOptions } from '../allocations.ts';
-import { ownerSubject } from '../inflight.ts';
-import type { LocatedAllocation } from '../located-allocation.ts';
-import { partsOf, subjectsOf } from '../request-parts.ts';
-import type { Scope } from '../scope.ts';
+import { type AllocationRequest, type AllocationResult, decidePart } from '../allocations/allocation-request.ts';
+import type { AllocationsOptions } from '../allocations/allocations.ts';
+import { ownerSubject } from '../core/inflight.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import { partsOf, subjectsOf } from '../allocations/request-parts.ts';
+import type { Scope } from '../core/scope.ts';
 import {
   isSameReference,
   MOST_REFERENCES,

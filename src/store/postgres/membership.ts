@@ -38,7 +38,7 @@ export class PostgresMembership implements Membership {
   }
 
   remove(): Promise<void> {
-    return Promise.resolve(); // the only server is never removed: see service/cluster.ts
+    return Promise.resolve(); // the only server is never removed: see service/cluster/cluster.ts
   }
 
   fenceOff(node: string): Promise<boolean> {

@@ -5,15 +5,15 @@ import { firstHost, parseCidr } from '../../../src/net/cidr.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { isPoolEvent } from '../../../src/pool/family.ts';
-import { SearchOrigin } from '../../../src/service/search-origin.ts';
-import { Clock } from '../../../src/service/clock.ts';
+import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
+import { Clock } from '../../../src/service/core/clock.ts';
 import { useCases } from '../../../src/service/use-cases.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { thisProcess } from '../../../src/host/process-identity.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
 import { familiesOf } from '../../support/families.ts';
-import { Applier } from '../../../src/service/applier.ts';
+import { Applier } from '../../../src/service/core/applier.ts';
 import { feedOf } from '../../support/feed.ts';
 
 // A process of the cluster benchmark: writes to etcd directly, or as a node without its HTTP server.

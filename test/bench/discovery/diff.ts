@@ -1,7 +1,7 @@
 import { diff } from '../../../src/drift/diff/diff.ts';
 import { Observed } from '../../../src/drift/observed/observed.ts';
 import { FAKE } from '../../../src/provider/fake/type.ts';
-import { DesiredPool } from '../../../src/service/drift/desired.ts';
+import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
 import { ORIGIN, World } from '../../drift/diff/world.ts';
 import { testContext } from '../../provider/context.ts';
 import { readSite } from '../../provider/reading.ts';

@@ -9,7 +9,7 @@ import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
 import type { IpAllocated } from '../../../src/pool/events.ts';
 import { Pool } from '../../../src/pool/pool.ts';
-import { DesiredPool } from '../../../src/service/drift/desired.ts';
+import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
 
 export const DAY = 86_400_000;
 export const ORIGIN = { at: DAY, actor: 'test', request_id: 'r' };

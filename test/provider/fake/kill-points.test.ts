@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MARK_TAG } from '../../../src/drift/action.ts';
 import type { Fate, WriteFaults } from '../../../src/provider/fake/control-plane.ts';
-import { World } from '../../service/execution/nodes.ts';
+import { World } from '../../service/cloud/execution/nodes.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { LAB, writableFake } from './writable.ts';
 

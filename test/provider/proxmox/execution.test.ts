@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { setUp, startNode, World } from '../../service/execution/nodes.ts';
+import { setUp, startNode, World } from '../../service/cloud/execution/nodes.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { runRealizations } from '../realization-run.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Pool } from '../../../src/pool/pool.ts';
-import { exportText } from '../../../src/service/export-text.ts';
+import { exportText } from '../../../src/service/transfer/export-text.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { load } from '../../../src/store/journal/offline.ts';
 import { familiesOf, poolEvents } from '../../support/families.ts';

@@ -1,0 +1,63 @@
+import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../../site/decide-account.ts';
+import type { AccountSet, Origin } from '../../site/events.ts';
+import type { Site } from '../../site/site.ts';
+import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { AccountSet, AccountSpec };
+
+export interface AccountsOptions {
+  readonly site: Site;
+  readonly changes: SerialChanges;
+  readonly visibility: Visibility;
+}
+
+/** The use cases of accounts: what the `account` of a network stands for. */
+export class Accounts {
+  readonly #options: AccountsOptions;
+
+  constructor(options: AccountsOptions) {
+    this.#options = options;
+  }
+
+  /** By key. A limited scope sees those of its networks. */
+  list(scope: Scope): AccountSet[] {
+    const { site, visibility } = this.#options;
+    const all = [...site.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
+    if (!isLimited(scope)) return all;
+    const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
+    return all.filter(({ account }) => used.has(account));
+  }
+
+  /** @throws PoolError `account_not_found`, also for one that the caller does not see */
+  get(scope: Scope, key: string): AccountSet {
+    const found = this.list(scope).find(({ account }) => account === key);
+    if (!found) throw accountNotFound(key);
+    return found;
+  }
+
+  /** Adds an account, or replaces what is known about it. */
+  async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
+    requireWholeSite(scope, 'accounts');
+    const { site, changes } = this.#options;
+    const [event] = await changes.run(scope, (origin) => decideSetAccount(site, spec, origin));
+    return event ?? (site.accounts.get(spec.key) as AccountSet);
+  }
+
+  /** Sets the accounts of an export together. @returns how many are new or changed */
+  async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
+    if (specs.length === 0) return 0;
+    requireWholeSite(scope, 'accounts');
+    const { site, changes } = this.#options;
+    const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(site, spec, origin));
+    if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
+    return (await changes.run(scope, decide)).length;
+  }
+
+  /** Networks keep its key. @throws PoolError `account_not_found` */
+  async remove(scope: Scope, key: string): Promise<void> {
+    requireWholeSite(scope, 'accounts');
+    await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.site, key, origin));
+  }
+}

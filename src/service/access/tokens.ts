@@ -1,0 +1,124 @@
+import { decideAddToken, decideRevokeToken, decideRotateToken, type TokenSpec } from '../../access/decide.ts';
+import { decideRemoveTenant, decideSetTenant, type TenantSpec } from '../../access/decide-tenant.ts';
+import type { AccessEvent, Origin, TenantSet } from '../../access/events.ts';
+import type { Token, TokenTable } from '../../access/token-table.ts';
+import { PoolError } from '../../errors.ts';
+import type { Store } from '../../store/store.ts';
+import { newId } from '../core/id.ts';
+import { peopleOf, type Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { TenantSet, Token };
+
+/** As {@link TokenSpec}, with networks by id, name, or CIDR. */
+export type TokenRequest = Omit<TokenSpec, 'people'>;
+
+export interface TokensOptions {
+  readonly tokens: TokenTable;
+  readonly store: Store;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+/** The use cases of tokens. They know the digests of secrets, and no secret. */
+export class Tokens {
+  readonly #options: TokensOptions;
+
+  constructor(options: TokensOptions) {
+    this.#options = options;
+  }
+
+  async list(): Promise<Token[]> {
+    await this.#options.store.barrier();
+    return [...this.#options.tokens];
+  }
+
+  /** @throws PoolError `invalid_request`, `network_not_found`, `ambiguous_vrf`, `token_exists`, `last_admin` */
+  async add(scope: Scope, { networks: names, ...spec }: TokenRequest): Promise<Token> {
+    const { tokens, transactions, visibility, random } = this.#options;
+    await transactions.latest();
+    const networks = names?.map((name) => visibility.resolveNetwork(scope, name).id);
+    await this.#change(scope, (origin) => {
+      return decideAddToken(tokens, newId('token', random), { ...spec, networks, people: peopleOf(scope) }, origin);
+    });
+    return this.#named(spec.name);
+  }
+
+  /**
+   * Gives a token, found by its id or name, a new secret.
+   *
+   * @param graceMs for how long the old one is still accepted
+   * @throws PoolError `token_not_found`
+   */
+  async rotate(scope: Scope, text: string, digest: string, graceMs: number): Promise<Token> {
+    const [event] = await this.#change(scope, (origin) =>
+      decideRotateToken(this.#options.tokens, text, digest, graceMs, origin, peopleOf(scope)),
+    );
+    return this.#named(event?.name ?? text);
+  }
+
+  /** @throws PoolError `token_not_found`, `last_admin` */
+  async revoke(scope: Scope, text: string): Promise<void> {
+    // Without a role, the caller has the data folder: it could as well delete it.
+    const mayOpen = scope.role === undefined;
+    await this.#change(scope, (origin) => decideRevokeToken(this.#options.tokens, text, mayOpen, origin));
+  }
+
+  /** The key to the ids of events for a limited caller; undefined: it has none. */
+  idKeyOf({ actor, tenant }: Scope): string | undefined {
+    return this.#options.tokens.idKeyOf(actor, tenant);
+  }
+
+  async tenants(): Promise<TenantSet[]> {
+    await this.#options.store.barrier();
+    return [...this.#options.tokens.tenants];
+  }
+
+  /**
+   * Says what a tenant has.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `tenant_conflict`
+   */
+  async setTenant(scope: Scope, { networks: names, ...spec }: TenantSpec): Promise<TenantSet> {
+    const { tokens, transactions, visibility } = this.#options;
+    await transactions.latest();
+    const networks = names.map((name) => visibility.resolveNetwork(scope, name).id);
+    const [event] = await this.#change(scope, (origin) => decideSetTenant(tokens, { ...spec, networks }, origin));
+    const tenant = event?.type === 'tenant_set' ? event : tokens.tenants.find(spec.name);
+    if (!tenant) throw new PoolError('conflict', `The tenant ${spec.name} was deleted at the same time`);
+    return tenant;
+  }
+
+  /** @throws PoolError `tenant_not_found`, `tenant_conflict` while it has tokens */
+  async removeTenant(scope: Scope, name: string): Promise<void> {
+    await this.#change(scope, (origin) => decideRemoveTenant(this.#options.tokens, name, origin));
+  }
+
+  /**
+   * Ends the session of a person on all nodes.
+   *
+   * @param session digest of its ID token
+   * @param until when the ID token is refused anyway; milliseconds since 1970
+   */
+  async signOut(scope: Scope, session: string, until: number): Promise<void> {
+    const { signOuts } = this.#options.tokens;
+    await this.#change(scope, (origin) =>
+      signOuts.has(session) ? [] : [{ type: 'signed_out', name: scope.actor, session, until, ...origin }],
+    );
+  }
+
+  #change(scope: Scope, decide: (origin: Origin) => AccessEvent[]): Promise<AccessEvent[]> {
+    return this.#options.changes.run(scope, decide);
+  }
+
+  #named(name: string): Token {
+    const token = [...this.#options.tokens].find((one) => one.name === name);
+    if (!token) throw new PoolError('conflict', `The token ${name} was revoked at the same time`);
+    return token;
+  }
+}

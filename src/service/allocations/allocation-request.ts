@@ -1,0 +1,181 @@
+import { type AllocationSpec, decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
+import { type HostReport, isOnHost } from '../../pool/decide/host.ts';
+export type { HostReport };
+import { PoolError } from '../../errors.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { decideAdopt } from '../../pool/decide/adopt.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { strategyIn } from '../../pool/network-pools.ts';
+import { type Pool } from '../../pool/pool.ts';
+import { allocationOf } from '../../pool/event-records.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import { strategyNamed } from '../../pool/strategy.ts';
+import { leaseWithin } from '../../pool/decide/lease.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import type { Decision } from '../core/decision.ts';
+import type { Forwarding } from './forwarding.ts';
+import { ownerSubject, type Subject } from '../core/inflight.ts';
+import { AllocationIds, type LocatedAllocation } from '../core/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+
+export interface AllocationResult extends LocatedAllocation {
+  /** The lease, if the pool does not permit the requested one; seconds. */
+  readonly limitedTtl?: number | undefined;
+  /** Whether it is new. */
+  readonly created: boolean;
+}
+
+/** A network by its id, name or CIDR. */
+export interface NetworkReference {
+  readonly network: string;
+  /** Undefined: the only VRF that has such a network. */
+  readonly vrf?: string | undefined;
+}
+
+/** A request to allocate in a network. */
+export interface AllocationRequest extends AllocationSpec, NetworkReference {
+  /** Takes over the allocation at `ip` if no VM has it. */
+  readonly claim?: boolean | undefined;
+  /** The id of the allocation at `ip`, which identifies it if it has no owner. */
+  readonly id?: string | undefined;
+}
+
+/** The outcome of one of many requests. */
+export type Outcome = AllocationResult | { readonly error: PoolError };
+
+/** One of several requests, with the network that it names. */
+export interface RequestPart {
+  readonly network: Network;
+  readonly request: AllocationRequest;
+  readonly index: number;
+  readonly subject: Subject | undefined;
+  /** See {@link Scope.host}. */
+  readonly host: string | undefined;
+  /** Whether the request names a network that is renumbered into this one. */
+  readonly isForwarded: boolean;
+}
+
+/** @throws PoolError `network_not_found`, `ambiguous_vrf` */
+export function partOf(forwarding: Forwarding, scope: Scope, request: AllocationRequest, index: number): RequestPart {
+  const { network, isForwarded } = forwarding.resolve(scope, request);
+  const owner = storedOwner(network, request.owner);
+  const { host } = scope;
+  const own =
+    owner === request.owner && host === undefined ? request : { ...request, owner, report: reportOf(request, host) };
+  return { network, request: own, index, subject: ownerSubject(network, owner), host, isForwarded };
+}
+
+/** A caller that is limited to a host allocates for that one, or hands a VM over to another one. @throws PoolError `forbidden` */
+function reportOf({ report }: AllocationRequest, host: string | undefined): HostReport | undefined {
+  if (host === undefined) return report;
+  if (report === undefined) return { host };
+  if (report.host === host || report.migrating) return report;
+  const text = `The token allocates for the host ${host} only: to hand a VM over to ${report.host}, set migrating`;
+  throw new PoolError('forbidden', text, { field: 'host' });
+}
+
+/** @throws PoolError `host_mismatch` when a request is for an allocation on a host that the caller does not see */
+function refuseOtherHost({ network, request, host }: RequestPart): void {
+  if (host === undefined) return;
+  const current = network.byOwner(request.owner) ?? claimedBy(network, request);
+  if (!current || isOnHost(current.attributes, host)) return;
+  const text = 'Somebody else has an address for this VM: its host must hand it over first';
+  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+}
+
+/** The lease of an allocation, if it is not the requested one; seconds. */
+export function limitedTtl(
+  { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
+  { attributes }: Allocation,
+): number | undefined {
+  const isAsRequested =
+    ttl === undefined ? (expires_at ?? attributes.expires_at) === attributes.expires_at : attributes.ttl === ttl;
+  return isAsRequested ? undefined : attributes.ttl;
+}
+
+/**
+ * Decides one of several requests.
+ *
+ * @param mac used for `auto`: the MAC of the same NIC in another network
+ * @throws PoolError as {@link decideAllocate}
+ */
+export function decidePart(
+  pool: Pool,
+  part: RequestPart,
+  mac: string | undefined,
+  random: () => number,
+  origin: Origin,
+): Decision<AllocationResult> {
+  refuseOtherHost(part);
+  const decision = decideRequest(pool, part, mac, random, origin);
+  const ttl = limitedTtl(part.request, decision.result.allocation);
+  return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
+}
+
+function decideRequest(
+  pool: Pool,
+  { network, request }: RequestPart,
+  mac: string | undefined,
+  random: () => number,
+  origin: Origin,
+): Decision<AllocationResult> {
+  const strategy = strategyNamed(strategyIn(network, request.pool), random);
+  const isAuto = mac !== undefined && request.attributes.mac === 'auto';
+  const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
+  const claimed = claimedBy(network, request);
+  if (claimed) return decideClaim(pool, { network, allocation: claimed }, spec, origin);
+  const events = decideAllocate(pool, network, spec, strategy, origin);
+  const [event] = events;
+  if (event?.type === 'ip_allocated') {
+    return { events, result: { network, allocation: allocationOf(network, event), created: true } };
+  }
+  const allocation = network.byOwner(request.owner);
+  if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
+  return { events, result: { network, allocation: allocationAfter(allocation, event), created: false } };
+}
+
+/** The allocation without a VM that a request claims, or that it names by its id; or one that floats to its VM. */
+export function claimedBy(
+  network: Network,
+  { claim, attributes, id, ip, owner }: AllocationRequest,
+): Allocation | undefined {
+  const { floating } = attributes;
+  const isPossible =
+    owner.vm_id === '' ? id !== undefined && owner.key === undefined : claim === true || floating === true;
+  const offset = isPossible && ip !== undefined ? network.offsetOf(ip) : undefined;
+  const allocation = offset === undefined ? undefined : network.byOffset(offset);
+  if (!allocation || allocation.offset !== offset) return undefined;
+  if (floating && allocation.attributes.floating && allocation.nic === owner.nic) return allocation;
+  if (allocation.vm_id !== '' || (owner.vm_id !== '' && !claim)) return undefined;
+  return owner.vm_id !== '' || new AllocationIds().of({ network, allocation }) === id ? allocation : undefined;
+}
+
+function decideClaim(
+  pool: Pool,
+  { network, allocation }: LocatedAllocation,
+  { owner, attributes, report, ...spec }: AllocationRequest,
+  origin: Origin,
+): Decision<AllocationResult> {
+  const { offset } = allocation;
+  const lease = leaseWithin(network, offset, leaseOf(spec, allocation, origin.at), origin.at, false);
+  const isAuto = attributes.mac === 'auto';
+  const mac = isAuto ? (allocation.attributes.mac ?? macFor(pool, network, offset, { attributes })) : attributes.mac;
+  const changed = { ...attributes, mac, ...lease };
+  const events =
+    owner.vm_id === ''
+      ? decideUpdate(network, allocation, changed, origin)
+      : decideAdopt(
+          network,
+          allocation,
+          { owner, attributes: changed, force: attributes.floating === true, report },
+          origin,
+        );
+  return { events, result: { network, allocation: allocationAfter(allocation, events[0]), created: false } };
+}
+
+/** An allocation after an event that changes it. */
+export function allocationAfter(allocation: Allocation, event: PoolEvent | undefined): Allocation {
+  if (event?.type === 'ip_updated') return allocation.with(event);
+  return event?.type === 'ip_adopted' ? allocation.with(event, event) : allocation;
+}

@@ -1,0 +1,241 @@
+import { macFor } from '../../pool/decide/allocate.ts';
+import { decideAdopt } from '../../pool/decide/adopt.ts';
+import { decideHostRelease } from '../../pool/decide/host.ts';
+import { decideRenew } from '../../pool/decide/lease.ts';
+import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
+import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import { type Affected, affectedBy, type Decision } from '../core/decision.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import type { Forwarding } from './forwarding.ts';
+import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
+import { hasOther, insideRange, notFound, notReleasable } from './address-errors.ts';
+import { ownerSubject } from '../core/inflight.ts';
+import {
+  allocationAfter,
+  type AllocationRequest,
+  decidePart,
+  type AllocationResult,
+  type RequestPart,
+  partOf,
+  type NetworkReference,
+} from './allocation-request.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import { isDual, partsOf, subjectsOf, withIndex } from './request-parts.ts';
+
+export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';
+export { invalidAddress, notFound } from './address-errors.ts';
+
+export interface AllocationsOptions {
+  readonly pool: Pool;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly forwarding: Forwarding;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+type Committing = Omit<AllocationsOptions, 'transactions'> & { readonly transactions: Pick<Transactions, 'commit'> };
+
+/** The use cases that change allocations. */
+export class Allocations {
+  readonly #pool: Pool;
+  readonly #transactions: Committing['transactions'];
+  readonly #visibility: Visibility;
+  readonly #forwarding: Forwarding;
+  readonly #random: () => number;
+
+  constructor({ pool, transactions, visibility, forwarding, random }: Committing) {
+    this.#pool = pool;
+    this.#visibility = visibility;
+    this.#transactions = transactions;
+    this.#forwarding = forwarding;
+    this.#random = random;
+  }
+
+  /**
+   * Allocates an address for an owner, or returns the one that it has. The result is durable.
+   *
+   * @throws PoolError as {@link decideAllocate}, and `network_not_found`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
+   */
+  async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
+    const affected = () => {
+      const part = partOf(this.#forwarding, scope, request, 0);
+      return { networks: [part.network], owners: subjectsOf([part]), part };
+    };
+    return this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
+      decidePart(this.#pool, part, undefined, this.#random, origin),
+    );
+  }
+
+  /**
+   * Allocates for several requests, all or none: both families of a dual-stack VM, a list, an atomic bulk.
+   *
+   * @param field see {@link partsOf}
+   * @throws PoolError as {@link allocate}; `details.index` is the index of the request
+   */
+  async allocateAll(
+    scope: Scope,
+    requests: readonly AllocationRequest[],
+    field = 'count',
+  ): Promise<AllocationResult[]> {
+    const affected = () => {
+      const all = partsOf(this.#forwarding, scope, requests, field);
+      const parts = [...new Set(all)];
+      return { networks: [...new Set(parts.map(({ network }) => network))], owners: subjectsOf(parts), parts, all };
+    };
+    return this.#transactions.commit(scope, affected, (origin, hold, { parts, all }) => {
+      let mac: string | undefined;
+      const isOneNic = parts.length > 1 && isDual(parts);
+      const events: PoolEvent[] = [];
+      const results = new Map<RequestPart, AllocationResult>();
+      for (const part of parts) {
+        const decision = this.#decide(part, mac, origin, parts.length);
+        if (parts.length > 1) hold(decision.events);
+        if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
+        events.push(...decision.events);
+        results.set(part, decision.result);
+      }
+      return { events, result: all.flatMap((part) => results.get(part) ?? []) };
+    });
+  }
+
+  /**
+   * Releases an owner's allocation, together with the new one that a renumbering has made for it.
+   *
+   * @param ip release only if this is still the owner's address, so that a late retry cannot free a newer allocation
+   * @param host release only if the VM runs on no other host; see {@link decideHostRelease}
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `storage_full`, `store_unavailable`
+   */
+  release(
+    scope: Scope,
+    { ip, host, ...request }: NetworkReference & { owner: Owner; ip?: string | undefined; host?: string | undefined },
+  ): Promise<LocatedAllocation> {
+    const { owner } = request;
+    const affected = (): Affected => {
+      // Does not require an allocation, so that the release waits for one that is under way.
+      const { network } = this.#forwarding.resolve(scope, request);
+      const subject = ownerSubject(network, storedOwner(network, owner));
+      return { networks: [network], owners: subject === undefined ? [] : [subject] };
+    };
+    const find = () => {
+      const { network } = this.#forwarding.resolve(scope, request);
+      const allocation = this.#visibility.ofOwner(scope, network, owner);
+      if (!allocation) throw notFound({ network: network.id, vm_id: owner.vm_id });
+      if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
+        throw hasOther(owner.vm_id, network.ipAt(allocation.offset), ip);
+      return { network, allocation };
+    };
+    return this.#release(scope, find, host, affected, (old, origin) =>
+      this.#forwarding.decideReleaseNew(scope, old, origin),
+    );
+  }
+
+  /** Releases an address of any owner. @throws PoolError `invalid_address`, `ambiguous_vrf`, and as {@link release} */
+  releaseByIp(
+    scope: Scope,
+    { network: text, vrf, ip }: { network?: string | undefined; vrf?: string | undefined; ip: string },
+  ): Promise<LocatedAllocation> {
+    return this.#release(scope, () => {
+      const visibility = this.#visibility;
+      const network =
+        text === undefined ? visibility.networkAt(scope, ip, vrf) : visibility.resolveNetwork(scope, text, vrf);
+      const offset = network?.offsetOf(ip);
+      if (!network || offset === undefined) throw notReleasable(ip, network);
+      const allocation = visibility.visible(scope, network.byOffset(offset));
+      if (!allocation) throw notFound({ network: network.id, ip });
+      if (allocation.offset !== offset) throw insideRange(allocation.vm_id, network.ipAt(allocation.offset), ip);
+      return { network, allocation };
+    });
+  }
+
+  /** Releases an allocation by its id. @throws PoolError `allocation_not_found`, and as {@link release} */
+  releaseById(scope: Scope, id: string, host?: string): Promise<LocatedAllocation> {
+    return this.#release(scope, () => this.#byId(scope, id), host);
+  }
+
+  /** Gives an allocation to a VM. @throws PoolError `allocation_not_found`, and as {@link decideAdopt} */
+  adopt(scope: Scope, id: string, request: AdoptionRequest): Promise<LocatedAllocation> {
+    const owner = (found: LocatedAllocation) => adopterOf(found, request);
+    const decide = (found: LocatedAllocation, origin: Origin) => {
+      const { network, allocation } = found;
+      const spec = { ...request, owner: owner(found), attributes: this.#withMac(found, request.attributes) };
+      if (spec.owner === allocation) return decideUpdate(network, allocation, spec.attributes, origin);
+      return decideAdopt(network, allocation, spec, origin);
+    };
+    return this.#change(scope, id, decide, owner);
+  }
+
+  /** Changes attributes of an allocation. @throws PoolError `allocation_not_found`, `storage_full`, `store_unavailable` */
+  update(scope: Scope, id: string, spec: AttributesSpec): Promise<LocatedAllocation> {
+    return this.#change(scope, id, (found, origin) =>
+      decideUpdate(found.network, found.allocation, this.#withMac(found, spec), origin),
+    );
+  }
+
+  /** With a MAC instead of `auto`: the one that the allocation has, or a new one. */
+  #withMac({ network, allocation: { offset, attributes } }: LocatedAllocation, spec: AttributesSpec): AttributesSpec {
+    if (spec.mac !== 'auto') return spec;
+    return { ...spec, mac: attributes.mac ?? macFor(this.#pool, network, offset, { attributes: spec }) };
+  }
+
+  /**
+   * Renews a lease from now on.
+   *
+   * @param ttl seconds; undefined: the ttl that it was allocated with
+   */
+  renew(scope: Scope, id: string, ttl: number | undefined): Promise<LocatedAllocation> {
+    return this.#change(scope, id, ({ network, allocation }, origin) => decideRenew(network, allocation, ttl, origin));
+  }
+
+  /** The allocation with an id. @throws PoolError `allocation_not_found` */
+  #byId(scope: Scope, id: string): LocatedAllocation {
+    const found = this.#visibility.findAllocation(scope, id);
+    if (found) return found;
+    throw notFound({ id: id.slice(0, 64) });
+  }
+
+  #decide(part: RequestPart, mac: string | undefined, origin: Origin, of: number): Decision<AllocationResult> {
+    try {
+      return decidePart(this.#pool, part, mac, this.#random, origin);
+    } catch (error) {
+      throw of === 1 ? error : withIndex(error, part.index);
+    }
+  }
+
+  async #release(
+    scope: Scope,
+    find: () => LocatedAllocation,
+    host = scope.host,
+    affected = affectedBy(find),
+    decideMore?: (released: LocatedAllocation, origin: Origin) => PoolEvent[],
+  ): Promise<LocatedAllocation> {
+    const { located, refusal } = await this.#transactions.commit(scope, affected, (origin) => {
+      const located = find();
+      const { events, refusal } = decideHostRelease(located.network, located.allocation, host, origin);
+      if (decideMore && !refusal) events.push(...decideMore(located, origin));
+      return { events, result: { located, refusal } };
+    });
+    if (refusal) throw refusal;
+    return located;
+  }
+
+  #change(
+    scope: Scope,
+    id: string,
+    decide: (found: LocatedAllocation, origin: Origin) => PoolEvent[],
+    nextOwner?: (found: LocatedAllocation) => Owner,
+  ): Promise<LocatedAllocation> {
+    const find = () => this.#byId(scope, id);
+    return this.#transactions.commit(scope, affectedBy(find, nextOwner), (origin) => {
+      const found = find();
+      const events = decide(found, origin);
+      const [event] = events;
+      const { network, allocation } = found;
+      return { events, result: { network, allocation: allocationAfter(allocation, event) } };
+    });
+  }
+}

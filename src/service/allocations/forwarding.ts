@@ -1,0 +1,73 @@
+import { findTwin } from '../../plan/renumbering/addresses.ts';
+import { isUnderWay } from '../../plan/renumbering/events.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+interface OwnerRequest {
+  /** Id, name, or CIDR. */
+  readonly network: string;
+  readonly vrf?: string | undefined;
+  readonly owner: Owner;
+  readonly ip?: string | undefined;
+}
+
+/** Lets hooks go on naming a network that is renumbered: their requests follow the VM, as far as their scope reaches. */
+export class Forwarding {
+  readonly #renumberings: RenumberingTable;
+  readonly #visibility: Visibility;
+
+  constructor(renumberings: RenumberingTable, visibility: Visibility) {
+    this.#renumberings = renumberings;
+    this.#visibility = visibility;
+  }
+
+  /**
+   * The network that serves a request of an owner. A request for a certain address of the named network is never forwarded.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  resolve(scope: Scope, { network: text, vrf, owner, ip }: OwnerRequest): { network: Network; isForwarded: boolean } {
+    const named = this.#visibility.resolveNetwork(scope, text, vrf);
+    const stays = !this.#renumberings.all.has(named.id) || (ip !== undefined && named.offsetOf(ip) !== undefined);
+    const network = stays ? named : this.#follow(scope, named, owner);
+    return { network, isForwarded: network !== named };
+  }
+
+  /** The named network or one of its successors: where the owner has an address, or else where it can get one. */
+  #follow(scope: Scope, named: Network, owner: Owner): Network {
+    const chain = [named];
+    for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next))
+      chain.push(next);
+    return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
+  }
+
+  /** The first of some networks in which an owner has an address. A new address does not count while the old one is among them. */
+  findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
+    const own = networks.filter((network) => network.byOwner(storedOwner(network, owner)));
+    const old = own.find(({ id }) => {
+      const renumbering = this.#renumberings.all.get(id);
+      return renumbering && isUnderWay(renumbering) && renumbering.target === own[0]?.id;
+    });
+    return old ?? own[0];
+  }
+
+  /** Releases the new address that a VM holds beside an old one, if there is one: for a VM that is gone. */
+  decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
+    const renumbering = this.#renumberings.all.get(old.network.id);
+    const network = renumbering && isUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;
+    const allocation = network && this.#visibility.visible(scope, findTwin(network, old.allocation));
+    return network && allocation ? decideRelease(network, allocation, 'released', origin) : [];
+  }
+
+  #targetOf(scope: Scope, { id, vrf }: Network): Network | undefined {
+    const renumbering = this.#renumberings.all.get(id);
+    const target = renumbering && this.#visibility.find(scope, renumbering.target);
+    return target?.vrf === vrf ? target : undefined;
+  }
+}

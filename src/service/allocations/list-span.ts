@@ -1,0 +1,56 @@
+import type { Span } from '../../collections/span.ts';
+import type { Address } from '../../net/address.ts';
+import type { Cidr } from '../../net/cidr.ts';
+import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import { compareVrfs } from '../../net/vrf.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { ListPosition } from './list-position.ts';
+
+/** The offsets of a network that a list visits; undefined when there are none. */
+export function spanOf(
+  network: Network,
+  after: ListPosition | undefined,
+  only: Address | undefined,
+  { cidr, within, containing }: Placement & { readonly cidr?: Cidr | undefined },
+): Span | undefined {
+  const { origin, assignable } = network;
+  const { family } = network.cidr;
+  let { first, last } = assignable.space;
+  if (after) {
+    const { address } = after;
+    const order = compareVrfs(network.vrf, after.vrf);
+    if (order < 0 || (order === 0 && address.family > family)) return undefined;
+    const isCut = order === 0 && address.family === family;
+    if (isCut && address.value - origin + 1n > first) first = address.value - origin + 1n;
+  }
+  if (only) {
+    if (only.family !== family) return undefined;
+    const offset = only.value - origin;
+    if (offset < first || offset > last) return undefined;
+    [first, last] = [offset, offset];
+  }
+  for (const range of [cidr && rangeOf(cidr), within, containing]) {
+    if (!range) continue;
+    if (range.family !== family) return undefined;
+    if (range.first - origin > first) first = range.first - origin;
+    if (range.last - origin < last) last = range.last - origin;
+  }
+  return first <= last ? { first, last } : undefined;
+}
+
+/** Whether an allocation is where a filter wants it. */
+export function isPlacedIn(
+  { cidr: { family }, origin }: Network,
+  { offset, last }: Allocation,
+  filter: Placement,
+): boolean {
+  if (!filter.within && !filter.containing) return true;
+  return isPlaced({ family, first: origin + offset, last: origin + last }, filter);
+}
+
+/** Whether a range that reaches past the position of a page began before it, so that the previous page has it. */
+export function isBehind(network: Network, { offset }: Allocation, after: ListPosition | undefined): boolean {
+  if (after?.vrf !== network.vrf || after.address.family !== network.cidr.family) return false;
+  return network.origin + offset <= after.address.value;
+}

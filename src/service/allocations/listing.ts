@@ -1,0 +1,211 @@
+import type { Span } from '../../collections/span.ts';
+import { type Address, formatAddress, parseAddress } from '../../net/address.ts';
+import type { Cidr } from '../../net/cidr.ts';
+import type { Placement } from '../../net/placement.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Owner } from '../../pool/events.ts';
+import { isSameHost, isSameVm, spellingsOf } from '../../pool/spelling.ts';
+import { hasMetadata } from '../../pool/metadata.ts';
+import type { Network } from '../../pool/network.ts';
+import { PoolError } from '../../errors.ts';
+import type { NetworkReference } from './allocation-request.ts';
+import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
+import { mentions } from '../core/mentions.ts';
+import type { Forwarding } from './forwarding.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import { type ListPosition, parseListPosition } from './list-position.ts';
+import { type ContentFilter, sieveOf } from './list-sieve.ts';
+import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
+import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** The filter of a list: an allocation must match every member. */
+export interface ListFilter extends Placement, ContentFilter {
+  /** Id, name or CIDR. */
+  readonly network?: string | undefined;
+  /** Undefined: all VRFs; with `network` or `ip`, the only one that has it. */
+  readonly vrf?: string | undefined;
+  /** Only allocations after this position; see {@link ./list-position.ts}. */
+  readonly after?: string | undefined;
+  readonly ip?: string | undefined;
+  /** Only what has addresses within. */
+  readonly cidr?: Cidr | undefined;
+  readonly mac?: string | undefined;
+  /** Only allocations in such networks. */
+  readonly networks?: NetworkFilter | undefined;
+}
+
+/** Allocations that a list visits between two turns of the event loop: about a millisecond of work. */
+const SLICE = 250;
+/** Allocations that it can skip in the time in which it reads one. */
+const SKIPPED = 32;
+/** Leases that are sorted for a list: a few milliseconds of work. Where more expire, it finds a page of them sooner by looking at all. */
+const MOST_LEASES = 4000;
+
+/** The use cases that read allocations. */
+export class Listing {
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #forwarding: Forwarding;
+
+  constructor({ transactions, visibility, forwarding }: Omit<AllocationsOptions, 'pool' | 'random'>) {
+    this.#forwarding = forwarding;
+    this.#visibility = visibility;
+    this.#transactions = transactions;
+  }
+
+  /** Milliseconds since 1970. */
+  now(): number {
+    return this.#transactions.now();
+  }
+
+  /** The allocation of an owner. @throws PoolError `allocation_not_found` */
+  async get(
+    scope: Scope,
+    { network: text, vrf, owner }: NetworkReference & { owner: Owner },
+  ): Promise<LocatedAllocation> {
+    await this.#transactions.latest();
+    const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
+    const allocation = this.#visibility.ofOwner(scope, network, owner);
+    if (!allocation || this.#isOver(allocation)) throw notFound({ network: network.id, vm_id: owner.vm_id });
+    return { network, allocation };
+  }
+
+  /** The allocation of an id as this node knows it. */
+  find(scope: Scope, id: string): LocatedAllocation | undefined {
+    return this.#visibility.findAllocation(scope, id);
+  }
+
+  /** The allocation of an id. @throws PoolError `allocation_not_found` */
+  async byId(scope: Scope, id: string): Promise<LocatedAllocation> {
+    await this.#transactions.latest();
+    const found = this.#visibility.findAllocation(scope, id);
+    if (!found || this.#isOver(found.allocation)) throw notFound({ id: id.slice(0, 64) });
+    return found;
+  }
+
+  /**
+   * Allocations by VRF (`default` first), IPv4 before IPv6, in the order of their addresses. They come in slices, between
+   * which other requests are served.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address`
+   */
+  async *list(scope: Scope, filter: ListFilter): AsyncGenerator<LocatedAllocation[]> {
+    const named =
+      filter.network === undefined
+        ? undefined
+        : await this.#transactions.resolveNetwork(scope, filter.network, filter.vrf);
+    const after = filter.after === undefined ? undefined : positionIn(named, filter.after);
+    const only = filter.ip === undefined ? undefined : addressIn(named, filter.ip);
+    const networks = named ? [named] : this.#networksOf(scope, filter);
+    const wanted = filter.networks ? networks.filter(matcherOf(filter.networks)) : networks;
+    yield* this.#slices(scope, wanted, { after, only }, filter);
+  }
+
+  #networksOf(scope: Scope, { ip, vrf }: ListFilter): Network[] {
+    if (ip !== undefined) {
+      const network = this.#visibility.networkAt(scope, ip, vrf);
+      return network ? [network] : [];
+    }
+    return this.#visibility.ordered(scope, vrf);
+  }
+
+  async *#slices(
+    scope: Scope,
+    networks: readonly Network[],
+    { after, only }: { readonly after: ListPosition | undefined; readonly only: Address | undefined },
+    filter: ListFilter,
+  ): AsyncGenerator<LocatedAllocation[]> {
+    this.#transactions.local();
+    let slice: LocatedAllocation[] = [];
+    let visited = 0;
+    const now = this.now();
+    const sieve = sieveOf(scope, filter, now);
+    for (const network of networks) {
+      const span = this.#mayMatch(network, filter) ? spanOf(network, after, only, filter) : undefined;
+      if (!span) continue;
+      for (const step of indexed(network, span, filter, now) ?? network.sift(sieve, span)) {
+        if (typeof step === 'number') visited += Math.ceil(step / SKIPPED);
+        else {
+          visited++;
+          const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, after);
+          if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
+            slice.push({ network, allocation: step });
+        }
+        if (visited < SLICE) continue;
+        yield slice;
+        [slice, visited] = [[], 0];
+        await new Promise(setImmediate);
+      }
+    }
+    yield slice;
+  }
+
+  /** Spares a list the networks whose counts say that they have no match. */
+  #mayMatch(network: Network, { expiresWithin, isMissing }: ListFilter): boolean {
+    if (network.count === 0 || (isMissing === true && network.amount.missing === 0n)) return false;
+    return expiresWithin === undefined || network.leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
+  }
+
+  #matches(scope: Scope, allocation: Allocation, filter: ListFilter): boolean {
+    const { vmId, vmIdPrefix = '', hostname, tag, text, expiresWithin, isMissing } = filter;
+    const { vm_id, attributes } = allocation;
+    const { expires_at = Infinity, missing_since } = attributes;
+    if (!this.#visibility.canSeeAllocation(scope, attributes)) return false;
+    if (vmId !== undefined && !isSameVm(vm_id, vmId)) return false;
+    if (!vm_id.startsWith(vmIdPrefix)) return false;
+    if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
+    if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
+    if (!hasMetadata(attributes.meta, filter)) return false;
+    if (isMissing === true && missing_since === undefined) return false;
+    if (expiresWithin !== undefined && expires_at > this.now() + expiresWithin * 1000) return false;
+    if (text !== undefined && !mentions(allocation, text)) return false;
+    return !this.#isOver(allocation);
+  }
+
+  /** Whether its lease has ended; the release may not be committed yet. */
+  #isOver({ attributes: { expires_at } }: Allocation): boolean {
+    return expires_at !== undefined && expires_at <= this.#transactions.now();
+  }
+}
+
+/** The allocations that may match a filter, in order and by an index; undefined: there is none for it. */
+function indexed(network: Network, span: Span, filter: ListFilter, now: number): Iterable<Allocation> | undefined {
+  const { mac, vmId = '', expiresWithin } = filter;
+  if (mac !== undefined) return sorted(network.byMac(mac));
+  if (vmId !== '' && !network.hasOddSpelling) return sorted(spellingsOf(vmId).flatMap((each) => network.ofVm(each)));
+  if (expiresWithin === undefined) return undefined;
+  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MOST_LEASES);
+  return offsets && beginningAt(network, offsets, span);
+}
+
+/** Reads each when it is needed: it may have ended since. */
+function* beginningAt(network: Network, offsets: readonly bigint[], { first, last }: Span): Generator<Allocation> {
+  const from = network.byOffset(first)?.offset ?? first;
+  for (const offset of offsets) {
+    const allocation = offset >= from && offset <= last ? network.byOffset(offset) : undefined;
+    if (allocation?.offset === offset) yield allocation;
+  }
+}
+
+function sorted(allocations: readonly Allocation[]): Allocation[] {
+  return [...allocations].sort((a, b) => (a.offset < b.offset ? -1 : 1));
+}
+
+function positionIn(network: Network | undefined, text: string): ListPosition {
+  const position = parseListPosition(text);
+  if (position && (!network || isIn(network, position.address))) return position;
+  throw new PoolError('invalid_request', 'cursor is invalid', { field: 'cursor' });
+}
+
+function isIn(network: Network, { family, value }: Address): boolean {
+  return network.offsetOf(formatAddress(family, value)) !== undefined;
+}
+
+function addressIn(network: Network | undefined, ip: string): Address {
+  const address = parseAddress(ip);
+  if (address && (!network || isIn(network, address))) return address;
+  throw invalidAddress(ip, network);
+}

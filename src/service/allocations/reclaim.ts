@@ -1,0 +1,242 @@
+import { digestOf } from '../../drift/digest.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import { foldVm } from '../../pool/spelling.ts';
+import { PoolError } from '../../errors.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { ownerSubject } from '../core/inflight.ts';
+
+export interface ReclaimRequest {
+  /** Id, name or CIDR; undefined: all. */
+  readonly network: string | undefined;
+  /** Undefined: all VRFs; with a network, the only one that has it. */
+  readonly vrf?: string | undefined;
+  /** Only VMs whose id has this prefix; only allocations with this tag. */
+  readonly vmIdPrefix: string | undefined;
+  readonly tag: string | undefined;
+  /** Only VMs that run on one of these hosts, and are not migrating. */
+  readonly hosts?: ReadonlySet<string> | undefined;
+  readonly live: ReadonlySet<string>;
+  /** Seconds that an allocation must have been missing, and that it must have existed. */
+  readonly graceSeconds: number;
+  /** When the list was made, at the earliest; the grace period must have ended by then. Milliseconds since 1970; undefined: now. */
+  readonly listedAt?: number | undefined;
+  readonly dryRun: boolean;
+  readonly force: boolean;
+}
+
+/** An allocation whose VM is not in the list of live VMs. */
+export interface Missing extends LocatedAllocation {
+  /** When a run first found it missing; milliseconds since 1970. */
+  readonly missing_since: number;
+  /** Whether it may be released: an earlier run found it missing, at least the grace period ago. */
+  readonly due: boolean;
+  readonly released: boolean;
+}
+
+export interface ReclaimResult {
+  /** The number of allocations that were compared. */
+  readonly checked: number;
+  readonly missing: readonly Missing[];
+  /** Why this list may not be applied without `force`; nothing is recorded then. */
+  readonly unsafe?: string | undefined;
+}
+
+/** Unless a request or a provider says otherwise. */
+export const DEFAULT_GRACE_SECONDS = 600;
+/** Allocations that are decided between two turns of the event loop. */
+const SLICE = 500;
+
+/**
+ * The use case that reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An
+ * address is released only after two runs found it missing, so that a list made a moment too early takes no address from a
+ * new VM (cf. the repair loop of Kubernetes' ClusterIPs).
+ */
+export class Reclaim {
+  readonly #pool: Pool;
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #destructions: Destructions;
+  readonly #atOnce: number;
+
+  /** @param options `atOnce`: the most allocations that one commit may change */
+  constructor(options: {
+    readonly pool: Pool;
+    readonly transactions: Transactions;
+    readonly visibility: Visibility;
+    readonly destructions: Destructions;
+    readonly atOnce?: number | undefined;
+  }) {
+    const { pool, transactions, visibility, destructions, atOnce = SLICE } = options;
+    this.#destructions = destructions;
+    this.#visibility = visibility;
+    this.#atOnce = atOnce;
+    this.#pool = pool;
+    this.#transactions = transactions;
+  }
+
+  /**
+   * Compares allocations with a list of live VMs: records which are missing, releases those that are due unless it is a dry
+   * run, and clears the record of those that are back.
+   *
+   * Without `force`, a list that is empty, or from which more than half would be missing, records nothing. A dry run then only
+   * reports, so that a broken list does not start the grace period.
+   *
+   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; as {@link Destructions.run}
+   */
+  run(scope: Scope, request: ReclaimRequest): Promise<ReclaimResult> {
+    return this.#destructions.run(scope, (permit) => {
+      const now = this.#transactions.now();
+      // What becomes due after it is counted, or while its proposal waits, is left to the next run.
+      const proposedAt =
+        request.dryRun || isLimited(scope) ? undefined : this.#destructions.proposedAt(releaseOf(request));
+      const listedAt = Math.min(request.listedAt ?? now, proposedAt ?? now);
+      return this.#run(scope, { ...request, listedAt }, permit);
+    });
+  }
+
+  async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
+    const { live, dryRun, force } = request;
+    const { checked, missing, back } = await this.#compare(scope, request);
+    const unsafe = force ? undefined : whyUnsafe(live.size, missing.length, checked);
+    if (unsafe !== undefined && !dryRun) {
+      throw new PoolError('unsafe_reconcile', unsafe, { field: 'live', checked, missing: missing.length });
+    }
+    if (!dryRun) {
+      const now = this.#transactions.now();
+      const due = missing.filter((one) => judge(one, request, now).due);
+      const action = { ...releaseOf(request), size: due.length, digest: digestOfAll(due) };
+      permit(
+        action,
+        describeRelease(
+          'whose VMs no longer exist',
+          due.map(({ network, allocation }) => network.ipAt(allocation.offset)),
+        ),
+      );
+    }
+    const found: Missing[] = [];
+    for (let i = 0; i < missing.length; i += this.#atOnce) {
+      const some = missing.slice(i, i + this.#atOnce);
+      const now = this.#transactions.now();
+      found.push(
+        ...(unsafe === undefined
+          ? await this.#note(scope, some, request)
+          : some.map((one) => ({ ...judge(one, request, now), released: false }))),
+      );
+      await new Promise(setImmediate);
+    }
+    if (unsafe !== undefined) return { checked, missing: found, unsafe };
+    for (let i = 0; i < back.length; i += this.#atOnce) await this.#clear(scope, back.slice(i, i + this.#atOnce));
+    return { checked, missing: found };
+  }
+
+  async #compare(scope: Scope, { network: text, vrf, vmIdPrefix = '', tag, hosts, live }: ReclaimRequest) {
+    const visibility = this.#visibility;
+    const networks =
+      text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
+    const known = new Set([...live].map(foldVm));
+    const missing: LocatedAllocation[] = [];
+    const back: LocatedAllocation[] = [];
+    let visited = 0;
+    let checked = 0;
+    for (const network of networks) {
+      for (const allocation of network.allocations()) {
+        if (++visited % SLICE === 0) await new Promise(setImmediate);
+        const { vm_id, attributes } = allocation;
+        if (vm_id === '' || !vm_id.startsWith(vmIdPrefix)) continue;
+        if (tag !== undefined && !attributes.tags?.includes(tag)) continue;
+        if (!isOnHosts(allocation, hosts)) continue;
+        checked++;
+        if (!known.has(foldVm(vm_id))) missing.push({ network, allocation });
+        else if (attributes.missing_since !== undefined) back.push({ network, allocation });
+      }
+    }
+    return { checked, missing, back };
+  }
+
+  #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<Missing[]> {
+    return this.#transactions.commit(scope, affectedBy(missing), (origin) => {
+      const result: Missing[] = [];
+      const events = missing.flatMap(({ network, allocation: seen }) => {
+        const allocation = this.#current(network, seen);
+        if (!allocation || !isOnHosts(allocation, request.hosts)) return [];
+        const judged = judge({ network, allocation }, request, origin.at);
+        const released = judged.due && !request.dryRun;
+        result.push({ ...judged, released });
+        if (released) return decideRelease(network, allocation, 'reconciled', origin);
+        const isNoted = allocation.attributes.missing_since !== undefined;
+        return isNoted ? [] : decideUpdate(network, allocation, { missing_since: origin.at }, origin);
+      });
+      return { events, result };
+    });
+  }
+
+  async #clear(scope: Scope, back: readonly LocatedAllocation[]): Promise<void> {
+    await this.#transactions.commit(scope, affectedBy(back), (origin) => {
+      const events = back.flatMap(({ network, allocation: seen }) => {
+        const allocation = this.#current(network, seen);
+        return allocation ? decideUpdate(network, allocation, { missing_since: null }, origin) : [];
+      });
+      return { events, result: undefined };
+    });
+  }
+
+  /** The current state of an allocation; undefined when it has ended. */
+  #current(network: Network, { offset, allocated_at }: Allocation): Allocation | undefined {
+    if (this.#pool.find(network.id) !== network) return undefined;
+    const now = network.byOffset(offset);
+    return now?.offset === offset && now.allocated_at === allocated_at ? now : undefined;
+  }
+}
+
+/** The destruction of a request, which only a request with the same selection shares. */
+function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: ReclaimRequest) {
+  const selection = {
+    network,
+    vrf,
+    vm_id_prefix: vmIdPrefix,
+    tag,
+    hosts: hosts && [...hosts],
+    grace_seconds: graceSeconds,
+  };
+  return { kind: 'release_addresses', subject: `reconcile ${JSON.stringify(selection)}` } as const;
+}
+
+/** Otherwise, another list of live VMs would spend an approval on other addresses. */
+function digestOfAll(all: readonly LocatedAllocation[]): string {
+  const keys = all.map(({ network, allocation }) => `${network.id} ${allocation.offset} ${allocation.allocated_at}`);
+  return digestOf(keys.sort().join());
+}
+
+function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {
+  return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
+}
+
+/** Why a list of live VMs looks incomplete; undefined if it does not. */
+function whyUnsafe(live: number, missing: number, checked: number): string | undefined {
+  if (live > 0 && missing * 2 <= checked) return undefined;
+  const why = live === 0 ? 'live is empty' : `${missing} of ${checked} allocations are missing from live`;
+  return `${why}: check that the list of VMs is complete, then repeat with force (--force, or "force":true)`;
+}
+
+/** Since when an allocation is missing, and whether it may be released. @param now milliseconds since 1970 */
+function judge({ network, allocation }: LocatedAllocation, { graceSeconds, listedAt }: ReclaimRequest, now: number) {
+  const { attributes, allocated_at } = allocation;
+  const before = attributes.missing_since;
+  const latest = (listedAt ?? now) - graceSeconds * 1000;
+  const due = before !== undefined && before <= latest && allocated_at <= latest;
+  return { network, allocation, missing_since: before ?? now, due };
+}
+
+function affectedBy(all: readonly LocatedAllocation[]) {
+  const networks = [...new Set(all.map(({ network }) => network))];
+  const owners = all.flatMap(({ network, allocation }) => ownerSubject(network, allocation, allocation.offset) ?? []);
+  return () => ({ networks, owners });
+}

@@ -1,0 +1,92 @@
+import { PoolError } from '../../errors.ts';
+import { refuseTooMany } from '../../pool/decide/allocate.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/spelling.ts';
+import { type AllocationRequest, claimedBy, partOf, type RequestPart } from './allocation-request.ts';
+import type { Forwarding } from './forwarding.ts';
+import { ownerSubject, type Subject } from '../core/inflight.ts';
+import type { Scope } from '../core/scope.ts';
+
+// Several requests for addresses that succeed or fail together.
+
+/**
+ * One for each request. Two requests share a part if they name different networks, and renumberings lead them to the same one.
+ *
+ * @param field of the body that says how many there are; the error names it if there are more than a network can ever have
+ * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
+ */
+export function partsOf(
+  forwarding: Forwarding,
+  scope: Scope,
+  requests: readonly AllocationRequest[],
+  field: string,
+): RequestPart[] {
+  const parts = requests.map((request, index) => {
+    try {
+      return partOf(forwarding, scope, request, index);
+    } catch (error) {
+      throw requests.length === 1 ? error : withIndex(error, index);
+    }
+  });
+  if (parts.length === 1) return parts;
+  refuseImpossible(parts, field);
+  if (!parts.some(({ isForwarded }) => isForwarded)) return parts;
+  const shared = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
+  return parts.map((part) => {
+    if (!part.isForwarded || part.subject === undefined) return part;
+    const first = shared.get(part.subject) ?? part;
+    shared.set(part.subject, first);
+    return first.request.network === part.request.network ? part : first;
+  });
+}
+
+/** Refuses parts that a network can never have together, because each needs an address of its own. */
+function refuseImpossible(parts: readonly RequestPart[], field: string): void {
+  const counts = new Map<Network, number>();
+  for (const { network, request } of parts) {
+    counts.set(network, (counts.get(network) ?? 0) + (request.prefixLength === undefined ? (request.count ?? 1) : 0));
+  }
+  for (const [network, count] of counts) refuseTooMany(network, count, field);
+}
+
+/** Adds the index of a request to its error. */
+export function withIndex(error: unknown, index: number): unknown {
+  if (!(error instanceof PoolError)) return error;
+  return new PoolError(error.code, error.message, { ...error.details, index }, error.cause);
+}
+
+/** The owners of all parts. @throws PoolError `invalid_request` if one of them, a named address, or a unique MAC occurs twice */
+export function subjectsOf(parts: readonly RequestPart[]): Subject[] {
+  const subjects = new Set<Subject>();
+  const named = new Set<string>();
+  const vms = new Map<string, string>();
+  for (const { subject, index, network, request } of parts) {
+    const offset = request.ip === undefined ? undefined : network.offsetOf(request.ip);
+    const address = offset === undefined ? undefined : `${network.id} ${offset}`;
+    if (subject !== undefined && subjects.has(subject)) throw twice('vm_id', 'for the same owner and network', index);
+    if (address !== undefined && named.has(address)) throw twice('ip', 'for the same address', index);
+    if (subject !== undefined) subjects.add(subject);
+    const { owner, attributes } = request;
+    if (network.settings.unique_mac && attributes.mac && attributes.mac !== 'auto' && owner.vm_id !== '') {
+      const mac = `${network.id} ${attributes.mac}`;
+      const vm = vms.get(mac) ?? owner.vm_id;
+      if (!isSameVm(vm, owner.vm_id)) throw twice('mac', 'for another VM with the same MAC', index);
+      vms.set(mac, vm);
+    }
+    const claimed = claimedBy(network, request);
+    const claim = claimed && ownerSubject(network, claimed, claimed.offset);
+    if (claim !== undefined) subjects.add(claim);
+    if (address !== undefined) named.add(address);
+  }
+  return [...subjects];
+}
+
+function twice(field: string, what: string, index: number): PoolError {
+  return new PoolError('invalid_request', `Request ${index} is ${what} as an earlier one`, { field, index });
+}
+
+/** Whether all requests are for one NIC in different networks: then its addresses share a MAC. */
+export function isDual(parts: readonly RequestPart[]): boolean {
+  const owners = new Set(parts.map(({ request: { owner } }) => `${owner.vm_id}\0${owner.nic}`));
+  return owners.size === 1 && new Set(parts.map(({ network }) => network)).size === parts.length;
+}

@@ -1,0 +1,102 @@
+import {
+  decideReserve,
+  decideUnreserve,
+  resolveReservation,
+  type ReservationSpec,
+} from '../../pool/decide/reservation.ts';
+import { PoolError } from '../../errors.ts';
+import type { Network } from '../../pool/network.ts';
+import { reservationOf } from '../../pool/event-records.ts';
+import type { Reservation } from '../../pool/reservation.ts';
+import { newId } from '../core/id.ts';
+import { decideIf, type Precondition } from '../core/precondition.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { Reservation };
+
+/** A new reservation. */
+export interface ReservationRequest extends ReservationSpec {
+  /** Instead of `expires_at`: seconds from now on. */
+  readonly ttl?: number | undefined;
+}
+
+/** A reservation with its network. */
+export interface LocatedReservation {
+  readonly network: Network;
+  readonly reservation: Reservation;
+}
+
+export interface ReservationsOptions {
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+/** The use cases of reservations. A network is named by its id, name, or CIDR. */
+export class Reservations {
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #random: () => number;
+
+  constructor({ transactions, visibility, random }: ReservationsOptions) {
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+    this.#random = random;
+  }
+
+  /** The reservations of a network, in the order in which they were made. @throws PoolError `network_not_found`, `ambiguous_vrf` */
+  async list(scope: Scope, text: string, vrf?: string): Promise<LocatedReservation[]> {
+    await this.#transactions.latest();
+    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    return [...network.reservations.values()].map((reservation) => ({ network, reservation }));
+  }
+
+  /** @throws PoolError `reservation_not_found`, and as {@link list} */
+  async get(scope: Scope, text: string, id: string, vrf?: string): Promise<LocatedReservation> {
+    await this.#transactions.latest();
+    return this.#resolve(scope, text, id, vrf);
+  }
+
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
+  add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
+    const id = newId('res', this.#random);
+    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
+      if (expires_at !== undefined && expires_at <= origin.at) {
+        throw new PoolError('invalid_request', 'expires_at is invalid: it is not in the future', {
+          field: 'expires_at',
+        });
+      }
+      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const events = decideReserve(network, id, { ...spec, expires_at }, origin);
+      return { events, result: { network, reservation: reservationOf(network, events[0]) } };
+    });
+  }
+
+  /** Ends a reservation. @throws PoolError `reservation_not_found`, and as the precondition */
+  remove(
+    scope: Scope,
+    text: string,
+    id: string,
+    vrf?: string,
+    precondition?: Precondition<LocatedReservation>,
+  ): Promise<void> {
+    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const found = this.#resolve(scope, text, id, vrf);
+      const events = decideIf(precondition?.(found), () => decideUnreserve(found.network, id, 'removed', origin));
+      return { events, result: undefined };
+    });
+  }
+
+  #resolve(scope: Scope, text: string, id: string, vrf: string | undefined): LocatedReservation {
+    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    return { network, reservation: resolveReservation(network, id) };
+  }
+
+  #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {
+    return () => this.#visibility.resolveNetwork(scope, text, vrf).id;
+  }
+}

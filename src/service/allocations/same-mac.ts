@@ -1,0 +1,1 @@
+export { findSameMac } from '../../pool/decide/mac.ts';

@@ -1,0 +1,66 @@
+import { PoolError } from '../../errors.ts';
+import { decideHostRelease } from '../../pool/decide/host.ts';
+import { spellingsOf } from '../../pool/spelling.ts';
+import { notFound } from './allocations.ts';
+import { ownerSubject } from '../core/inflight.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** The use cases for all addresses of a VM, in every network and for every NIC. */
+export class VmAddresses {
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+
+  constructor({ transactions, visibility }: { readonly transactions: Transactions; readonly visibility: Visibility }) {
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+  }
+
+  /** The allocations of a VM that a scope may see. @param vrf undefined: in all VRFs */
+  of(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
+    return this.#visibility.networks(scope, vrf).flatMap((network) => {
+      const allocations = spellingsOf(vmId).flatMap((vm_id) => network.ofVm(vm_id));
+      const visible = allocations.filter(({ attributes }) => this.#visibility.canSeeAllocation(scope, attributes));
+      return visible.map((allocation) => ({ network, allocation }));
+    });
+  }
+
+  /**
+   * Releases all allocations of a VM, or none.
+   *
+   * @param ip releases nothing if this is no address of the VM any more
+   * @param host releases nothing if the VM runs on another host
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `storage_full`, `store_unavailable`
+   */
+  async release(
+    scope: Scope,
+    {
+      vmId,
+      vrf,
+      ip,
+      host = scope.host,
+    }: { vmId: string; vrf?: string | undefined; ip?: string | undefined; host?: string | undefined },
+  ): Promise<LocatedAllocation[]> {
+    const affected = () => {
+      const found = this.of(scope, vmId, vrf);
+      const owners = found.flatMap(({ network, allocation }) => ownerSubject(network, allocation) ?? []);
+      return { networks: found.map(({ network }) => network), owners, found };
+    };
+    const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _hold, { found }) => {
+      if (found.length === 0) throw notFound({ vm_id: vmId });
+      const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
+      if (ip !== undefined && !found.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset)) {
+        const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip}`;
+        throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
+      }
+      const releases = found.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
+      const refused = releases.filter(({ refusal }) => refusal !== undefined);
+      const events = (refused.length > 0 ? refused : releases).flatMap(({ events }) => events);
+      return { events, result: { found, refusal: refused[0]?.refusal } };
+    });
+    if (refusal) throw refusal;
+    return found;
+  }
+}

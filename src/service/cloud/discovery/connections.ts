@@ -1,0 +1,125 @@
+import { type ProviderSpec, PUSH } from '../../../drift/observed/events.ts';
+import { PoolError } from '../../../errors.ts';
+import { type CallLimits, type CallOutcome, Calls } from '../../../provider/calls.ts';
+import type { Provider, ProviderContext, ProviderType } from '../../../provider/provider.ts';
+import { readSecret } from '../../../provider/secrets.ts';
+import { PROVIDER_TYPES, type ProviderTypes } from '../../../provider/types.ts';
+
+/** How this process reaches providers. */
+export interface ProviderAccess {
+  /** Absent: all that ippool has. */
+  readonly types?: ProviderTypes | undefined;
+  /** The folder of secrets; absent: none. */
+  readonly secrets?: string | undefined;
+  readonly environment?: ProviderContext['environment'] | undefined;
+  readonly limits?: Partial<CallLimits> | undefined;
+  /** Called when an attempt of a call begins, and what it returns when that ends. */
+  readonly observe?: ((provider: string, operation: string) => (outcome: CallOutcome) => void) | undefined;
+}
+
+/** What is known of a type without a provider of it. */
+export type TypeFacts = Pick<ProviderType, 'name' | 'settings'>;
+
+const PUSHED: TypeFacts = { name: PUSH, settings: {} };
+/** A URL with a password. */
+const USER_INFO = /:\/\/[^/?#]*:[^/?#]*@/;
+
+/** Makes the provider of a spec once, so that its tokens and its limit of calls last as long as the spec. */
+export class Connections {
+  readonly #access: ProviderAccess;
+  readonly #types: ProviderTypes;
+  readonly #now: () => number;
+  readonly #random: () => number;
+  readonly #providers = new WeakMap<ProviderSpec, Provider>();
+
+  constructor(access: ProviderAccess, now: () => number, random: () => number) {
+    this.#access = access;
+    this.#types = access.types ?? PROVIDER_TYPES;
+    this.#now = now;
+    this.#random = random;
+  }
+
+  /** By name. */
+  async types(): Promise<TypeFacts[]> {
+    const loaded = await Promise.all(Object.values(this.#types).map((load) => load()));
+    return [...loaded, PUSHED].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Checks the type and the settings, and calls nobody. @throws PoolError `invalid_request` */
+  async check(spec: ProviderSpec): Promise<void> {
+    if (spec.provider_type === PUSH) checkSettings(PUSHED, spec);
+    else await this.of(spec);
+  }
+
+  /** @throws PoolError `invalid_request` for its type or its settings; `provider_conflict` if it is pushed */
+  async of(spec: ProviderSpec): Promise<Provider> {
+    requirePolled(spec);
+    const type = await this.#load(spec.provider_type);
+    let provider = this.#providers.get(spec);
+    if (!provider) {
+      checkSettings(type, spec);
+      this.#providers.set(spec, (provider = type.create(spec.settings, this.#contextOf(spec.provider))));
+    }
+    return provider;
+  }
+
+  /** Sends a request that must not be repeated: with a timeout, measured and traced. @throws as `Calls.call` */
+  callOnce<T>(
+    spec: ProviderSpec,
+    operation: string,
+    signal: AbortSignal,
+    send: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    return this.#callsOf(spec.provider, { attempts: 1 }).call(operation, signal, send);
+  }
+
+  #load(name: string): Promise<ProviderType> {
+    const load = Object.hasOwn(this.#types, name) ? this.#types[name] : undefined;
+    if (load) return load();
+    const names = [...Object.keys(this.#types), PUSH].sort().join(', ');
+    throw new PoolError('invalid_request', `type is invalid: ${name} is none of ${names}`, { field: 'type' });
+  }
+
+  #callsOf(name: string, stricter?: Partial<CallLimits>): Calls {
+    const { limits, observe } = this.#access;
+    return new Calls({
+      ...limits,
+      ...stricter,
+      random: this.#random,
+      observe: observe && ((operation) => observe(name, operation)),
+    });
+  }
+
+  #contextOf(name: string): ProviderContext {
+    const { secrets, environment = {} } = this.#access;
+    const calls = this.#callsOf(name);
+    return {
+      name,
+      environment,
+      now: this.#now,
+      call: (operation, signal, send) => calls.call(operation, signal, send),
+      readSecret: (file) => readSecret(secrets, file),
+    };
+  }
+}
+
+/** @throws PoolError `provider_conflict` if ippool does not call the provider */
+export function requirePolled({ provider, provider_type }: ProviderSpec): void {
+  if (provider_type !== PUSH) return;
+  const text = `ippool does not call the provider ${provider}: send its resources to POST /api/v1/discovery/observations`;
+  throw new PoolError('provider_conflict', text, { provider });
+}
+
+function checkSettings(type: TypeFacts, { settings }: ProviderSpec): void {
+  for (const [name, value] of Object.entries(settings)) {
+    const field = `settings.${name}`;
+    if (!Object.hasOwn(type.settings, name)) {
+      const known = Object.keys(type.settings).join(', ') || 'none';
+      throw new PoolError('invalid_request', `${field} is unknown: the type ${type.name} has ${known}`, { field });
+    }
+    if (USER_INFO.test(value)) {
+      const text = `${field} has a password, and settings are stored and shown: put it into a file in the folder of secrets`;
+      throw new PoolError('invalid_request', text, { field });
+    }
+  }
+}

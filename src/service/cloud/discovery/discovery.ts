@@ -1,0 +1,209 @@
+import { Mutex } from 'async-mutex';
+import { sortStepwise } from '../../../collections/stepwise-sort.ts';
+import { decideBeginSync, decideSetProvider, requireType, resolveSource } from '../../../drift/observed/decide.ts';
+import { type ListingId, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
+import { groupsOf, inOrder } from '../../../drift/observed/parts.ts';
+import { listingKey } from '../../../drift/observed/key.ts';
+import { Reading } from '../../../drift/observed/reading.ts';
+import type { Observation, Resource, ResourceKind } from '../../../drift/resource.ts';
+import { PoolError } from '../../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { hasMetadata } from '../../../pool/metadata.ts';
+import { regionMatcherOf } from '../../core/network-filter.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import { Recorder, type RecorderOptions } from './recorder.ts';
+
+export type { Observation, Resource, ResourceKind };
+
+/** Resources that a program elsewhere has listed. */
+export interface PushedListing extends ListingId {
+  /** Whether these are all: only then do the others become stale. */
+  readonly isComplete: boolean;
+  readonly resources: readonly Resource[];
+}
+
+/** A resource must match all members that are set. */
+export interface ResourceFilter extends Placement {
+  readonly provider?: string | undefined;
+  readonly account?: string | undefined;
+  /** Any of these, separated by commas. */
+  readonly region?: string | undefined;
+  /** The key of a tag, or its key and value, such as `team=web`. */
+  readonly label?: string | undefined;
+  readonly kind?: ResourceKind | undefined;
+  readonly status?: 'active' | 'stale' | undefined;
+  /** The provider's id of a network: that network, its subnets, and its addresses. */
+  readonly network?: string | undefined;
+  /** A part of the id, name, CIDR, address, MAC address, hostname, or of a tag, in any case. */
+  readonly text?: string | undefined;
+}
+
+export interface Discovered extends Observation {
+  /** Milliseconds since 1970. */
+  readonly last_seen: number;
+}
+
+const PLACE = ['account', 'kind'] as const;
+/** Resources that are looked at, or compared, in one turn of the event loop. */
+const SLICE = 500;
+/** The same for sorting, which takes less for each. */
+const SORT_SLICE = 4000;
+/** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
+const MOST_PUSHED = 250_000;
+/** The same for its listings, which stay even if they are empty, and each of which may add an account. */
+const MOST_LISTINGS = 5000;
+
+/** The use cases of what providers report. Each throws PoolError `forbidden` for a limited scope. */
+export class Discovery {
+  readonly #options: RecorderOptions;
+  readonly #pushes = new Mutex();
+
+  constructor(options: RecorderOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `resource_not_found` */
+  get(scope: Scope, key: string): Discovered {
+    requireWholeSite(scope, 'providers');
+    const observation = this.#options.observed.find(key);
+    if (observation) return this.#discovered(observation);
+    const text = `There is no resource ${key.slice(0, 64)}: see ippool resource list`;
+    throw new PoolError('resource_not_found', text, { key: key.slice(0, 64) });
+  }
+
+  /** By provider, account, region, kind, and id. @param after only those behind this {@link positionOf} */
+  list(scope: Scope, filter: ResourceFilter, after = ''): AsyncGenerator<Discovered[]> {
+    requireWholeSite(scope, 'providers');
+    return this.#slices(filter, after);
+  }
+
+  /**
+   * Records listings as one sync of a pushed provider, which is added if it is new. It is safe to repeat. A large one takes several
+   * commits; if one fails, those before it stay.
+   *
+   * @throws PoolError `provider_conflict` if ippool itself calls the provider, if it would have too many resources, or if another
+   *   node has taken a push of it meanwhile
+   */
+  async push(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<SyncEvent> {
+    requireWholeSite(scope, 'providers');
+    return this.#pushes.runExclusive(async () => {
+      const recorder = await this.#begin(scope, provider, listings);
+      const accounts = groupsOf(listings, ({ account }) => account).map((group) => {
+        return { key: group[0].account, regions: [...new Set(group.map(({ region }) => region))] };
+      });
+      await recorder.begin(accounts, listings);
+      const { now } = this.#options;
+      for (const listing of listings) {
+        const reading = new Reading(recorder.source, listing);
+        for (let at = 0; at < listing.resources.length; at += SLICE) {
+          await new Promise(setImmediate);
+          recorder.add(reading.add(listing.resources.slice(at, at + SLICE), now()));
+          await recorder.keepUp();
+        }
+        recorder.add(listing.isComplete ? reading.complete(now()) : reading.endSample(now()));
+        if (listing.isComplete) recorder.complete(reading.listing);
+      }
+      return recorder.finish();
+    });
+  }
+
+  async #begin(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<Recorder> {
+    const { observed, changes } = this.#options;
+    const spec = { provider, provider_type: PUSH, settings: {} };
+    await changes.run(scope, (origin) =>
+      observed.sources.has(provider) ? [] : decideSetProvider(observed, spec, origin),
+    );
+    const events = await changes.run(scope, (origin) => {
+      const source = resolveSource(observed, provider);
+      requireType(source, PUSH);
+      let count = [...source.listings.values()].reduce((sum, { sightings }) => sum + sightings.size, 0);
+      for (const listing of listings) {
+        const known = source.listings.get(listingKey(listing))?.sightings;
+        count += listing.resources.filter(({ id }) => !known?.has(id)).length;
+      }
+      const added = listings.filter((listing) => !source.listings.has(listingKey(listing))).length;
+      if (count <= MOST_PUSHED && source.listings.size + added <= MOST_LISTINGS) return decideBeginSync(source, origin);
+      const most = count > MOST_PUSHED ? `${MOST_PUSHED} resources` : `${MOST_LISTINGS} listings`;
+      const text = `${provider} would have more than ${most}: push them under several names, or remove it first`;
+      throw new PoolError('provider_conflict', text, { provider });
+    });
+    return new Recorder(this.#options, resolveSource(observed, provider), events.at(-1) as SyncEvent);
+  }
+
+  async *#slices(filter: ResourceFilter, after: string): AsyncGenerator<Discovered[]> {
+    const matches = matcherOf(filter);
+    const isInRegion = regionMatcherOf(filter.region);
+    let visited = 0;
+    for (const { spec, listings } of inOrder(this.#options.observed.sources)) {
+      if (filter.provider !== undefined && filter.provider !== spec.provider) continue;
+      for (const listing of inOrder(listings)) {
+        if (PLACE.some((name) => filter[name] !== undefined && filter[name] !== listing[name])) continue;
+        if (!isInRegion(listing.region)) continue;
+        const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
+        if (prefix < after && !after.startsWith(prefix)) continue;
+        const all = await sortById([...listing.sightings.values()]);
+        for (let at = 0; at < all.length; at += SLICE) {
+          const slice = all.slice(at, at + SLICE);
+          const found = slice.filter((each) => prefix + each.resource.id > after && matches(each));
+          if (found.length > 0) yield found.map((each) => this.#discovered(each));
+          if ((visited += slice.length) < SLICE) continue;
+          visited = 0;
+          await new Promise(setImmediate);
+        }
+      }
+    }
+  }
+
+  #discovered(observation: Observation): Discovered {
+    return { ...observation, last_seen: this.#options.observed.lastSeen(observation) };
+  }
+}
+
+/** Where a resource is in a list, also when it is gone. */
+export function positionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
+  return `${provider}\0${listingKey({ account, region, kind })}\0${id}`;
+}
+
+/** In steps: at once, a listing of 250,000 would stop all allocations for a quarter of a second, for each page. */
+async function sortById(observations: readonly Observation[]): Promise<Observation[]> {
+  const steps = sortStepwise(observations, (a, b) => (a.resource.id < b.resource.id ? -1 : 1));
+  for (let entries = 0; ;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+    if ((entries += value) < SORT_SLICE) continue;
+    entries = 0;
+    await new Promise(setImmediate);
+  }
+}
+
+function matcherOf({
+  status,
+  network,
+  text,
+  label,
+  ...placement
+}: ResourceFilter): (observation: Observation) => boolean {
+  const part = text?.toLowerCase();
+  return ({ resource, stale_since }) =>
+    (status === undefined || (status === 'stale') === (stale_since !== undefined)) &&
+    (network === undefined || networkOf(resource) === network) &&
+    (label === undefined || hasMetadata({ labels: resource.tags ?? {} }, { label })) &&
+    isAnyPlaced(addressesOf(resource), placement) &&
+    (part === undefined || textsOf(resource).some((each) => each?.toLowerCase().includes(part)));
+}
+
+function networkOf(resource: Resource): string | undefined {
+  if (resource.kind === 'vm') return undefined;
+  return resource.kind === 'network' ? resource.id : resource.network;
+}
+
+function addressesOf(resource: Resource): readonly string[] {
+  if (resource.kind === 'address') return [resource.ip];
+  return 'cidrs' in resource ? resource.cidrs : [];
+}
+
+function textsOf(resource: Resource): (string | undefined)[] {
+  const own = resource.kind === 'address' ? [resource.ip, resource.mac, resource.hostname] : [];
+  const tags = Object.entries(resource.tags ?? {}).map(([key, value]) => `${key}=${value}`);
+  return [resource.id, resource.name, ...('cidrs' in resource ? resource.cidrs : own), ...tags];
+}

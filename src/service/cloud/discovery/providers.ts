@@ -1,0 +1,124 @@
+import { decideBeginSync, decideCancelSync, decideSetProvider, resolveSource } from '../../../drift/observed/decide.ts';
+import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../drift/observed/events.ts';
+import type { Observed } from '../../../drift/observed/observed.ts';
+import { inOrder } from '../../../drift/observed/parts.ts';
+import { runningSync, type Source } from '../../../drift/observed/source.ts';
+import { ProviderError } from '../../../provider/error.ts';
+import type { Capability } from '../../../provider/provider.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import type { SerialChanges } from '../../core/serial-changes.ts';
+import type { Transactions } from '../../core/transactions.ts';
+import { type Connections, requirePolled, type TypeFacts } from './connections.ts';
+import { problemOf } from './sync-run.ts';
+import type { Syncs } from './syncs.ts';
+
+export { type ProviderSpec, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
+export { inOrder } from '../../../drift/observed/parts.ts';
+export { type KnownListing, lastSuccess, nextSyncAt, type Source } from '../../../drift/observed/source.ts';
+
+export interface ProvidersOptions {
+  readonly observed: Observed;
+  readonly changes: SerialChanges;
+  readonly transactions: Transactions;
+  readonly connections: Connections;
+  readonly syncs: Syncs;
+}
+
+/** What came of trying a provider: who ippool is there, or what is wrong. */
+export interface ProviderTrial {
+  readonly capabilities: readonly Capability[];
+  readonly identity?: string;
+  readonly problem?: SyncProblem;
+}
+
+/** Of a test, with all its attempts: the server closes a connection that is silent for 30 s. Milliseconds. */
+const TEST_MS = 20_000;
+
+/** The use cases of providers. Each throws PoolError `forbidden` for a limited scope, and `provider_not_found` for an unknown name. */
+export class Providers {
+  readonly #options: ProvidersOptions;
+
+  constructor(options: ProvidersOptions) {
+    this.#options = options;
+  }
+
+  async types(scope: Scope): Promise<TypeFacts[]> {
+    requireWholeSite(scope, 'providers');
+    return this.#options.connections.types();
+  }
+
+  /** By name. */
+  list(scope: Scope): Source[] {
+    requireWholeSite(scope, 'providers');
+    return inOrder(this.#options.observed.sources);
+  }
+
+  async get(scope: Scope, name: string): Promise<Source> {
+    requireWholeSite(scope, 'providers');
+    await this.#options.transactions.latest();
+    return resolveSource(this.#options.observed, name);
+  }
+
+  /** Adds a provider, or replaces its spec, and calls nobody. @throws PoolError `invalid_request`, `provider_conflict` */
+  async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
+    requireWholeSite(scope, 'providers');
+    const { observed, changes, connections, syncs } = this.#options;
+    await connections.check(spec);
+    let isNew = false;
+    await changes.run(scope, (origin) => {
+      isNew = !observed.sources.has(spec.provider);
+      return decideSetProvider(observed, spec, origin);
+    });
+    syncs.follow();
+    return { source: resolveSource(observed, spec.provider), isNew };
+  }
+
+  /** With all that it has reported. Its accounts stay. */
+  async remove(scope: Scope, name: string): Promise<void> {
+    requireWholeSite(scope, 'providers');
+    const { observed, changes, syncs } = this.#options;
+    await changes.run(scope, (origin) => [
+      { type: 'provider_removed', provider: resolveSource(observed, name).spec.provider, ...origin },
+    ]);
+    syncs.follow();
+  }
+
+  /** Tries the settings and the credentials from this node. @throws PoolError `provider_conflict` if it is pushed */
+  async test(scope: Scope, name: string): Promise<ProviderTrial> {
+    const provider = await this.#options.connections.of((await this.get(scope, name)).spec);
+    const { capabilities } = provider;
+    const signal = AbortSignal.timeout(TEST_MS);
+    try {
+      return { capabilities, identity: await provider.validate(signal) };
+    } catch (error) {
+      if (error instanceof ProviderError) return { capabilities, problem: problemOf(error) };
+      if (!signal.aborted) throw error;
+      const message = `No attempt has succeeded within ${TEST_MS / 1000} s: check that this node reaches the provider`;
+      return { capabilities, problem: { failure: 'transient', message } };
+    }
+  }
+
+  /** Begins a sync of all accounts, unless one is running, and does not wait for it. @throws PoolError `provider_conflict` if it is pushed */
+  async sync(scope: Scope, name: string): Promise<SyncEvent> {
+    requireWholeSite(scope, 'providers');
+    const { observed, changes, syncs } = this.#options;
+    let running: SyncEvent | undefined;
+    const events = await changes.run(scope, (origin) => {
+      const source = resolveSource(observed, name);
+      requirePolled(source.spec);
+      running = runningSync(source);
+      return running && running.accounts === undefined ? [] : decideBeginSync(source, origin);
+    });
+    syncs.follow();
+    return events.at(-1) ?? (running as SyncEvent);
+  }
+
+  /** Ends the sync that is running, if there is one. */
+  async cancel(scope: Scope, name: string): Promise<Source> {
+    requireWholeSite(scope, 'providers');
+    const { observed, changes, syncs } = this.#options;
+    await changes.run(scope, ({ at }) => decideCancelSync(resolveSource(observed, name), at));
+    syncs.follow();
+    return resolveSource(observed, name);
+  }
+}

@@ -1,0 +1,183 @@
+import { decideEndSync } from '../../../drift/observed/decide.ts';
+import type {
+  ListingEvent,
+  ListingId,
+  SyncCounts,
+  SyncEvent,
+  SyncProblem,
+  SyncStatus,
+} from '../../../drift/observed/events.ts';
+import type { Observed } from '../../../drift/observed/observed.ts';
+import { blocksOf, partsOf } from '../../../drift/observed/parts.ts';
+import type { Finding } from '../../../drift/observed/reading.ts';
+import { runningSync, type Source } from '../../../drift/observed/source.ts';
+import { PoolError } from '../../../errors.ts';
+import type { ProviderAccount } from '../../../provider/provider.ts';
+import { decideSetAccount } from '../../../site/decide-account.ts';
+import type { Site } from '../../../site/site.ts';
+import type { Scope } from '../../core/scope.ts';
+import type { SerialChanges } from '../../core/serial-changes.ts';
+import type { VmReclaim } from './vm-reclaim.ts';
+
+export interface RecorderOptions {
+  readonly observed: Observed;
+  readonly site: Site;
+  readonly changes: SerialChanges;
+  readonly vmReclaim: VmReclaim;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** Progress is recorded so often, and at most that much of a sync is read again after a crash; milliseconds. */
+export const PROGRESS_MS = 5000;
+/** Resources that wait for a commit. With more, one would delay other requests for over a millisecond. */
+const MOST_WAITING = 200;
+/** Characters of JSON in the findings of a commit. */
+const COMMIT_LENGTH = 64 * 1024;
+const MOST_PROBLEMS = 20;
+const MAX_MESSAGE_LENGTH = 500;
+
+/** Commits what one sync finds, in batches of bounded size, each with the counts so far, and only while that sync is running. */
+export class Recorder {
+  readonly source: Source;
+  /** As it was when this process took it up. */
+  readonly sync: SyncEvent;
+  readonly #options: RecorderOptions;
+  readonly #scope: Scope;
+  /** The end of the last flush. */
+  #flushed = Promise.resolve();
+  readonly #problems: SyncProblem[] = [];
+  #listings: readonly ListingId[] = [];
+  #findings: Finding[] = [];
+  #completed: ListingId[] = [];
+  #waiting = 0;
+  #flushedAt: number;
+
+  constructor(options: RecorderOptions, source: Source, sync: SyncEvent) {
+    this.#options = options;
+    this.source = source;
+    this.sync = sync;
+    this.#scope = { actor: sync.actor, requestId: sync.request_id };
+    this.#flushedAt = options.now();
+  }
+
+  /** False once the sync has ended or was cancelled, or its provider was removed. */
+  get isRunning(): boolean {
+    const { source, sync } = this;
+    return this.#options.observed.sources.get(sync.provider) === source && runningSync(source)?.sync === sync.sync;
+  }
+
+  /** Notes what the sync is to read, and adds the accounts that are not known yet. What is known of one is never replaced. */
+  async begin(accounts: readonly ProviderAccount[], listings: readonly ListingId[]): Promise<void> {
+    const { changes, site } = this.#options;
+    this.#listings = listings;
+    for (const some of partsOf(accounts.filter(({ key }) => !site.accounts.has(key)).flatMap(toAccountSpec))) {
+      await changes.run(this.#scope, (origin) =>
+        some.flatMap((spec) => (site.accounts.has(spec.key) ? [] : decideSetAccount(site, spec, origin))),
+      );
+    }
+  }
+
+  add(findings: Iterable<Finding>): void {
+    for (const finding of findings) {
+      this.#findings.push(finding);
+      const { event } = finding;
+      this.#waiting += 'resources' in event ? event.resources.length : 'ids' in event ? event.ids.length : 0;
+    }
+  }
+
+  /** Notes that a listing was read completely. Its findings must have been added. */
+  complete(listing: ListingId): void {
+    this.#completed.push(listing);
+  }
+
+  report(problem: SyncProblem): void {
+    if (this.#problems.length >= MOST_PROBLEMS) return;
+    this.#problems.push({ ...problem, message: problem.message.slice(0, MAX_MESSAGE_LENGTH) });
+  }
+
+  /** Commits if much is waiting, or has been for long. @throws as {@link flush} */
+  async keepUp(): Promise<void> {
+    if (this.#waiting >= MOST_WAITING || this.#options.now() - this.#flushedAt >= PROGRESS_MS) await this.flush();
+  }
+
+  /**
+   * Commits all that is waiting, in its order. After a failure, this recorder commits nothing more: a listing must not count as
+   * complete if its findings are lost.
+   *
+   * @throws PoolError of the store; `provider_conflict` if the sync is no longer running
+   */
+  flush(): Promise<void> {
+    const { sync, began_at: listed_at, provider, at } = this.sync;
+    const completed = [...blocksOf(this.#completed)].map((block): Finding => {
+      return { event: { type: 'listings_completed', at, provider, sync, listed_at, ...block } };
+    });
+    const findings = [...this.#findings, ...completed];
+    [this.#findings, this.#completed, this.#waiting, this.#flushedAt] = [[], [], 0, this.#options.now()];
+    this.#flushed = this.#flushed.then(async () => {
+      for (const batch of partsOf(findings, COMMIT_LENGTH)) await this.#commit(batch, (running) => running);
+    });
+    return this.#flushed;
+  }
+
+  /** Commits the rest, reclaims if the provider has a rule for that, and ends the sync. @throws as {@link flush} */
+  async finish(): Promise<SyncEvent> {
+    await this.flush();
+    const { source, sync } = this;
+    const { reclaimed, refusal } = this.isRunning
+      ? await this.#options.vmReclaim.run(source, sync, this.#listings)
+      : {};
+    if (refusal !== undefined) this.report({ failure: 'reclaim', message: refusal });
+    return this.#end(reclaimed ?? 0, ({ listed }) => {
+      if (this.#problems.length === 0) return 'succeeded';
+      return listed > 0 || this.#problems.some(({ failure }) => failure === 'partial') ? 'partial' : 'failed';
+    });
+  }
+
+  /** Ends the sync without what is waiting. @throws as {@link flush} */
+  fail(problem: SyncProblem): Promise<SyncEvent> {
+    this.#problems.unshift(problem);
+    return this.#end(0, () => 'failed');
+  }
+
+  #end(reclaimed: number, statusOf: (counts: SyncCounts) => SyncStatus): Promise<SyncEvent> {
+    return this.#commit([], ({ counts, ...running }) =>
+      decideEndSync(this.source, { ...running, counts: { ...counts, reclaimed } }, statusOf(counts), this.#problems),
+    );
+  }
+
+  async #commit(findings: readonly Finding[], conclude: (running: SyncEvent) => SyncEvent): Promise<SyncEvent> {
+    const events = await this.#options.changes.run(this.#scope, ({ at }) => {
+      const running = this.isRunning ? runningSync(this.source) : undefined;
+      if (!running) {
+        const { provider, sync } = this.sync;
+        throw new PoolError('provider_conflict', `Sync ${sync} of ${provider} was cancelled: repeat it`, { provider });
+      }
+      const counts = counted({ ...running.counts, listings: this.#listings.length }, findings);
+      return [...findings.map(({ event }): ListingEvent => ({ ...event, at })), conclude({ ...running, at, counts })];
+    });
+    return events.at(-1) as SyncEvent;
+  }
+}
+
+function counted({ ...counts }: { -readonly [Name in keyof SyncCounts]: number }, findings: readonly Finding[]) {
+  for (const { event, created = 0, updated = 0, stale = 0 } of findings) {
+    if (event.type === 'listings_completed')
+      counts.listed += event.accounts.length * event.regions.length * event.kinds.length;
+    counts.created += created;
+    counts.updated += updated;
+    counts.stale += stale;
+  }
+  return counts;
+}
+
+/** Only what the API would accept for an account, so that an export of it can be imported. */
+function toAccountSpec({ key, name = '', regions: all }: ProviderAccount) {
+  if (!ACCOUNT_KEY.test(key)) return [];
+  const regions = all.filter((region) => REGION.test(region)).slice(0, 64);
+  return [{ key, ...(ACCOUNT_NAME.test(name) && { name }), ...(regions.length > 0 && { regions }) }];
+}
+
+const ACCOUNT_KEY = /^[a-z][a-z\d-]{0,31}:[A-Za-z\d](?:[\w.:-]{0,94}[A-Za-z\d])?$/;
+const ACCOUNT_NAME = /^\P{Cc}{1,255}$/u;
+const REGION = /^[A-Za-z\d](?:[\w.-]{0,62}[A-Za-z\d])?$/;

@@ -1,0 +1,197 @@
+import type { ListingId, SyncProblem } from '../../../drift/observed/events.ts';
+import { listingKey } from '../../../drift/observed/key.ts';
+import { Reading } from '../../../drift/observed/reading.ts';
+import type { Source } from '../../../drift/observed/source.ts';
+import { PoolError } from '../../../errors.ts';
+import { isTemporary, ProviderError } from '../../../provider/error.ts';
+import { kindsOf, listPages } from '../../../provider/listing.ts';
+import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
+import type { Connections } from './connections.ts';
+import type { GiveWay } from './give-way.ts';
+import { Outages } from './outages.ts';
+import { PROGRESS_MS, type Recorder } from './recorder.ts';
+
+export interface SyncRunOptions {
+  readonly connections: Connections;
+  readonly giveWay: GiveWay;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** Listings that are read at the same time. */
+const WORKERS = 8;
+/** Resources that are compared in one turn of the event loop. */
+const SLICE = 200;
+
+/**
+ * The work of one process on one sync. It reads the listings that the sync has not completed yet, so that it ends in the same state
+ * whether it begins the sync or takes it over.
+ */
+export class SyncRun {
+  readonly #options: SyncRunOptions;
+  readonly #recorder: Recorder;
+  readonly #controller = new AbortController();
+  /** Those that are under way. */
+  readonly #readings = new Set<Reading>();
+
+  constructor(options: SyncRunOptions, recorder: Recorder) {
+    this.#options = options;
+    this.#recorder = recorder;
+  }
+
+  /** False once the sync has ended or was cancelled, on whichever node. */
+  get isRunning(): boolean {
+    return this.#recorder.isRunning;
+  }
+
+  /** Makes {@link run} record how far it has got, and resolve. The sync stays open for whoever continues it. */
+  stop(): void {
+    this.#controller.abort();
+  }
+
+  /** @throws PoolError if the store fails, and then the sync stays open; any other error after the sync has ended as failed */
+  async run(): Promise<void> {
+    const recorder = this.#recorder;
+    try {
+      await this.#readAll(await this.#options.connections.of(recorder.source.spec));
+      await recorder.finish();
+    } catch (error) {
+      if (!recorder.isRunning) return;
+      if (isOfStore(error)) throw error;
+      if (error === this.#controller.signal.reason) {
+        for (const reading of this.#readings) recorder.add(reading.advance(this.#options.now()));
+        await recorder.flush();
+        return;
+      }
+      await recorder.fail(problemOf(error));
+      if (!(error instanceof ProviderError || error instanceof PoolError)) throw error;
+    }
+  }
+
+  async #readAll(provider: Provider): Promise<void> {
+    const recorder = this.#recorder;
+    const { source, sync } = recorder;
+    const isWanted = (account: string) => sync.accounts?.includes(account) ?? true;
+    const accounts: ProviderAccount[] = [];
+    for await (const account of provider.accounts(this.#controller.signal)) {
+      if (isWanted(account.key)) accounts.push(account);
+    }
+    const kinds = kindsOf(provider);
+    const listings = accounts.flatMap(({ key: account, regions }) =>
+      regions.flatMap((region) => kinds.map((kind): ListingId => ({ account, region, kind }))),
+    );
+    await recorder.begin(accounts, listings);
+    const open = listings.filter((each) => source.listings.get(listingKey(each))?.completed?.sync !== sync.sync);
+    const failed = await this.#readEach(provider, readingsOf(source, open));
+    // A second chance, now that the provider may have calmed down. In reverse, so that what was not tried comes first.
+    const again = failed.map(({ reading }) => reading).reverse();
+    for (const { reading, error } of await this.#readEach(provider, again.values())) {
+      this.#abandon(reading, problemOf(error));
+    }
+    const present = new Set(listings.map(listingKey));
+    for (const [key, listing] of [...source.listings]) {
+      if (present.has(key) || !isWanted(listing.account)) continue;
+      recorder.add(new Reading(source, listing).vanish(this.#options.now()));
+      await recorder.keepUp();
+    }
+  }
+
+  /** @returns those that failed for a passing reason */
+  async #readEach(provider: Provider, readings: IterableIterator<Reading>) {
+    const failed: { reading: Reading; error: ProviderError }[] = [];
+    const outages = new Outages();
+    const work = async () => {
+      // Not `for of`, which would end the iterator of all workers with the first that fails.
+      for (let next = readings.next(); !next.done; next = readings.next()) {
+        const reading = next.value;
+        this.#readings.add(reading);
+        const error = outages.find(reading.listing) ?? (await this.#read(provider, reading, outages));
+        if (isTemporary(error)) failed.push({ reading, error });
+        else {
+          this.#readings.delete(reading);
+          if (error) this.#abandon(reading, problemOf(error));
+        }
+        await this.#recorder.keepUp();
+      }
+    };
+    const errors: unknown[] = [];
+    const end = (error: unknown) => {
+      if (errors.push(error) === 1) this.#controller.abort(new Error('Another listing has ended the sync'));
+    };
+    await Promise.all(Array.from({ length: WORKERS }, () => work().catch(end)));
+    if (errors.length > 0) throw errors[0];
+    return failed;
+  }
+
+  /** @returns why the listing has not ended */
+  async #read(provider: Provider, reading: Reading, outages: Outages): Promise<ProviderError | undefined> {
+    const isContinued = reading.checkpoint !== undefined;
+    let isSample: boolean;
+    try {
+      isSample = await this.#readPages(provider, reading);
+      outages.responded(reading.listing);
+    } catch (error) {
+      if (!(error instanceof ProviderError)) throw error;
+      if (isTemporary(error)) outages.failed(reading.listing, error);
+      if (error.failure !== 'gone' || !isContinued) return error;
+      reading.checkpoint = undefined; // it has expired
+      return this.#read(provider, reading, outages);
+    }
+    if (isSample) {
+      this.#recorder.add(reading.endSample(this.#options.now()));
+    } else if (reading.isPartial) {
+      this.#abandon(reading, { failure: 'partial', message: 'A part could not be read, so nothing has become stale' });
+    } else {
+      this.#recorder.add(reading.complete(this.#options.now()));
+      this.#recorder.complete(reading.listing);
+    }
+    return undefined;
+  }
+
+  /** @returns whether the listing is a sample */
+  async #readPages(provider: Provider, reading: Reading): Promise<boolean> {
+    const { now, giveWay } = this.#options;
+    const { signal } = this.#controller;
+    const { kind, account, region } = reading.listing;
+    let advancedAt = now();
+    let isSample = false;
+    signal.throwIfAborted();
+    for await (const page of listPages(provider, kind, { account, region, checkpoint: reading.checkpoint, signal })) {
+      for (let at = 0; at === 0 || at < page.resources.length; at += SLICE) {
+        const resources = page.resources.slice(at, at + SLICE);
+        await giveWay.before(resources.length, signal);
+        signal.throwIfAborted();
+        this.#recorder.add(reading.add(resources, now()));
+        await this.#recorder.keepUp();
+      }
+      reading.isPartial ||= page.isPartial === true;
+      isSample ||= page.isSample === true;
+      reading.checkpoint = page.checkpoint;
+      if (now() - advancedAt < PROGRESS_MS) continue;
+      advancedAt = now();
+      this.#recorder.add(reading.advance(advancedAt));
+      await this.#recorder.flush();
+    }
+    return isSample;
+  }
+
+  #abandon(reading: Reading, problem: SyncProblem): void {
+    this.#recorder.add(reading.abandon(this.#options.now()));
+    this.#recorder.report({ ...reading.listing, ...problem });
+  }
+}
+
+/** One by one, so that only those take RAM that are under way. */
+function* readingsOf(source: Source, listings: readonly ListingId[]): Generator<Reading> {
+  for (const listing of listings) yield new Reading(source, listing);
+}
+
+function isOfStore(error: unknown): boolean {
+  return error instanceof PoolError && ['store_unavailable', 'storage_full', 'conflict'].includes(error.code);
+}
+
+/** The message of an error that nobody has classified is not shown, because it may contain a credential. */
+export function problemOf(error: unknown): SyncProblem {
+  if (error instanceof ProviderError) return { failure: error.failure, message: error.message };
+  return { failure: 'denied', message: error instanceof PoolError ? error.message : 'Internal error: see the log' };
+}

@@ -1,0 +1,46 @@
+import { Connections, type ProviderAccess } from './connections.ts';
+import { Discovery } from './discovery.ts';
+import { GiveWay } from './give-way.ts';
+import { Providers } from './providers.ts';
+import type { RecorderOptions } from './recorder.ts';
+import { Syncs } from './syncs.ts';
+import { VmReclaim } from './vm-reclaim.ts';
+import type { Outcomes } from '../../allocations/outcomes.ts';
+import type { Reclaim } from '../../allocations/reclaim.ts';
+import type { Transactions } from '../../core/transactions.ts';
+
+export type { ProviderAccess };
+
+/** The use cases of providers and discovery. */
+export interface DiscoveryUseCases {
+  readonly providers: Providers;
+  readonly discovery: Discovery;
+}
+
+export interface DiscoveryUpkeep {
+  readonly syncs: Syncs;
+  readonly connections: Connections;
+}
+
+interface DiscoveryOptions extends Pick<RecorderOptions, 'observed' | 'site' | 'changes'> {
+  readonly transactions: Transactions;
+  readonly reclaim: Reclaim;
+  readonly outcomes: Outcomes;
+  readonly random: () => number;
+  readonly access: ProviderAccess | undefined;
+}
+
+/** Wires the use cases of providers and discovery, and the syncs behind them. */
+export function discoveryCases({ reclaim, outcomes, random, access = {}, ...options }: DiscoveryOptions) {
+  const now = () => options.transactions.now();
+  const connections = new Connections(access, now, random);
+  const recording = { ...options, now, vmReclaim: new VmReclaim(options.observed, reclaim) };
+  const giveWay = new GiveWay(() => outcomes.created + outcomes.existing);
+  const syncs = new Syncs({ ...recording, connections, giveWay });
+  return {
+    providers: new Providers({ ...options, connections, syncs }),
+    discovery: new Discovery(recording),
+    syncs,
+    connections,
+  };
+}

@@ -1,0 +1,149 @@
+import { subtractSpans } from '../../../collections/span.ts';
+import type { Drift } from '../../../drift/diff/drift.ts';
+import { digestOf } from '../../../drift/digest.ts';
+import type { Remedy } from '../../../drift/kind.ts';
+import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
+import { type Address, parseAddress } from '../../../net/address.ts';
+import type { Allocation } from '../../../pool/allocation.ts';
+import { decideAdopt } from '../../../pool/decide/adopt.ts';
+import { decideAllocate } from '../../../pool/decide/allocate.ts';
+import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
+import { decideRelease } from '../../../pool/decide/release.ts';
+import { decideUpdate } from '../../../pool/decide/update.ts';
+import type { Origin, Owner } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import { isSameVm, storedOwner } from '../../../pool/spelling.ts';
+import { strategyNamed } from '../../../pool/strategy.ts';
+import type { Affected } from '../../core/decision.ts';
+import { ownerSubject } from '../../core/inflight.ts';
+import { type Change, exclusionsOf, toRange } from './decide-link.ts';
+import type { DriftOptions } from './options.ts';
+
+/** As in api/schema.ts. What a provider reports need not follow these rules. */
+const VM_ID =
+  /^(?!(?:allocate|allocations|release|release-by-ip|stats)$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
+const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;
+const NOBODY: Owner = { vm_id: '', nic: '' };
+
+/** Decides the remedy of one address, on the state as it is now: the drift may be some seconds old. */
+export class AddressRemedy {
+  readonly #options: DriftOptions;
+  readonly #drift: Drift;
+  readonly #network: Network;
+  readonly #address: Address;
+  readonly #allocation: Allocation | undefined;
+  /** Undefined: nothing uses the address any more. */
+  readonly #use: Observation<ObservedAddress> | undefined;
+
+  /** Undefined if the network no longer has the address. */
+  static of(options: DriftOptions, drift: Drift): AddressRemedy | undefined {
+    const network = options.pool.find(drift.block?.id ?? '');
+    const address = parseAddress(drift.subject);
+    if (!address || network?.offsetOf(drift.subject) === undefined) return undefined;
+    return new AddressRemedy(options, drift, network, address);
+  }
+
+  private constructor(options: DriftOptions, drift: Drift, network: Network, address: Address) {
+    this.#options = options;
+    this.#drift = drift;
+    this.#network = network;
+    this.#address = address;
+    this.#allocation = network.byOffset(address.value - network.origin);
+    const use = drift.observation && options.observed.find(drift.observation.key);
+    const isInUse =
+      use?.resource.kind === 'address' && use.resource.ip === drift.subject && use.stale_since === undefined;
+    this.#use = isInUse ? (use as Observation<ObservedAddress>) : undefined;
+  }
+
+  /** The owners that may gain or lose the address. The first NIC of a VM stands for all, because it decides which one is next. */
+  get affected(): Affected {
+    const network = this.#network;
+    const offset = this.#address.value - network.origin;
+    const owners = [this.#allocation ?? NOBODY, this.#user, { ...this.#user, nic: '' }];
+    const subjects = owners.flatMap((owner) => ownerSubject(network, owner, offset) ?? []);
+    return { networks: [network], owners: [...new Set(subjects)] };
+  }
+
+  /** @returns undefined if the drift has ended, or has become another one @throws PoolError as the decisions of allocations */
+  decide(remedy: Remedy, origin: Origin): Change | undefined {
+    const [network, allocation, use] = [this.#network, this.#allocation, this.#use];
+    const { kind, subject: ip } = this.#drift;
+    if (kind === 'declined') return this.#lift(origin);
+    const seen = this.#drift.allocation;
+    // An adoption changes the owner, and keeps the time.
+    if (allocation?.allocated_at !== seen?.allocated_at || allocation?.vm_id !== seen?.vm_id) return undefined;
+    if (allocation && remedy === 'release') {
+      const events = decideRelease(network, allocation, 'reconciled', origin);
+      return { events, result: `Release ${ip}${allocation.vm_id === '' ? '' : ` of ${allocation.vm_id}`}` };
+    }
+    if (!use) return undefined;
+    if (remedy === 'decline') return this.#decline(use, origin);
+    return allocation ? this.#adopt(allocation, use, origin) : this.#allocate(use, origin);
+  }
+
+  /** The VM that uses the address, with a NIC that has none in this network yet. */
+  get #user(): Owner {
+    const vm_id = this.#use?.resource.vm;
+    if (vm_id === undefined || !VM_ID.test(vm_id)) return NOBODY;
+    const first = storedOwner(this.#network, { vm_id, nic: '' });
+    return this.#network.byOwner(first) ? { ...first, nic: `ip-${digestOf(this.#drift.subject).slice(0, 8)}` } : first;
+  }
+
+  #allocate({ resource }: Observation<ObservedAddress>, origin: Origin): Change {
+    const { pool, random } = this.#options;
+    const spec = { owner: this.#user, ip: resource.ip, attributes: attributesOf(resource) };
+    const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin);
+    return { events, result: `Allocate ${resource.ip}${spec.owner === NOBODY ? '' : ` to ${spec.owner.vm_id}`}` };
+  }
+
+  #adopt(allocation: Allocation, { resource }: Observation<ObservedAddress>, origin: Origin): Change {
+    const { ip, mac = '', vm, hostname } = resource;
+    const owner = this.#user;
+    // Hooks may know a VM by its name, and its provider by its UUID.
+    const isOwn = [vm, hostname].some((name) => name !== undefined && isSameVm(name, allocation.vm_id));
+    if (isOwn || owner === NOBODY)
+      return {
+        events: decideUpdate(this.#network, allocation, { mac: resource.mac }, origin),
+        result: `Set the MAC of ${ip} to ${mac}`,
+      };
+    const events = decideAdopt(
+      this.#network,
+      allocation,
+      { owner, attributes: attributesOf(resource), force: true },
+      origin,
+    );
+    return { events, result: `Give ${ip} to ${owner.vm_id} with ${mac}` };
+  }
+
+  /** An exclusion also holds an address that is allocated: its owner keeps it, and nobody gets it afterwards. */
+  #decline(
+    { provider, resource: { ip: address, mac } }: Observation<ObservedAddress>,
+    origin: Origin,
+  ): Change | undefined {
+    const excluded = [...exclusionsOf(this.#network), toRange(this.#address)];
+    const events = decideUpdateNetwork(this.#options.pool, this.#network, { excluded }, origin);
+    if (events.length === 0) return undefined;
+    const facts = { block: this.#network.id, address, provider, ...(mac !== undefined && { mac }) };
+    return { events, also: [{ type: 'address_declined', ...facts, ...origin }], result: `Hold ${address} back` };
+  }
+
+  #lift(origin: Origin): Change | undefined {
+    const { pool, records } = this.#options;
+    const [block, address] = [this.#network.id, this.#drift.subject];
+    if (!records.findDeclined(block, address)) return undefined;
+    const { family } = this.#address;
+    const spans = subtractSpans(exclusionsOf(this.#network), [toRange(this.#address)]);
+    const events = decideUpdateNetwork(
+      pool,
+      this.#network,
+      { excluded: spans.map((span) => ({ ...span, family })) },
+      origin,
+    );
+    const result = `Stop holding ${address} back`;
+    return { events, also: [{ type: 'decline_lifted', block, address, ...origin }], result };
+  }
+}
+
+function attributesOf({ mac, hostname }: ObservedAddress) {
+  return { mac, hostname: hostname !== undefined && HOSTNAME.test(hostname) ? hostname : null };
+}

@@ -1,0 +1,214 @@
+import { blockKindOf, type Drift, type Prefix } from '../../../drift/diff/drift.ts';
+import { labelsOf, MOST_LABELS, namesOf } from '../../../drift/diff/naming.ts';
+import type { Remedy } from '../../../drift/kind.ts';
+import type { DriftEvent } from '../../../drift/records/events.ts';
+import { PoolError } from '../../../errors.ts';
+import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../../net/cidr.ts';
+import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from '../../../pool/decide/container.ts';
+import { findNamesake } from '../../../pool/decide/misfit.ts';
+import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../pool/decide/network.ts';
+import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import { violation } from '../../../pool/invariants.ts';
+import type { MetadataChange } from '../../../pool/metadata.ts';
+import { Pool } from '../../../pool/pool.ts';
+import type { Block } from '../../../pool/tree.ts';
+import { newId } from '../../core/id.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import {
+  type Change,
+  decideLink,
+  exclusionsOf,
+  findLinkable,
+  type Linkable,
+  relink,
+  reservedIn,
+  unlink,
+} from './decide-link.ts';
+import type { DriftOptions } from './options.ts';
+
+/** Of a text of the metadata. */
+const META_LENGTH = 64;
+
+/** Decides the remedies of networks and containers, on the state as it is now: the drift may be some seconds old. */
+export class BlockRemedies {
+  readonly #options: DriftOptions;
+  readonly #scope: Scope;
+  readonly #origin: Origin;
+
+  constructor(options: DriftOptions, scope: Scope, origin: Origin) {
+    this.#options = options;
+    this.#scope = scope;
+    this.#origin = origin;
+  }
+
+  /** @returns undefined if the drift has ended @throws PoolError as the decisions of networks and containers */
+  decide(remedy: Remedy, drift: Drift): Change | undefined {
+    const { desired, records } = this.#options;
+    const { observation: seen, subject, link } = drift;
+    if (remedy === 'unlink') requireWholeSite(this.#scope, 'links');
+    if (remedy === 'import')
+      return this.#import(drift.prefixes ?? (seen ? [{ observation: seen, text: subject }] : []), drift.vrf);
+    const block = drift.block && desired.find(drift.block.id);
+    if (!block) return undefined;
+    const links = records.links.get(block.id) ?? [];
+    const own = links.filter((each) => each.observation === link?.observation);
+    if (link && own.length === 0) return undefined;
+    if (remedy === 'unlink')
+      return {
+        events: [],
+        also: unlink(own, this.#origin),
+        result: `Unlink ${nameOf(block)} from ${link?.resource_id ?? ''}`,
+      };
+    if (drift.kind === 'missing') {
+      const isBack = links.some((each) =>
+        findLinkable(this.#options, each.observation)?.resource.cidrs.includes(subject),
+      );
+      return isBack
+        ? undefined
+        : { events: this.#remove(block), also: unlink(links, this.#origin), result: `Delete ${nameOf(block)}` };
+    }
+    const observation = findLinkable(this.#options, seen?.key);
+    const cidr = drift.kind === 'in_use_but_free' ? block.cidrText : subject; // that subject is a gateway
+    if (!observation?.resource.cidrs.includes(cidr)) return undefined;
+    return remedy === 'link'
+      ? decideLink(this.#options, observation, block, this.#origin)
+      : this.#correct(drift, observation, block);
+  }
+
+  /** Adds what the plan lacks, and links what it has. */
+  #import(prefixes: readonly Prefix[], vrf: string): Change {
+    const { desired, pool, random, visibility } = this.#options;
+    visibility.requireVrf(this.#scope, vrf);
+    const names = new Set<string | undefined>();
+    const changes = prefixes.flatMap(({ observation: { key }, text }): Change[] => {
+      const [observation, cidr] = [findLinkable(this.#options, key), parseCidr(text)];
+      if (!cidr || !observation?.resource.cidrs.includes(text)) return [];
+      const kind = blockKindOf(observation);
+      const known = desired.findExact(kind, cidr, vrf);
+      if (known) return [decideLink(this.#options, observation, known, this.#origin)];
+      const id = newId('net', random);
+      const name = this.#freeNames(observation, text, vrf).find((each) => !names.has(each));
+      names.add(name);
+      const meta = { ...placeOf(observation), labels: Object.fromEntries(labelsOf(observation.resource)) };
+      const { gateway, reserved: excluded } = reservedIn(observation, cidr);
+      const events =
+        kind === 'container'
+          ? decideAddContainer(pool, id, { cidr, vrf, name, meta }, this.#origin)
+          : decideAddNetwork(pool, id, { cidr, vrf, name, meta, gateway, excluded }, this.#origin);
+      const result = `Add ${kind} ${text}${name === undefined ? '' : ` as ${name}`} to the VRF ${vrf}`;
+      return [{ events, also: relink(this.#options, observation, id, this.#origin), result }];
+    });
+    const events = changes.flatMap((change) => change.events);
+    if (changes.length > 1) refuseClash(events);
+    return {
+      events,
+      also: changes.flatMap(({ also = [] }) => also),
+      result: changes.map(({ result }) => result).join('. '),
+    };
+  }
+
+  #correct({ kind, subject, link }: Drift, observation: Linkable, block: Block): Change | undefined {
+    const relinked = () => relink(this.#options, observation, block.id, this.#origin);
+    switch (kind) {
+      case 'cidr_mismatch': {
+        const cidr = parseCidr(subject);
+        return cidr && subject !== block.cidrText ? this.#resize(observation, block, cidr, subject) : undefined;
+      }
+      case 'moved': {
+        const meta = placeOf(observation);
+        const result = `Move ${nameOf(block)} to ${[meta.account, meta.region].filter(Boolean).join(' ')}`;
+        return { events: this.#update(block, { meta }), also: link ? [] : relinked(), result };
+      }
+      case 'name_mismatch': {
+        const [name = null] = this.#freeNames(observation, subject, block.vrf, block);
+        return { events: this.#update(block, { name }), result: `Rename ${nameOf(block)} to ${name ?? 'nothing'}` };
+      }
+      default: {
+        const own = Object.entries(block.settings.meta?.labels ?? {}).filter(
+          ([name]) => !link?.tag_names?.includes(name),
+        );
+        const labels = Object.fromEntries([...own, ...labelsOf(observation.resource)]);
+        if (Object.keys(labels).length > MOST_LABELS) {
+          const text = `The tags and the labels of ${nameOf(block)} are more than ${MOST_LABELS}: remove some labels`;
+          throw new PoolError('invalid_request', text, { field: 'labels', network: block.id });
+        }
+        const events = this.#update(block, { meta: { labels } });
+        const result = `Take the labels of ${nameOf(block)} from the tags`;
+        return events.length === 0 ? undefined : { events, also: relinked(), result };
+      }
+    }
+  }
+
+  #resize(observation: Linkable, block: Block, cidr: Cidr, text: string): Change {
+    const { pool, records, random, visibility } = this.#options;
+    const origin = this.#origin;
+    if (block.kind === 'container' || !contains(block.cidr, cidr)) visibility.requireVrf(this.#scope, block.vrf);
+    const result = `Change ${nameOf(block)} to ${text}`;
+    if (block.kind === 'network') {
+      const { gateway: observed, reserved } = reservedIn(observation, cidr);
+      const inside = exclusionsOf(block).flatMap(({ family, first, last }) => {
+        const end = lastAddress(cidr);
+        const range = { family, first: first > cidr.base ? first : cidr.base, last: last < end ? last : end };
+        return range.first <= range.last ? [range] : [];
+      });
+      const isInside =
+        block.gateway !== undefined && block.gateway >= firstHost(cidr) && block.gateway <= lastHost(cidr);
+      const gateway = observed ?? (isInside ? undefined : null);
+      return {
+        events: decideUpdateNetwork(pool, block, { cidr, gateway, excluded: [...inside, ...reserved] }, origin),
+        result,
+      };
+    }
+    // The CIDR of a container never changes, so another one takes its place, with all of its settings.
+    const id = newId('net', random);
+    const added = decideAddContainer(pool, id, { cidr, vrf: block.vrf }, origin);
+    const events = [
+      ...decideRemoveContainer(block, origin),
+      ...added.map((event) => ({ ...event, ...block.settings })),
+    ];
+    const also: DriftEvent[] = unlink(records.links.get(block.id) ?? [], origin);
+    return { events, also: [...also, ...relink(this.#options, observation, id, origin)], result };
+  }
+
+  #update(block: Block, spec: { readonly name?: string | null; readonly meta?: MetadataChange }): PoolEvent[] {
+    const { pool } = this.#options;
+    return block.kind === 'network'
+      ? decideUpdateNetwork(pool, block, spec, this.#origin)
+      : decideUpdateContainer(pool, block, spec, this.#origin);
+  }
+
+  /** A network with allocations is refused. */
+  #remove(block: Block): PoolEvent[] {
+    const { keepDeletedMs } = this.#options;
+    return block.kind === 'network'
+      ? decideRemoveNetwork(block, false, this.#origin, Infinity, keepDeletedMs)
+      : decideRemoveContainer(block, this.#origin, keepDeletedMs);
+  }
+
+  /** Those names of a resource that nothing else has, the best first. */
+  #freeNames(observation: Linkable, cidr: string, vrf: string, own?: Block): string[] {
+    return namesOf(observation, cidr).filter((name) => !findNamesake(this.#options.pool, own, vrf, name));
+  }
+}
+
+/** Each addition was decided on the plan alone, and a provider may report subnets that overlap each other. */
+function refuseClash(events: readonly PoolEvent[]): void {
+  const added = new Pool();
+  for (const event of events) {
+    if (event.type !== 'network_added' && event.type !== 'container_added') continue;
+    if (violation(added, event) !== undefined) {
+      const text = `${event.cidr} overlaps another part of its network: map that to a VRF (ippool mapping set), and import each part`;
+      throw new PoolError('network_overlap', text, { cidr: event.cidr });
+    }
+    added.apply(event);
+  }
+}
+
+function placeOf({ account, region }: Linkable): MetadataChange {
+  const fitting = (text: string) => (text.length > META_LENGTH ? null : text);
+  return { account: fitting(account), ...(region !== '' && { region: fitting(region) }) };
+}
+
+function nameOf({ kind, cidrText }: Block): string {
+  return `${kind} ${cidrText}`;
+}

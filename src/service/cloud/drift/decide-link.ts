@@ -1,0 +1,80 @@
+import { labelsOf } from '../../../drift/diff/naming.ts';
+import type { DriftEvent, Link } from '../../../drift/records/events.ts';
+import type { Observation, ObservedNetwork, ObservedSubnet } from '../../../drift/resource.ts';
+import { type Address, parseAddress } from '../../../net/address.ts';
+import { type Cidr, firstHost, lastHost } from '../../../net/cidr.ts';
+import { parseRange, type Range } from '../../../net/range.ts';
+import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
+import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { Block } from '../../../pool/tree.ts';
+import type { DriftOptions } from './options.ts';
+
+export type Linkable = Observation<ObservedNetwork | ObservedSubnet>;
+
+/** The changes of one remedy, which are committed together. */
+export interface Change {
+  readonly events: readonly PoolEvent[];
+  readonly also?: readonly DriftEvent[];
+  /** What it does, in the imperative. */
+  readonly result: string;
+}
+
+/** The network or subnet with a key, as it is now; undefined: it is gone, or of another kind. */
+export function findLinkable({ observed }: DriftOptions, key: string | undefined): Linkable | undefined {
+  const observation = key === undefined ? undefined : observed.find(key);
+  if (!observation || observation.stale_since !== undefined || !('cidrs' in observation.resource)) return undefined;
+  return observation as Linkable;
+}
+
+/** Links a block, and keeps it from giving out the addresses that the provider uses itself. */
+export function decideLink(options: DriftOptions, observation: Linkable, block: Block, origin: Origin): Change {
+  const events: PoolEvent[] = [];
+  if (block.kind === 'network') {
+    const { gateway, reserved } = reservedIn(observation, block.cidr);
+    const kept = gateway && gateway.value !== block.gateway ? [...reserved, toRange(gateway)] : reserved;
+    events.push(...decideUpdateNetwork(options.pool, block, { excluded: [...exclusionsOf(block), ...kept] }, origin));
+  }
+  const isLinked = options.records.linksOf(observation.key).some((link) => link.block === block.id);
+  const also = isLinked ? [] : relink(options, observation, block.id, origin);
+  const excluding = events.length > 0 ? ', and exclude the addresses that the provider reserves' : '';
+  return { events, also, result: `Link ${block.kind} ${block.cidrText} to ${observation.resource.id}${excluding}` };
+}
+
+/** Sets a link, and removes those that it replaces: of the block to what is gone, and of the observation to what is deleted. */
+export function relink(options: DriftOptions, observation: Linkable, block: string, origin: Origin): DriftEvent[] {
+  const { records, desired } = options;
+  const { key, provider, account, region, resource } = observation;
+  const replaced = [
+    ...(records.links.get(block) ?? []).filter((link) => !findLinkable(options, link.observation)),
+    ...records.linksOf(key).filter((link) => !desired.find(link.block)),
+  ];
+  const tag_names = labelsOf(resource).map(([name]) => name);
+  const facts = { resource_kind: resource.kind, resource_id: resource.id, ...(tag_names.length > 0 && { tag_names }) };
+  return [
+    ...unlink(replaced, origin),
+    { type: 'link_set', block, observation: key, provider, account, region, ...facts, ...origin },
+  ];
+}
+
+export function unlink(links: readonly Link[], origin: Origin): DriftEvent[] {
+  return links.map(({ block, observation }) => ({ type: 'link_removed', block, observation, ...origin }));
+}
+
+/** The gateway and the reserved addresses of a subnet, as far as they are host addresses of a CIDR. */
+export function reservedIn({ resource }: Linkable, cidr: Cidr): { gateway: Address | undefined; reserved: Range[] } {
+  if (resource.kind === 'network') return { gateway: undefined, reserved: [] };
+  const hostsOf = (...texts: readonly string[]) =>
+    texts
+      .flatMap((text) => parseAddress(text) ?? [])
+      .filter(({ family, value }) => family === cidr.family && value >= firstHost(cidr) && value <= lastHost(cidr));
+  return { gateway: hostsOf(resource.gateway ?? '')[0], reserved: hostsOf(...(resource.reserved ?? [])).map(toRange) };
+}
+
+export function exclusionsOf({ settings }: Network): Range[] {
+  return settings.excluded.flatMap((text) => parseRange(text) ?? []);
+}
+
+export function toRange({ family, value }: Address): Range {
+  return { family, first: value, last: value };
+}

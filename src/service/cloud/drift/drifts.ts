@@ -1,0 +1,174 @@
+import type { Drift } from '../../../drift/diff/drift.ts';
+import { DRIFT_KINDS, type DriftKind, SEVERITIES, type Severity } from '../../../drift/kind.ts';
+import type { DriftIgnored } from '../../../drift/records/events.ts';
+import type { Observation } from '../../../drift/resource.ts';
+import { PoolError } from '../../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
+import { isLimited, type Scope } from '../../core/scope.ts';
+import type { DriftOptions } from './options.ts';
+import type { Listed } from './reports.ts';
+
+export { problemOf } from '../../../drift/diff/problem.ts';
+export type { Drift, Observation };
+
+/** Undefined: any. The account and region are where it was observed; other metadata are those of its network in the plan. */
+export interface DriftFilter extends MetadataFilter, Placement {
+  readonly kind?: readonly DriftKind[] | undefined;
+  readonly severity?: readonly Severity[] | undefined;
+  readonly provider?: string | undefined;
+  readonly vrf?: string | undefined;
+  /** Id, name, or CIDR of a network or container. */
+  readonly network?: string | undefined;
+  /** Undefined: `open`, which is what is not ignored. */
+  readonly status?: 'open' | 'ignored' | 'all' | undefined;
+}
+
+export interface DriftCounts {
+  readonly total: number;
+  readonly ignored: number;
+  readonly by_severity: Record<Severity, number>;
+  readonly by_kind: Record<DriftKind, number>;
+}
+
+/** Drifts that are filtered between two turns of the event loop. */
+const SLICE = 2000;
+
+/** Shows drift, and ignores it. */
+export class Drifts {
+  readonly #options: DriftOptions;
+
+  constructor(options: DriftOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * In slices, the most severe first.
+   *
+   * @param after the position of the last one of the previous page
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async *list(scope: Scope, filter: DriftFilter, after?: string): AsyncGenerator<Listed[]> {
+    const { reports } = this.#options;
+    const all = await (after === undefined ? reports.list() : reports.listAgain());
+    const isSelected = this.#selector(scope, filter);
+    for await (const slice of slicesOf(all))
+      yield slice.filter(({ drift, position }) => position > (after ?? '') && isSelected(drift));
+  }
+
+  /** @throws PoolError as {@link list} */
+  async count(scope: Scope, filter: DriftFilter): Promise<DriftCounts> {
+    const { drifts } = await this.#options.reports.latest();
+    return this.#count(drifts, this.#selector(scope, { ...filter, status: 'all' }));
+  }
+
+  /** As {@link count} for everything, from the last diff, so that a scrape causes none. Undefined: there is none yet. */
+  async countLast(): Promise<DriftCounts | undefined> {
+    const { last } = this.#options.reports;
+    return last && this.#count(last.drifts, () => true);
+  }
+
+  /** How many critical ones are open, from the last diff, so that a look at the summary causes none. */
+  async countLastCritical(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<number> {
+    return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
+  }
+
+  /** @throws PoolError `drift_not_found` */
+  async get(scope: Scope, id: string): Promise<Drift> {
+    const { drifts } = await this.#options.reports.latest();
+    const found = drifts.find((drift) => drift.id === id);
+    if (found && this.#canSee(scope, found)) return found;
+    const drift = id.slice(0, 64);
+    throw new PoolError('drift_not_found', `There is no drift ${drift}, or no longer: see ippool drift list`, {
+      drift,
+    });
+  }
+
+  /** Why a drift is ignored; undefined: it is open. */
+  findIgnored({ id }: Drift): DriftIgnored | undefined {
+    return this.#options.records.findIgnored(id, this.#options.transactions.now());
+  }
+
+  /** Milliseconds since 1970. */
+  lastSeen(observation: Observation): number {
+    return this.#options.observed.lastSeen(observation);
+  }
+
+  /** @param until milliseconds since 1970 @throws PoolError `drift_not_found`; `invalid_request` if that time has passed */
+  async ignore(scope: Scope, id: string, reason: string, until: number): Promise<Drift> {
+    const drift = await this.get(scope, id);
+    await this.#options.changes.run(scope, (origin) => {
+      if (until <= origin.at)
+        throw new PoolError('invalid_request', 'until is invalid: it is not in the future', { field: 'until' });
+      const known = this.findIgnored(drift);
+      if (known?.reason === reason && known.until === until) return [];
+      return [{ type: 'drift_ignored', drift: id, reason, until, ...origin }];
+    });
+    return drift;
+  }
+
+  /** A repeated call changes nothing. @throws PoolError `drift_not_found` */
+  async unignore(scope: Scope, id: string): Promise<void> {
+    const drift = await this.get(scope, id);
+    await this.#options.changes.run(scope, (origin) =>
+      this.findIgnored(drift) ? [{ type: 'drift_unignored', drift: id, ...origin }] : [],
+    );
+  }
+
+  /** A limited scope sees what concerns a network of its own, and comes from the resource that an admin has linked to it. */
+  #canSee(scope: Scope, { block, link }: Drift): boolean {
+    if (!isLimited(scope)) return true;
+    const current = block && link && this.#options.desired.find(block.id);
+    return current !== undefined && this.#options.visibility.canSee(scope, current);
+  }
+
+  #selector(scope: Scope, filter: DriftFilter): (drift: Drift) => boolean {
+    const { kind, severity, provider, account, region, vrf, network, status = 'open', ...others } = filter;
+    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
+    const id = network === undefined ? undefined : this.#options.visibility.resolveBlock(scope, network, vrf).id;
+    return (drift) => {
+      const source = drift.observation ?? drift.link;
+      const place = source ?? drift.block?.settings.meta;
+      return (
+        (kind?.includes(drift.kind) ?? true) &&
+        (severity?.includes(drift.severity) ?? true) &&
+        (provider === undefined || provider === (source ?? drift.declined)?.provider) &&
+        (account === undefined || account === place?.account) &&
+        isInRegion(place?.region) &&
+        hasMetadata(drift.block?.settings.meta) &&
+        isAnyPlaced([drift.subject], filter) &&
+        (vrf === undefined || vrf === drift.vrf) &&
+        (id === undefined || id === drift.block?.id) &&
+        (status === 'all' || (status === 'ignored') === (this.findIgnored(drift) !== undefined)) &&
+        this.#canSee(scope, drift)
+      );
+    };
+  }
+
+  async #count(drifts: readonly Drift[], isSelected: (drift: Drift) => boolean): Promise<DriftCounts> {
+    const counts = { total: 0, ignored: 0, by_severity: zeros(SEVERITIES), by_kind: zeros(DRIFT_KINDS) };
+    for await (const slice of slicesOf(drifts)) {
+      for (const drift of slice.filter(isSelected)) {
+        if (this.findIgnored(drift)) counts.ignored++;
+        else {
+          counts.total++;
+          counts.by_severity[drift.severity]++;
+          counts.by_kind[drift.kind]++;
+        }
+      }
+    }
+    return counts;
+  }
+}
+
+function zeros<Name extends string>(names: readonly Name[]): Record<Name, number> {
+  return Object.fromEntries(names.map((name) => [name, 0])) as Record<Name, number>;
+}
+
+/** Other requests are served between two slices. */
+export async function* slicesOf<T>(entries: readonly T[]): AsyncGenerator<T[]> {
+  for (let first = 0; first < entries.length; first += SLICE) {
+    if (first > 0) await new Promise(setImmediate);
+    yield entries.slice(first, first + SLICE);
+  }
+}

@@ -1,0 +1,127 @@
+import type { MappedDomain } from '../../../drift/diff/domain.ts';
+import { blockKindOf } from '../../../drift/diff/drift.ts';
+import type { Link } from '../../../drift/records/events.ts';
+import { PoolError } from '../../../errors.ts';
+import { parseCidr } from '../../../net/cidr.ts';
+import type { Block } from '../../../pool/tree.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
+import { slicesOf } from './drifts.ts';
+import type { DriftOptions } from './options.ts';
+
+export interface LocatedLink {
+  readonly block: Block;
+  readonly link: Link;
+}
+
+/** An observed network with its VRF. */
+export type Mapping = MappedDomain & { readonly network: NonNullable<MappedDomain['network']> };
+
+/** Ties the observed network to the plan by hand: a resource to a block, and a network to a VRF. */
+export class Links {
+  readonly #options: DriftOptions;
+
+  constructor(options: DriftOptions) {
+    this.#options = options;
+  }
+
+  /** Those of the networks and containers that a scope sees, in slices. */
+  async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
+    const { transactions, visibility, records } = this.#options;
+    await transactions.latest();
+    for await (const blocks of slicesOf(visibility.blocks(scope)))
+      yield blocks.flatMap((block) => (records.links.get(block.id) ?? []).map((link) => ({ block, link })));
+  }
+
+  /**
+   * Links a subnet to a network, or a network to a container, even if their CIDRs differ. A repeated call changes nothing.
+   *
+   * @param text id, name, or CIDR of the block
+   * @throws PoolError `forbidden`, `network_not_found`, `ambiguous_vrf`; `invalid_request` for a resource that does not fit
+   */
+  async link(scope: Scope, key: string, text: string, vrf?: string): Promise<LocatedLink> {
+    requireWholeSite(scope, 'links and mappings');
+    const { transactions, visibility, records, desired } = this.#options;
+    await transactions.latest();
+    const find = () =>
+      blockKindOf(this.#resolve(key)) === 'network'
+        ? visibility.resolveNetwork(scope, text, vrf)
+        : visibility.resolveContainer(scope, text, vrf);
+    const block = await transactions.commitAlone(
+      scope,
+      () => find().id,
+      (origin) => {
+        const [observation, found] = [this.#resolve(key), find()];
+        const isAlike = (family: number | undefined) => family === found.cidr.family;
+        const cidrs = observation.resource.cidrs.filter((cidr) => isAlike(parseCidr(cidr)?.family));
+        const others = records
+          .linksOf(key)
+          .filter((link) => link.block !== found.id && isAlike(desired.find(link.block)?.cidr.family));
+        if (others.length >= cidrs.length) {
+          const text = `observation is invalid: ${key} has no IPv${found.cidr.family} CIDR that is not linked yet; see ippool link list`;
+          throw new PoolError('invalid_request', text, { field: 'observation' });
+        }
+        return { ...decideLink(this.#options, observation, found, origin), result: found };
+      },
+    );
+    const link = records.linksOf(key).find((each) => each.block === block.id);
+    if (!link) throw new PoolError('conflict', 'Somebody has removed the link at the same moment: try again');
+    return { block, link };
+  }
+
+  /** Exclusions stay. A repeated call changes nothing. @param key undefined: all links of the block @throws PoolError as {@link link} */
+  async unlink(scope: Scope, text: string, vrf?: string, key?: string): Promise<void> {
+    requireWholeSite(scope, 'links and mappings');
+    const { transactions, visibility, records } = this.#options;
+    await transactions.latest();
+    const idOf = () => visibility.resolveBlock(scope, text, vrf).id;
+    await transactions.commitAlone(scope, idOf, (origin) => {
+      const links = (records.links.get(idOf()) ?? []).filter(({ observation }) => observation === (key ?? observation));
+      return { events: [], also: unlink(links, origin), result: undefined };
+    });
+  }
+
+  /** The observed networks with their VRFs, in slices. @throws PoolError `forbidden` */
+  async *mappings(scope: Scope): AsyncGenerator<Mapping[]> {
+    requireWholeSite(scope, 'links and mappings');
+    for await (const domains of slicesOf((await this.#options.reports.latest()).domains))
+      yield domains.filter(
+        (domain): domain is Mapping => domain.network !== undefined && domain.network.stale_since === undefined,
+      );
+  }
+
+  /**
+   * @param vrf undefined: the rules decide again
+   * @throws PoolError `forbidden`; `invalid_request` if it is no network, or is linked into another VRF
+   */
+  async map(scope: Scope, key: string, vrf: string | undefined): Promise<Mapping> {
+    const { changes, records } = this.#options;
+    const before = await this.#mappingOf(scope, key);
+    if (before.mappedBy === 'link' && (vrf ?? before.vrf) !== before.vrf) {
+      const text = `vrf is invalid: ${key} is linked into ${before.vrf}; move its networks (ippool network move), or unlink them`;
+      throw new PoolError('invalid_request', text, { field: 'vrf' });
+    }
+    await changes.run(scope, (origin) => {
+      if (records.mappings.get(key)?.to_vrf === vrf) return [];
+      const change = vrf === undefined ? { type: 'vrf_unmapped' } : { type: 'vrf_mapped', to_vrf: vrf };
+      return [{ ...change, observation: key, ...origin }];
+    });
+    return this.#mappingOf(scope, key);
+  }
+
+  async #mappingOf(scope: Scope, key: string): Promise<Mapping> {
+    for await (const slice of this.mappings(scope)) {
+      const found = slice.find(({ network }) => network.key === key);
+      if (found) return found;
+    }
+    const text = `observation is invalid: no provider reports a network with the key ${key}; see ippool mapping list`;
+    throw new PoolError('invalid_request', text, { field: 'observation' });
+  }
+
+  #resolve(key: string): Linkable {
+    const observation = findLinkable(this.#options, key);
+    if (observation) return observation;
+    const text = `observation is invalid: no provider reports a network or subnet with the key ${key}; see ippool drift show`;
+    throw new PoolError('invalid_request', text, { field: 'observation' });
+  }
+}

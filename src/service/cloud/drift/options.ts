@@ -1,0 +1,30 @@
+import type { DriftRecords } from '../../../drift/records/records.ts';
+import type { ObservedState } from '../../../drift/resource.ts';
+import type { Pool } from '../../../pool/pool.ts';
+import type { Destructions } from '../../core/destructions.ts';
+import type { Quotas } from '../../core/quotas.ts';
+import type { RealizationGuard } from '../realization/guard.ts';
+import type { SerialChanges } from '../../core/serial-changes.ts';
+import type { Transactions } from '../../core/transactions.ts';
+import type { Visibility } from '../../core/visibility.ts';
+import type { DesiredPool } from './desired.ts';
+import type { DriftReports } from './reports.ts';
+
+/** What the use cases of drift share. */
+export interface DriftOptions {
+  readonly pool: Pool;
+  readonly desired: DesiredPool;
+  readonly observed: ObservedState;
+  readonly records: DriftRecords;
+  readonly reports: DriftReports;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  readonly visibility: Visibility;
+  readonly quotas: Quotas;
+  readonly destructions: Destructions;
+  readonly guard: RealizationGuard;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
+  readonly keepDeletedMs?: number | undefined;
+}

@@ -1,0 +1,216 @@
+import type { Unplanned } from '../../../drift/diff/addresses.ts';
+import type { Drift } from '../../../drift/diff/drift.ts';
+import { digestOf } from '../../../drift/digest.ts';
+import type { Remedy } from '../../../drift/kind.ts';
+import { type ErrorCode, PoolError } from '../../../errors.ts';
+import { formatAddress } from '../../../net/address.ts';
+import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import { violation } from '../../../pool/invariants.ts';
+import { Pool } from '../../../pool/pool.ts';
+import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
+import { describeRelease, type Permit } from '../../core/destructions.ts';
+import type { Scope } from '../../core/scope.ts';
+import { AddressRemedy } from './decide-address.ts';
+import { BlockRemedies } from './decide-block.ts';
+import type { Change } from './decide-link.ts';
+import { DesiredPool } from './desired.ts';
+import { type DriftFilter, type Drifts, slicesOf } from './drifts.ts';
+import type { DriftOptions } from './options.ts';
+import { RemedyReport, type RemedyResult } from './remedy-report.ts';
+
+export interface RemedyRequest {
+  readonly remedy: Remedy;
+  readonly filter: DriftFilter;
+  /** Only these, even if they are ignored; undefined: all open ones to which the remedy applies. */
+  readonly ids?: readonly string[] | undefined;
+  /** How many are applied at most, and listed for each outcome. */
+  readonly limit: number;
+}
+
+/** After this time, a request leaves the rest to the next one, because a silent connection is closed after 30 s; milliseconds. */
+const BUDGET_MS = 10_000;
+/** Drifts that are decided between two turns of the event loop. Addresses among them share a commit. */
+const BATCH = 50;
+/** They are not about one drift, and end the request. */
+const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
+const PLACE = ['provider', 'account', 'region'] as const;
+const NOTHING: Affected = { networks: [], owners: [] };
+
+/** Changes the plan so that drift ends. Each drift is one commit, or a part of one; so a run may end anywhere, and be repeated. */
+export class Remedies {
+  readonly #options: DriftOptions;
+  readonly #drifts: Drifts;
+
+  constructor(options: DriftOptions, drifts: Drifts) {
+    this.#options = options;
+    this.#drifts = drifts;
+  }
+
+  /** Decides for each drift on its own, and changes nothing. @throws PoolError as {@link Drifts.list} */
+  async preview(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
+    const report = new RemedyReport(request.limit);
+    const added = new Pool();
+    const drifts = await this.#select(scope, request, report);
+    for (const [index, drift] of drifts.entries()) {
+      report.add(this.#try(scope, request.remedy, drift, (events) => addNetworks(added, events)));
+      if (index % BATCH === BATCH - 1) await new Promise(setImmediate);
+    }
+    if (request.remedy === 'import' && !request.ids && (request.filter.kind?.includes('in_use_but_free') ?? true))
+      report.further_addresses = await countFree(added, this.#options.reports.last?.unplanned ?? [], request.filter);
+    return report;
+  }
+
+  /**
+   * Containers and networks come first. An import then looks again, and finds the addresses that are in use in its new networks.
+   *
+   * @throws PoolError as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was applied until then in effect;
+   *   as `Destructions.run` for a release
+   */
+  apply(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
+    return this.#options.destructions.run(scope, (permit) => this.#apply(scope, request, permit));
+  }
+
+  async #apply(scope: Scope, request: RemedyRequest, permit: Permit): Promise<RemedyReport> {
+    const { remedy, limit, ids } = request;
+    const { transactions } = this.#options;
+    const report = new RemedyReport(limit);
+    const tried = new Set<string>();
+    let deadline: number | undefined;
+    for (let applied = -1; applied < report.applied && report.remaining === 0;) {
+      applied = report.applied;
+      const drifts = (await this.#select(scope, request, report)).filter(({ id }) => !tried.has(id));
+      if (remedy === 'release') permitRelease(permit, drifts);
+      deadline ??= transactions.now() + BUDGET_MS;
+      for (let next = 0; next < drifts.length;) {
+        if (report.applied >= limit || (report.applied > 0 && transactions.now() > deadline)) {
+          report.remaining = drifts.length - next;
+          break;
+        }
+        const size =
+          drifts[next]?.kind === 'in_use_but_free' && remedy === 'import' ? Math.min(BATCH, limit - report.applied) : 1;
+        const batch = drifts.slice(next, (next += size));
+        for (const result of await Promise.all(batch.map((drift) => this.#commit(scope, remedy, drift))))
+          report.add(result);
+        for (const { id } of batch) tried.add(id);
+        await new Promise(setImmediate);
+      }
+      if (remedy !== 'import' || ids) break;
+    }
+    return report;
+  }
+
+  /** In the order in which they are remedied. Ids that select nothing get their result at once. */
+  async #select(scope: Scope, { remedy, filter, ids }: RemedyRequest, report: RemedyReport): Promise<Drift[]> {
+    const unknown = new Set(ids);
+    const phases: [missing: Drift[], blocks: Drift[], addresses: Drift[]] = [[], [], []];
+    for await (const slice of this.#drifts.list(scope, { ...filter, status: ids ? 'all' : 'open' })) {
+      for (const { drift } of slice) {
+        if (ids && !unknown.delete(drift.id)) continue;
+        // What is deleted makes room for what grows.
+        if (drift.remedies.includes(remedy))
+          phases[drift.kind === 'missing' ? 0 : isOfAddress(drift) ? 2 : 1].push(drift);
+        else if (ids) report.add(failure(drift, inapplicable(remedy, drift)));
+      }
+    }
+    for (const id of unknown) report.add(unchanged({ id, subject: undefined }));
+    return phases.flat();
+  }
+
+  /** @param onDecided gets the events, which are not committed */
+  #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyResult {
+    const { transactions, visibility, quotas, guard } = this.#options;
+    try {
+      const origin = { at: transactions.now(), actor: scope.actor, request_id: scope.requestId };
+      const { events, result } = this.#decide(scope, remedy, drift, origin);
+      quotas.charge(scope, visibility.requireAccounts(scope, events));
+      guard.check(scope, events);
+      onDecided?.(events);
+      return result;
+    } catch (error) {
+      return failure(drift, visibility.conceal(scope, error));
+    }
+  }
+
+  async #commit(scope: Scope, remedy: Remedy, drift: Drift): Promise<RemedyResult> {
+    const { transactions } = this.#options;
+    // A refusal need not wait for exclusive access, nor make allocations wait.
+    const tried = this.#try(scope, remedy, drift);
+    if (tried.outcome === 'failed') return tried;
+    const decide = (origin: Origin) => this.#decide(scope, remedy, drift, origin);
+    const isAllocation = isOfAddress(drift) && remedy !== 'decline' && drift.kind !== 'declined';
+    const committed = isAllocation
+      ? transactions.commit(scope, () => AddressRemedy.of(this.#options, drift)?.affected ?? NOTHING, decide)
+      : transactions.commitAlone(scope, () => drift.block?.id ?? '', decide);
+    return committed.catch((error: unknown) => failure(drift, error));
+  }
+
+  #decide(scope: Scope, remedy: Remedy, drift: Drift, origin: Origin): Decision<RemedyResult> {
+    const { desired, visibility } = this.#options;
+    const block = drift.block && desired.find(drift.block.id);
+    let change: Change | undefined;
+    if (block && !visibility.canSee(scope, block)) change = undefined;
+    else if (isOfAddress(drift)) change = AddressRemedy.of(this.#options, drift)?.decide(remedy, origin);
+    else change = new BlockRemedies(this.#options, scope, origin).decide(remedy, drift);
+    if (!change || !hasEvents(change)) return { events: [], result: unchanged(drift) };
+    const { id, subject } = drift;
+    return { ...change, result: { id, subject, outcome: 'applied', description: change.result } };
+  }
+}
+
+/** An approval is for exactly these drifts. */
+function permitRelease(permit: Permit, drifts: readonly Drift[]): void {
+  const unseen = drifts.filter(({ kind }) => kind === 'unseen');
+  const subject = `drift ${digestOf(
+    unseen
+      .map(({ id }) => id)
+      .sort()
+      .join(),
+  )}`;
+  const addresses = unseen.map((drift) => drift.subject);
+  permit(
+    { kind: 'release_addresses', subject, size: unseen.length },
+    describeRelease('that no provider has seen in use', addresses),
+  );
+}
+
+/** A gateway that is free belongs to its subnet. */
+function isOfAddress({ kind, observation }: Drift): boolean {
+  if (observation?.resource.kind === 'subnet') return false;
+  return kind === 'in_use_but_free' || kind === 'mac_mismatch' || kind === 'unseen' || kind === 'declined';
+}
+
+function unchanged({ id, subject }: Pick<RemedyResult, 'id' | 'subject'>): RemedyResult {
+  return { id, subject, outcome: 'unchanged', description: 'There is no such drift, or no longer' };
+}
+
+/** @throws an error that is not the refusal of this one drift */
+function failure({ id, subject }: Drift, error: unknown): RemedyResult {
+  if (!(error instanceof PoolError) || OUTAGES.has(error.code)) throw error;
+  return { id, subject, outcome: 'failed', description: error.message, code: error.code };
+}
+
+function inapplicable(remedy: Remedy, { kind, remedies }: Drift): PoolError {
+  const instead = remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/drift.md for what helps';
+  return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
+}
+
+/** Two providers may report the same network, which is added once. */
+function addNetworks(pool: Pool, events: readonly PoolEvent[]): void {
+  for (const event of events)
+    if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
+}
+
+/** How many different addresses are free in the networks of a pool, of those that a filter selects. */
+async function countFree(pool: Pool, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
+  const desired = new DesiredPool(pool);
+  const free = new Set<string>();
+  for await (const slice of slicesOf(addresses)) {
+    for (const { observation, vrf, address } of slice) {
+      if (PLACE.some((name) => (filter[name] ?? observation[name]) !== observation[name])) continue;
+      const network = desired.findNetworkAt(address, vrf);
+      if (network && desired.isFree(network, address))
+        free.add(`${vrf} ${formatAddress(address.family, address.value)}`);
+    }
+  }
+  return free.size;
+}

@@ -1,0 +1,131 @@
+import { Mutex } from 'async-mutex';
+import { sortStepwise } from '../../../collections/stepwise-sort.ts';
+import { type Diff, diff } from '../../../drift/diff/diff.ts';
+import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
+import { SEVERITIES } from '../../../drift/kind.ts';
+import { enclosingNetwork } from '../../../net/cidr.ts';
+import { Turns } from '../../core/pace.ts';
+import type { Transactions } from '../../core/transactions.ts';
+
+export interface DriftReportsOptions extends DiffInput {
+  readonly transactions: Transactions;
+  /** That of the last delivery that was applied. */
+  readonly position: () => string;
+}
+
+/** A drift with its place in a list, by which a later report continues it. */
+export interface Listed {
+  readonly drift: Drift;
+  readonly position: string;
+}
+
+interface Report extends Diff {
+  readonly position: string;
+  /** How many were begun before it. */
+  readonly number: number;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  critical?: readonly Drift[];
+  listed?: Promise<readonly Listed[]>;
+}
+
+/** For how long a report lasts if nothing is committed, because a cool-down ends without an event; milliseconds. */
+const FRESH_MS = 60_000;
+/** The pause after each step of a diff that nobody waits for, while others commit; milliseconds. */
+const REST_MS = 10;
+/** Entries that are sorted between two turns of the event loop: about a millisecond of work. */
+const SLICE = 2000;
+
+/** Computes the diff, one at a time and in steps between other requests, and keeps the last one. It knows no scope. */
+export class DriftReports {
+  readonly #options: DriftReportsOptions;
+  readonly #mutex = new Mutex();
+  readonly #turns = new Turns();
+  #last: Report | undefined;
+  #begun = 0;
+  #waiting = 0;
+
+  constructor(options: DriftReportsOptions) {
+    this.#options = options;
+  }
+
+  /** The last one that was computed; undefined: none yet. */
+  get last(): Diff | undefined {
+    return this.#last;
+  }
+
+  /** The critical drifts of the last one, which are usually a few among many. */
+  get lastCritical(): readonly Drift[] {
+    const last = this.#last;
+    return last ? (last.critical ??= last.drifts.filter(({ severity }) => severity === 'critical')) : [];
+  }
+
+  /** One that has everything that was committed before the call. Callers that wait together share it. */
+  async latest(): Promise<Report> {
+    this.#waiting++;
+    return this.inBackground().finally(() => this.#waiting--);
+  }
+
+  /** As {@link latest}, but it leaves most of the time to allocations, and so may take much longer. */
+  async inBackground(): Promise<Report> {
+    const { transactions, position } = this.#options;
+    await transactions.latest();
+    const [number, now] = [this.#begun, position()];
+    return this.#mutex.runExclusive(async () => {
+      const last = this.#last;
+      if (last && (last.number >= number || (last.position === now && transactions.now() < last.at + FRESH_MS)))
+        return last;
+      return (this.#last = await this.#compute());
+    });
+  }
+
+  /** All drifts: the most severe first, and then by VRF and address. */
+  async list(): Promise<readonly Listed[]> {
+    return this.#listed(await this.latest());
+  }
+
+  /** As {@link list}, for a further page: it may be as old as the first one. */
+  async listAgain(): Promise<readonly Listed[]> {
+    return this.#listed(this.#last ?? (await this.latest()));
+  }
+
+  #listed(report: Report): Promise<readonly Listed[]> {
+    return (report.listed ??= this.#sort(report.drifts));
+  }
+
+  async #compute(): Promise<Report> {
+    const { transactions, position } = this.#options;
+    const facts = { position: position(), number: this.#begun++, at: transactions.now() };
+    const steps = diff(this.#options);
+    for (let before = facts.position; ;) {
+      const { done, value } = steps.next();
+      if (done) return { ...value, ...facts };
+      const isBusy = before !== position();
+      before = position();
+      if (isBusy && this.#waiting === 0) await new Promise((resolve) => setTimeout(resolve, REST_MS));
+      else await this.#turns.next();
+    }
+  }
+
+  async #sort(drifts: readonly Drift[]): Promise<Listed[]> {
+    const listed: Listed[] = [];
+    for (const drift of drifts) {
+      if (listed.push({ drift, position: positionOf(drift) }) % (SLICE / 4) === 0) await this.#turns.next();
+    }
+    const steps = sortStepwise(listed, (a, b) => (a.position < b.position ? -1 : 1));
+    for (let entries = 0; ;) {
+      const { done, value } = steps.next();
+      if (done) return value;
+      if ((entries += value) < SLICE) continue;
+      entries = 0;
+      await this.#turns.next();
+    }
+  }
+}
+
+/** Sorts as text. A container comes before its networks, and a network before its addresses. */
+function positionOf({ severity, vrf, subject, id }: Drift): string {
+  const cidr = enclosingNetwork(subject.includes('/') ? subject : `${subject}/${subject.includes(':') ? 128 : 32}`);
+  const address = cidr?.base.toString(16).padStart(cidr.family === 4 ? 8 : 32, '0');
+  return [SEVERITIES.indexOf(severity), vrf, cidr?.family, address, 100 + (cidr?.prefixLength ?? 0), id].join(' ');
+}

@@ -1,0 +1,71 @@
+import type { DriftRule, Effects, Match } from '../../../drift/records/events.ts';
+import { PoolError } from '../../../errors.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import type { DriftOptions } from './options.ts';
+
+export interface RuleSpec extends Match, Effects {
+  readonly name: string;
+}
+
+/** Each drift is matched against all of them. */
+const MOST_RULES = 100;
+
+/** The rules for the VRFs of observed networks, for severities, and for how long an address may be unseen. */
+export class DriftRules {
+  readonly #options: DriftOptions;
+
+  constructor(options: DriftOptions) {
+    this.#options = options;
+  }
+
+  /** In the order in which they apply. @throws PoolError `forbidden` */
+  async list(scope: Scope): Promise<RuleSpec[]> {
+    requireWholeSite(scope, 'rules');
+    await this.#options.transactions.latest();
+    return this.#options.records.rules.map(toSpec);
+  }
+
+  /** Adds a rule, or replaces the one with its name. @throws PoolError `forbidden`, `invalid_request`, `quota_exceeded` */
+  async set(scope: Scope, spec: RuleSpec): Promise<void> {
+    requireWholeSite(scope, 'rules');
+    refuseIdle(spec);
+    const { changes, records } = this.#options;
+    await changes.run(scope, (origin): DriftRule[] => {
+      const known = records.rules.find(({ name }) => name === spec.name);
+      if (!known && records.rules.length >= MOST_RULES)
+        throw new PoolError('quota_exceeded', `There are ${MOST_RULES} rules: remove one first (ippool rule list)`);
+      return known && textOf(toSpec(known)) === textOf(spec) ? [] : [{ type: 'drift_rule_set', ...spec, ...origin }];
+    });
+  }
+
+  /** @throws PoolError `forbidden`, `rule_not_found` */
+  async remove(scope: Scope, text: string): Promise<void> {
+    requireWholeSite(scope, 'rules');
+    const { changes, records } = this.#options;
+    await changes.run(scope, (origin) => {
+      if (records.rules.some(({ name }) => name === text))
+        return [{ type: 'drift_rule_removed', name: text, ...origin }];
+      const rule = text.slice(0, 64);
+      throw new PoolError('rule_not_found', `There is no rule ${rule}: see ippool rule list`, { rule });
+    });
+  }
+}
+
+/** A rule that could never have an effect is a mistake. */
+function refuseIdle({ kind, to_vrf, severity, unseen_days }: RuleSpec): void {
+  if ((to_vrf ?? severity ?? unseen_days) === undefined) {
+    const text = 'The rule sets nothing: add severity, to_vrf, or unseen_days';
+    throw new PoolError('invalid_request', text, { field: 'severity' });
+  }
+  if (kind === undefined || (to_vrf === undefined && (unseen_days === undefined || kind === 'unseen'))) return;
+  const text = `kind is invalid: ${to_vrf === undefined ? 'unseen_days' : 'to_vrf'} does not depend on it; leave it out, or make two rules`;
+  throw new PoolError('invalid_request', text, { field: 'kind' });
+}
+
+function toSpec({ type: _, at: __, actor: ___, request_id: ____, ...spec }: DriftRule): RuleSpec {
+  return spec;
+}
+
+function textOf(spec: RuleSpec): string {
+  return JSON.stringify(spec, Object.keys(spec).sort());
+}

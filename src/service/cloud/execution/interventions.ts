@@ -1,0 +1,110 @@
+import type { ChangeLimits, FreezeSet } from '../../../drift/execution/control-events.ts';
+import { decideFreeze, decideSetLimits, decideUnfreeze } from '../../../drift/execution/decide-control.ts';
+import { DEFAULT_CHANGES_PER_HOUR, Holds } from '../../../drift/execution/holds.ts';
+import { resolveSource } from '../../../drift/observed/decide.ts';
+import { statusOf } from '../../../drift/proposals/proposal.ts';
+import { PoolError } from '../../../errors.ts';
+import { present } from '../../../provider/present.ts';
+import type { ProposalResult, Proposals } from '../proposals/proposals.ts';
+import type { Reviews } from '../proposals/reviews.ts';
+import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import type { Transactions } from '../../core/transactions.ts';
+import type { ExecutionOptions } from './options.ts';
+
+export interface InterventionOptions extends Pick<ExecutionOptions, 'table' | 'observed' | 'changes'> {
+  readonly transactions: Transactions;
+  readonly proposals: Proposals;
+  readonly reviews: Reviews;
+}
+
+export interface Freeze extends FreezeSet {
+  /** The ids of the proposals that it has stopped half way. A call of each may still be under way. */
+  readonly running: readonly string[];
+}
+
+/** The limits that are in effect for a provider, and how near it is to them. */
+export interface ProviderLimits extends ChangeLimits {
+  readonly provider: string;
+  readonly changes_per_hour: number;
+  readonly changes_last_hour: number;
+}
+
+/** How operators stop, slow down, and repeat changes of providers. Each method throws PoolError `forbidden` for a limited scope. */
+export class Interventions {
+  readonly #options: InterventionOptions;
+
+  constructor(options: InterventionOptions) {
+    this.#options = options;
+  }
+
+  /** The oldest first. */
+  async freezes(scope: Scope): Promise<Freeze[]> {
+    requireWholeSite(scope, 'providers');
+    const { table, transactions } = this.#options;
+    await transactions.latest();
+    const running = [...table.open.values()].filter((proposal) => statusOf(proposal) === 'running');
+    return [...table.controls.freezes.values()].map((freeze) => ({
+      ...freeze,
+      running: running
+        .filter(({ made: { action } }) => (freeze.provider ?? action.provider) === action.provider)
+        .map(({ made }) => made.proposal),
+    }));
+  }
+
+  /** When it resolves, no node records another intent. @throws PoolError as {@link decideFreeze} */
+  async freeze(scope: Scope, request: Pick<FreezeSet, 'provider' | 'reason'>): Promise<Freeze[]> {
+    requireWholeSite(scope, 'providers');
+    await this.#options.changes.run(scope, (origin) => decideFreeze(this.#options, request, origin));
+    return this.freezes(scope);
+  }
+
+  /** @param provider undefined: all. @throws PoolError as {@link decideUnfreeze} */
+  async unfreeze(scope: Scope, provider: string | undefined): Promise<Freeze[]> {
+    requireWholeSite(scope, 'providers');
+    await this.#options.changes.run(scope, (origin) => decideUnfreeze(this.#options, provider, origin));
+    return this.freezes(scope);
+  }
+
+  /** @throws PoolError `provider_not_found` */
+  async limits(scope: Scope, provider: string): Promise<ProviderLimits> {
+    requireWholeSite(scope, 'providers');
+    const { table, observed, transactions } = this.#options;
+    await transactions.latest();
+    resolveSource(observed, provider);
+    const { changes_per_hour = DEFAULT_CHANGES_PER_HOUR, quiet_hours } = table.controls.limits.get(provider) ?? {};
+    const changes_last_hour = new Holds(table, transactions.now()).countChanges(provider);
+    return { provider, changes_per_hour, changes_last_hour, ...present({ quiet_hours }) };
+  }
+
+  /** @throws PoolError as {@link decideSetLimits} */
+  async setLimits(scope: Scope, provider: string, limits: ChangeLimits): Promise<ProviderLimits> {
+    requireWholeSite(scope, 'providers');
+    await this.#options.changes.run(scope, (origin) => decideSetLimits(this.#options, provider, limits, origin));
+    return this.limits(scope, provider);
+  }
+
+  /**
+   * Proposes the action of a proposal again, on the terms of today's policies. A creation keeps its mark, and so continues with
+   * the subnet that was left.
+   *
+   * @throws PoolError `proposal_not_found`; `proposal_conflict` unless it has failed or is half done; as `Proposals.propose`
+   */
+  async retry(scope: Scope, id: string, isDryRun: boolean): Promise<ProposalResult> {
+    const { table, proposals, reviews } = this.#options;
+    const proposal = await reviews.get(scope, id);
+    const { action, drift, severity, plan } = proposal.made;
+    const conflict = (text: string) => new PoolError('proposal_conflict', text, { proposal: id });
+    const status = statusOf(proposal);
+    if (action.provider === undefined || (status !== 'failed' && status !== 'half_done')) {
+      throw conflict(`The proposal ${id} is ${status}: only one that has failed or is half done can be retried`);
+    }
+    // A network follows only a proposal of its own.
+    if (action.kind !== 'tag_subnet' && action.block !== undefined && table.realizations.all.has(action.block)) {
+      const isCreation = action.kind === 'create_subnet' || action.kind === 'add_range';
+      const command = isCreation ? `update ${action.block} --realize` : `decommission ${action.block}`;
+      throw conflict(`The proposal ${id} belongs to a network: use ippool network ${command}`);
+    }
+    const request = { action, ...present({ drift, severity, plan }), reason: `Retry of ${id}` };
+    return proposals.propose(scope, request, isDryRun);
+  }
+}

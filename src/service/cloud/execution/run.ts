@@ -1,0 +1,184 @@
+import type { ProviderAction } from '../../../drift/action.ts';
+import { type Attempt, attemptsOf, countCallEvents, mayHaveChanged } from '../../../drift/execution/attempts.ts';
+import type { Holds } from '../../../drift/execution/holds.ts';
+import { aftermathOf } from '../../../drift/execution/neighbors.ts';
+import { abandon, decideStep, type End, inverseOf, type Step } from '../../../drift/execution/step.ts';
+import { LAG_MS, READ_BACK_MS } from '../../../drift/execution/timing.ts';
+import type { ProviderSpec } from '../../../drift/observed/events.ts';
+import { isSameTarget } from '../../../drift/proposals/conflict.ts';
+import type { ProposalEnded } from '../../../drift/proposals/events.ts';
+import { termsOf } from '../../../drift/proposals/policy.ts';
+import { approvalsOf, hasBegun, type ProviderProposal, statusOf } from '../../../drift/proposals/proposal.ts';
+import { PoolError } from '../../../errors.ts';
+import { isTemporary, ProviderError } from '../../../provider/error.ts';
+import type { Call } from '../../../provider/writer.ts';
+import type { ExecutionOptions } from './options.ts';
+import { type Fence, scopeOf, Sender } from './sender.ts';
+
+/** A step, with what it takes to send its call. */
+interface Plan {
+  readonly step: Exclude<Step, { to: 'undo' }>;
+  readonly call?: Call | undefined;
+  readonly undoes?: string;
+}
+
+/** Between two reads, and between two attempts of a call that was throttled; milliseconds. */
+const MIN_WAIT_MS = 1000;
+const MAX_READ_WAIT_MS = 30_000;
+const MAX_BACK_OFF_MS = 300_000;
+
+/**
+ * The work of this node on one proposal. Each step follows from the record and from a new read of the provider. A run itself only
+ * keeps times, so that losing it costs time and nothing else.
+ */
+export class Run {
+  /** Why its last step had to wait. */
+  waitsFor: string | undefined;
+  /** Of its next step; milliseconds of the monotonic clock. */
+  notBefore = 0;
+  readonly #options: ExecutionOptions;
+  readonly #fence: Fence;
+  readonly #id: string;
+  readonly #sender: Sender;
+  /** The record of calls as this node has last seen it, and since when. Times are those of the monotonic clock. */
+  #seen = { count: -1, since: 0 };
+  #failingSince: number | undefined;
+
+  constructor(options: ExecutionOptions, fence: Fence, id: string) {
+    this.#options = options;
+    this.#fence = fence;
+    this.#id = id;
+    this.#sender = new Sender(options, fence, id);
+  }
+
+  /** Whether a step would do something now. */
+  isReady(proposal: ProviderProposal, holds: Holds): boolean {
+    if (this.#options.clock.elapsed() < this.notBefore) return false;
+    if (this.#sender.hasUnrecorded || this.#findEnd(proposal)) return true;
+    if (statusOf(proposal) === 'pending') return false;
+    // One that is frozen half way may still be read back.
+    return holds.find(proposal) === undefined || mayHaveChanged(proposal);
+  }
+
+  /** Makes the next step wait. @param ms milliseconds */
+  postpone(ms: number): void {
+    this.notBefore = this.#options.clock.elapsed() + ms;
+  }
+
+  /** Reads, and then sends one call, ends the proposal, or waits. @throws PoolError of the store */
+  async step(): Promise<void> {
+    const { table, observed, clock } = this.#options;
+    await this.#sender.record();
+    const proposal = table.findAtProvider(this.#id);
+    if (!proposal) return;
+    const spec = observed.sources.get(proposal.made.action.provider)?.spec;
+    if (!spec || this.#findEnd(proposal)) return this.#end(proposal, (newest) => this.#findEnd(newest));
+    const count = countCallEvents(proposal);
+    if (count !== this.#seen.count) this.#seen = { count, since: clock.elapsed() };
+    const ageMs = clock.elapsed() - this.#seen.since;
+    const readUntil = clock.now() + LAG_MS; // a process may be paused while it reads, too
+    const { step, call, undoes } = await this.#plan(proposal, spec, ageMs).catch((error: unknown) =>
+      this.#planAfter(error, proposal),
+    );
+    this.waitsFor = step.to === 'wait' ? step.reason : undefined;
+    if (step.to === 'end') return this.#end(proposal, () => step.end);
+    const isWanted = (newest: ProviderProposal) =>
+      clock.now() < readUntil && countCallEvents(newest) === count && !this.#findEnd(newest);
+    const sent = step.to === 'send' && call ? await this.#sender.send({ spec, call, undoes, isWanted }) : undefined;
+    if (!sent) this.postpone(Math.min(MAX_READ_WAIT_MS, Math.max(MIN_WAIT_MS, ageMs / 4)));
+    else if (sent.outcome === 'throttled' || sent.outcome === 'unsent') this.#backOff(sent.call, sent.retryAfterMs);
+  }
+
+  async #plan(proposal: ProviderProposal, spec: ProviderSpec, ageMs: number): Promise<Plan> {
+    const { table, connections, clock, veto } = this.#options;
+    const { writer } = await connections.of(spec);
+    if (!writer) throw new ProviderError('denied', `The provider ${spec.provider} can only be read`);
+    const { action } = proposal.made;
+    const aftermath = aftermathOf(table, action, clock.now());
+    const decide = async (goal: ProviderAction, attempts: readonly Attempt[], more = {}) => {
+      const reading = await writer.inspect(goal, this.#fence.reads);
+      this.#failingSince = undefined;
+      const situation = { action: goal, attempts, ageMs, policies: table.policies, ...aftermath, ...more };
+      return { step: decideStep(situation, reading), call: reading.next };
+    };
+    const attempts = attemptsOf(proposal);
+    let undoes = attempts.at(-1)?.undoes;
+    if (undoes === undefined) {
+      const { step, call } = await decide(action, attempts);
+      // After a call that was lost, the plan has had many minutes to change.
+      const isRepeated = step.to === 'send' && attempts.at(-1)?.operation === call?.operation;
+      const reason = isRepeated && attempts.every(({ outcome }) => outcome !== 'ok') ? veto(proposal) : undefined;
+      if (reason !== undefined) return { step: { to: 'end', end: abandon(attempts, reason) } };
+      if (step.to !== 'undo') return { step, call };
+      undoes = step.subnet;
+    }
+    if (action.kind !== 'create_subnet') throw new Error(`${this.#id} undoes what is no creation`);
+    // No policy lets an undo delete what is in use.
+    const undoing = attempts.filter((each) => each.undoes !== undefined);
+    const { step, call } = await decide(inverseOf(action, undoes), undoing, {
+      policies: [],
+      isInDoubt: ageMs < LAG_MS,
+    });
+    if (step.to === 'send' || step.to === 'wait') return { step, call, undoes };
+    return { step: { to: 'end', end: endOfUndo(attempts, undoes, step.to === 'end' ? step.end : undefined) } };
+  }
+
+  /** After a read has failed. What has begun is given time, because a permission or a certificate may soon be mended. */
+  #planAfter(error: unknown, proposal: ProviderProposal): Plan {
+    if (!(error instanceof ProviderError || error instanceof PoolError)) throw error;
+    const now = this.#options.clock.elapsed();
+    this.#failingSince ??= now;
+    const reason = `The provider cannot be read: ${error.message}`;
+    const isFinal = mayHaveChanged(proposal) ? now - this.#failingSince >= READ_BACK_MS : !isTemporary(error);
+    return { step: isFinal ? { to: 'end', end: abandon(attemptsOf(proposal), reason) } : { to: 'wait', reason } };
+  }
+
+  /** The end that follows from the state alone. */
+  #findEnd(proposal: ProviderProposal): End | undefined {
+    const { table, observed, clock, veto } = this.#options;
+    const { made } = proposal;
+    const { provider } = made.action;
+    const spec = observed.sources.get(provider)?.spec;
+    if (!spec || !isSameTarget(made, spec)) {
+      const change = spec ? 'has other settings than when this was proposed' : 'has been removed';
+      return abandon(attemptsOf(proposal), `The provider ${provider} ${change}`);
+    }
+    if (statusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
+    if (clock.now() >= made.expires_at) return { status: 'expired' };
+    // One whose calls have had no effect is running, and so cannot become pending again.
+    if (hasBegun(proposal) && termsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
+      return { status: 'withdrawn', reason: 'The policies have come to require more approvals: propose it again' };
+    const reason = veto(proposal);
+    return reason === undefined ? undefined : { status: 'withdrawn', reason };
+  }
+
+  /** Records an end, unless a call has been recorded since the proposal was looked at. */
+  async #end(proposal: ProviderProposal, endOf: (newest: ProviderProposal) => End | undefined): Promise<void> {
+    const { table, changes, syncs } = this.#options;
+    const events = await changes.run(scopeOf(this.#id), (origin): ProposalEnded[] => {
+      const newest = table.findAtProvider(this.#id);
+      const end = newest && countCallEvents(newest) === countCallEvents(proposal) ? endOf(newest) : undefined;
+      return end ? [{ type: 'proposal_ended', proposal: this.#id, ...end, ...origin }] : [];
+    });
+    if (events.length === 0) this.postpone(MIN_WAIT_MS);
+    else if (mayHaveChanged(proposal)) syncs.notice(proposal.made.action);
+  }
+
+  /** Half of the wait is jitter, so that proposals that were throttled together do not return together. */
+  #backOff(call: number, retryAfterMs = 0): void {
+    const longest = Math.min(MAX_BACK_OFF_MS, MIN_WAIT_MS * 2 ** (call - 1));
+    this.postpone(Math.min(MAX_BACK_OFF_MS, retryAfterMs) + (longest * (1 + this.#options.random())) / 2);
+  }
+}
+
+/** The end of a creation, from that of the deletion that was to undo it. */
+function endOfUndo(attempts: readonly Attempt[], subnet: string, deletion: End | undefined): End {
+  const last = attempts.findLast(({ undoes }) => undoes === undefined);
+  const cause = `${last?.operation} has failed${last?.reason === undefined ? '' : ` (${last.reason})`}`;
+  if (deletion?.status === 'done') return { status: 'failed', reason: `${cause}, and ${subnet} was deleted again` };
+  return {
+    status: 'half_done',
+    reason: `${cause}, and ${subnet} cannot be deleted again. ${deletion?.reason}`,
+    subnet,
+  };
+}

@@ -1,0 +1,127 @@
+import { Holds } from '../../../drift/execution/holds.ts';
+import { INTENT_MS } from '../../../drift/execution/timing.ts';
+import type { ProviderSpec } from '../../../drift/observed/events.ts';
+import type { CallBegun, CallEnded } from '../../../drift/proposals/events.ts';
+import { callsOf, eventsOf, type ProviderProposal, statusOf } from '../../../drift/proposals/proposal.ts';
+import { ProviderError } from '../../../provider/error.ts';
+import { present } from '../../../provider/present.ts';
+import type { Call } from '../../../provider/writer.ts';
+import { newUuid, numbersFrom } from '../../core/id.ts';
+import type { Scope } from '../../core/scope.ts';
+import type { ExecutionOptions } from './options.ts';
+
+/** What stops a node. */
+export interface Fence {
+  /** Whether this node is the one that acts now. */
+  readonly isTurn: () => boolean;
+  /** Aborted when the process begins to stop. */
+  readonly reads: AbortSignal;
+  /** Aborted a little later, so that a call that is under way can end. */
+  readonly sends: AbortSignal;
+}
+
+interface Intent {
+  readonly spec: ProviderSpec;
+  readonly call: Call;
+  readonly undoes: string | undefined;
+  /** Whether the read that has led to the call still holds for the newest state of its proposal. */
+  readonly isWanted: (newest: ProviderProposal) => boolean;
+}
+
+type Outcome = Pick<CallEnded, 'outcome' | 'provider_request_id' | 'reason'> & { readonly retryAfterMs?: number };
+
+/** Of what a provider says; characters. It is stored for each attempt. */
+const MAX_TEXT = 500;
+
+/** That of all that ippool records for a proposal by itself. Its id is the request id, by which the audit log finds its calls. */
+export function scopeOf(proposal: string): Scope {
+  return { actor: 'ippool', requestId: proposal };
+}
+
+/** Sends the calls of one proposal, each between its intent and its outcome. */
+export class Sender {
+  readonly #options: ExecutionOptions;
+  readonly #fence: Fence;
+  readonly #id: string;
+  #unrecorded: { readonly begun: CallBegun; readonly outcome: Outcome } | undefined;
+
+  constructor(options: ExecutionOptions, fence: Fence, id: string) {
+    this.#options = options;
+    this.#fence = fence;
+    this.#id = id;
+  }
+
+  /** Whether the store has not taken an outcome yet. */
+  get hasUnrecorded(): boolean {
+    return this.#unrecorded !== undefined;
+  }
+
+  /** Resolves with the number and the outcome of the call; undefined: none may begin now. @throws PoolError of the store */
+  async send({ spec, call, undoes, isWanted }: Intent): Promise<(Outcome & Pick<CallBegun, 'call'>) | undefined> {
+    const { table, changes, clock } = this.#options;
+    const { provider } = spec;
+    const { operation } = call;
+    // This clock is never slower than the monotonic one, and also counts the time for which the machine was suspended.
+    const validUntil = clock.now() + INTENT_MS;
+    let token = '';
+    const [begun] = await changes.run(scopeOf(this.#id), (origin): CallBegun[] => {
+      const newest = table.findAtProvider(this.#id);
+      if (!newest || statusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isTurn()) return [];
+      if (new Holds(table, origin.at).find(newest) !== undefined) return [];
+      token = newUuid(numbersFrom(`${newest.made.token} ${operation} ${undoes ?? ''}`));
+      const facts = { call: callsOf(newest).length + 1, provider, operation, ...present({ undoes }) };
+      return [{ type: 'call_begun', proposal: this.#id, ...facts, ...origin }];
+    });
+    if (!begun) return undefined;
+    const reason = this.#findFence(provider, validUntil);
+    const outcome: Outcome = reason === undefined ? await this.#call(spec, call, token) : { outcome: 'unsent', reason };
+    this.#unrecorded = { begun, outcome };
+    await this.record();
+    return { ...outcome, call: begun.call };
+  }
+
+  /**
+   * Records the outcome that is not yet recorded. Only the node of an intent knows its outcome, so a late one contradicts
+   * nothing, and is recorded even after the end of its proposal, which it does not change.
+   *
+   * @throws PoolError of the store
+   */
+  async record(): Promise<void> {
+    if (!this.#unrecorded) return;
+    const { table, changes } = this.#options;
+    const { proposal, call, provider, operation } = this.#unrecorded.begun;
+    const { retryAfterMs: _, ...outcome } = this.#unrecorded.outcome;
+    await changes.run(scopeOf(proposal), (origin): CallEnded[] => {
+      const newest = table.all.get(proposal);
+      if (newest && eventsOf(newest, 'call_ended').some((each) => each.call === call)) return [];
+      return [{ type: 'call_ended', proposal, call, provider, operation, ...outcome, ...origin }];
+    });
+    this.#unrecorded = undefined;
+  }
+
+  /** Why a call must not be sent although its intent is durable. No I/O lies between this and the sending. */
+  #findFence(provider: string, validUntil: number): string | undefined {
+    const { table, clock } = this.#options;
+    if (clock.now() >= validUntil) return `Its intent was older than ${INTENT_MS / 1000} s`;
+    if (!this.#fence.isTurn()) return 'Its node has lost its turn';
+    if (!table.open.has(this.#id)) return 'Its proposal has ended';
+    return table.controls.findFreeze(provider) && 'The provider was frozen';
+  }
+
+  async #call(spec: ProviderSpec, call: Call, token: string): Promise<Outcome> {
+    const { connections } = this.#options;
+    const facts = (requestId: string | undefined, reason?: string) =>
+      present({ provider_request_id: requestId?.slice(0, MAX_TEXT), reason: reason?.slice(0, MAX_TEXT) });
+    try {
+      const send = (signal: AbortSignal) => call.send(token, signal);
+      const { requestId } = await connections.callOnce(spec, call.operation, this.#fence.sends, send);
+      return { outcome: 'ok', ...facts(requestId) };
+    } catch (error) {
+      // Only the message of a ProviderError is known to have no secret.
+      if (!(error instanceof ProviderError)) return { outcome: 'unknown', reason: 'It was interrupted' };
+      const { failure, requestId, message, retryAfterMs } = error;
+      const outcome = failure === 'transient' ? 'unknown' : failure === 'throttled' ? failure : 'refused';
+      return { outcome, ...facts(requestId, message), ...present({ retryAfterMs }) };
+    }
+  }
+}

@@ -1,0 +1,21 @@
+import type { Observed } from '../../../drift/observed/observed.ts';
+import type { Proposal } from '../../../drift/proposals/proposal.ts';
+import type { ProposalTable } from '../../../drift/proposals/table.ts';
+import type { Pool } from '../../../pool/pool.ts';
+import type { Connections } from '../discovery/connections.ts';
+import type { SerialChanges } from '../../core/serial-changes.ts';
+import type { Transactions } from '../../core/transactions.ts';
+
+/** What the use cases of proposals share. */
+export interface ProposalOptions {
+  readonly pool: Pool;
+  readonly table: ProposalTable;
+  readonly observed: Observed;
+  readonly connections: Connections;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  /** Why an approved proposal does not advance; undefined: it does. */
+  readonly findWait: (proposal: Proposal) => string | undefined;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}

@@ -1,0 +1,143 @@
+import { isSameTarget } from '../../../drift/proposals/conflict.ts';
+import { decideApprove, decideComment, decideDrop, resolveProposal } from '../../../drift/proposals/decide-review.ts';
+import type { ProposalEvent } from '../../../drift/proposals/events.ts';
+import { type Proposal, type ProposalStatus, statusAt } from '../../../drift/proposals/proposal.ts';
+import type { Origin } from '../../../drift/records/events.ts';
+import { PoolError } from '../../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
+import type { ProposalOptions } from './options.ts';
+
+export { endOf, eventsOf } from '../../../drift/proposals/proposal.ts';
+export type { Proposal };
+
+/** Undefined: any. The account, region, and addresses are those of the action; other metadata are those of its network in the plan. */
+export interface ProposalFilter extends MetadataFilter, Placement {
+  readonly status?: readonly ProposalStatus[] | undefined;
+  readonly kind?: readonly string[] | undefined;
+  readonly provider?: string | undefined;
+  readonly drift?: string | undefined;
+  readonly plan?: string | undefined;
+}
+
+/** Sorts as text, the oldest first. */
+export function positionOf({ made }: Proposal): string {
+  return `${String(made.at).padStart(16, '0')} ${made.proposal}`;
+}
+
+/**
+ * What people do with proposals that others have made. Each method that takes an id throws PoolError `forbidden` for a limited
+ * scope and `proposal_not_found` for an unknown id, and resolves with the proposal as it is afterwards.
+ */
+export class Reviews {
+  readonly #options: ProposalOptions;
+
+  constructor(options: ProposalOptions) {
+    this.#options = options;
+  }
+
+  /** The newest first. @param after the position of the last one of the previous page @throws PoolError `forbidden` */
+  async list(scope: Scope, filter: ProposalFilter, after?: string): Promise<Proposal[]> {
+    requireWholeSite(scope, 'proposals');
+    await this.#options.transactions.latest();
+    const { status, kind, provider, account, region, drift, plan, ...others } = filter;
+    const [isInRegion, hasMetadata] = [regionMatcherOf(region), metadataMatcherOf(others)];
+    const isSelected = (proposal: Proposal) => {
+      const { made } = proposal;
+      const { action } = made;
+      const [inRegion, block = ''] =
+        action.provider === undefined ? [undefined, action.subject] : [action.region, action.block];
+      return (
+        (status?.includes(this.statusOf(proposal)) ?? true) &&
+        (kind?.includes(action.kind) ?? true) &&
+        (provider === undefined || provider === action.provider) &&
+        (account === undefined || account === action.account) &&
+        isInRegion(inRegion) &&
+        isAnyPlaced([action.cidr ?? ''], filter) &&
+        hasMetadata(this.#options.pool.find(block)?.settings.meta) &&
+        (drift === undefined || drift === made.drift) &&
+        (plan === undefined || plan === made.plan) &&
+        (after === undefined || positionOf(proposal) < after)
+      );
+    };
+    return [...this.#options.table.all.values()]
+      .filter(isSelected)
+      .sort((a, b) => (positionOf(a) < positionOf(b) ? 1 : -1));
+  }
+
+  /** How many wait for approval, as this node knows it; none for a limited scope. */
+  countPending(scope: Scope): number {
+    if (isLimited(scope)) return 0;
+    return [...this.#options.table.open.values()].filter((proposal) => this.statusOf(proposal) === 'pending').length;
+  }
+
+  async get(scope: Scope, id: string): Promise<Proposal> {
+    requireWholeSite(scope, 'proposals');
+    await this.#options.transactions.latest();
+    return resolveProposal(this.#options.table, id);
+  }
+
+  /** `expired` from the time of its expiry on, whether or not that is recorded yet. */
+  statusOf(proposal: Proposal): ProposalStatus {
+    return statusAt(proposal, this.#options.transactions.now());
+  }
+
+  /** Why an approved proposal does not advance; undefined: it does. */
+  findWait(proposal: Proposal): string | undefined {
+    return this.#options.findWait(proposal);
+  }
+
+  /** Why an approval by a caller would not count, whatever its role is; undefined: it would. */
+  findHindrance(scope: Scope, proposal: Proposal): string | undefined {
+    const origin = { at: this.#options.transactions.now(), actor: scope.actor, request_id: scope.requestId };
+    try {
+      if (this.#decideApprove(scope, proposal, origin).length > 0) return undefined;
+      return 'It has your approval already, or all that it can take';
+    } catch (error) {
+      if (error instanceof PoolError) return error.message;
+      throw error;
+    }
+  }
+
+  /** A second approval by one person counts once. @throws PoolError `forbidden`, `proposal_conflict` */
+  approve(scope: Scope, id: string): Promise<Proposal> {
+    return this.#change(scope, id, (proposal, origin) => this.#decideApprove(scope, proposal, origin));
+  }
+
+  /** @throws PoolError `proposal_conflict` if a call may have had an effect, or it has ended in another way */
+  reject(scope: Scope, id: string, reason?: string): Promise<Proposal> {
+    return this.#change(scope, id, (proposal, origin) => decideDrop(proposal, 'rejected', reason, origin));
+  }
+
+  /** @throws PoolError as {@link reject} */
+  withdraw(scope: Scope, id: string, reason?: string): Promise<Proposal> {
+    return this.#change(scope, id, (proposal, origin) => decideDrop(proposal, 'withdrawn', reason, origin));
+  }
+
+  /** @throws PoolError `quota_exceeded` */
+  comment(scope: Scope, id: string, text: string): Promise<Proposal> {
+    return this.#change(scope, id, (proposal, origin) => decideComment(proposal, text, origin));
+  }
+
+  #decideApprove({ person }: Scope, proposal: Proposal, origin: Origin): ProposalEvent[] {
+    const events = decideApprove(proposal, person, origin);
+    const { made } = proposal;
+    const { provider } = made.action;
+    if (events.length === 0 || provider === undefined) return events;
+    if (isSameTarget(made, this.#options.observed.sources.get(provider)?.spec)) return events;
+    const text = `The provider ${provider} has been changed or removed since ${made.proposal} was made: withdraw it, and propose it again`;
+    throw new PoolError('proposal_conflict', text, { proposal: made.proposal });
+  }
+
+  async #change(
+    scope: Scope,
+    id: string,
+    decide: (proposal: Proposal, origin: Origin) => ProposalEvent[],
+  ): Promise<Proposal> {
+    requireWholeSite(scope, 'proposals');
+    const { table, changes } = this.#options;
+    await changes.run(scope, (origin) => decide(resolveProposal(table, id), origin));
+    return resolveProposal(table, id);
+  }
+}

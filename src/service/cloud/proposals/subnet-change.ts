@@ -1,0 +1,63 @@
+import type { DeleteSubnet, ProviderAction, TagSubnet } from '../../../drift/action.ts';
+import { findPermit } from '../../../drift/proposals/policy.ts';
+import type { ObservedSubnet } from '../../../drift/resource.ts';
+import { invalid, PoolError } from '../../../errors.ts';
+import { parseCidr } from '../../../net/cidr.ts';
+import type { ProposalOptions } from './options.ts';
+
+/** What a client may propose by itself. Subnets and ranges are created and removed through networks of the plan. */
+export interface SubnetChange extends Pick<TagSubnet, 'tags' | 'untags'> {
+  readonly kind: 'delete_subnet' | 'tag_subnet';
+  /** The key of the subnet. */
+  readonly observation: string;
+  readonly reason?: string;
+}
+
+/**
+ * The action for a change. Where the subnet is, its size, and its mark come from ippool's own records, and never from the client.
+ *
+ * @throws PoolError `resource_not_found`, `invalid_request`; `proposal_conflict` for a deletion that would be refused
+ */
+export function resolveAction(options: ProposalOptions, change: SubnetChange): ProviderAction {
+  const { kind, observation: key, tags = {}, untags = [] } = change;
+  const found = options.observed.find(key);
+  if (found?.resource.kind !== 'subnet' || found.stale_since !== undefined) {
+    const text = `No subnet has the key ${key}, or no longer: see ippool resource list --kind subnet`;
+    throw new PoolError('resource_not_found', text, { resource: key });
+  }
+  const { provider, account, region, resource } = found;
+  const id = { provider, account, region, subnet: resource.id };
+  const mark = options.table.realizations.findMark(id);
+  const subnet = { ...id, cidr: mainPrefixOf(resource), ...(mark !== undefined && { mark }) };
+  const [hasTags, hasUntags] = [Object.keys(tags).length > 0, untags.length > 0];
+  if (kind === 'delete_subnet') {
+    if (hasTags || hasUntags) throw invalid(hasTags ? 'tags' : 'untags', 'a deletion has none; leave it out');
+    return requireDeletable(options, { kind, ...subnet });
+  }
+  if (!hasTags && !hasUntags) throw invalid('tags', 'name a tag to set, or one to remove in untags');
+  const both = untags.find((name) => Object.hasOwn(tags, name));
+  if (both !== undefined) throw invalid('untags', `${both} is also in tags; either set it or remove it`);
+  return { kind, ...subnet, ...(hasTags && { tags }), ...(hasUntags && { untags: [...new Set(untags)].sort() }) };
+}
+
+/** The one by which policies measure a subnet: the largest of IPv4, because those of IPv6 all have the same size. */
+function mainPrefixOf({ cidrs }: ObservedSubnet): string {
+  const rankOf = (text: string) => {
+    const { family = 6, prefixLength = 128 } = parseCidr(text) ?? {};
+    return family * 1000 + prefixLength;
+  };
+  return cidrs.reduce((main, each) => (rankOf(each) < rankOf(main) ? each : main));
+}
+
+/** The executor checks the mark again; nobody should be asked to approve what it will refuse. */
+function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): DeleteSubnet {
+  const { provider, subnet, mark } = action;
+  const realized = mark && [...table.realizations.all.values()].find((each) => each.mark === mark);
+  if (realized) {
+    const text = `The subnet ${subnet} belongs to a realized network, so delete both: ippool network decommission ${realized.block}`;
+    throw new PoolError('proposal_conflict', text, { subnet });
+  }
+  if (mark !== undefined || findPermit(table.policies, action)) return action;
+  const text = `ippool has not created the subnet ${subnet}, and deletes it only if a policy names it: ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
+  throw new PoolError('proposal_conflict', text, { subnet });
+}

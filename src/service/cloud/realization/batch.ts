@@ -1,0 +1,102 @@
+import type { ProviderAction } from '../../../drift/action.ts';
+import type { MappedDomain } from '../../../drift/diff/domain.ts';
+import { decidePropose, type Draft } from '../../../drift/proposals/decide-proposal.ts';
+import type { ProposalEvent } from '../../../drift/proposals/events.ts';
+import type { Proposal } from '../../../drift/proposals/proposal.ts';
+import { resolveSource } from '../../../drift/observed/decide.ts';
+import type { Origin } from '../../../drift/records/events.ts';
+import type { Realization } from '../../../drift/realizations/events.ts';
+import { PoolError } from '../../../errors.ts';
+import type { Writer } from '../../../provider/writer.ts';
+import type { ProposalRequest } from '../proposals/proposals.ts';
+import type { Scope } from '../../core/scope.ts';
+import { Destinations, missing } from './destinations.ts';
+import type { RealizationOptions } from './options.ts';
+
+/** Where a proposal comes from. */
+export type Cause = Omit<ProposalRequest, 'action'>;
+
+/** A realization that waits for the id of its proposal. */
+export type Intent = Omit<Realization, 'type' | 'proposed_in' | 'outcome' | keyof Origin>;
+
+/** What a decision needs of a provider. Loading that takes time, and decisions are synchronous. */
+export interface LoadedProvider {
+  readonly writer: Writer;
+  readonly destinations: Destinations;
+  readonly draft: (request: ProposalRequest) => Draft;
+}
+
+export type LoadedProviders = ReadonlyMap<string, LoadedProvider>;
+
+/** A realization as a commit sets it. */
+export interface Proposing {
+  readonly realization: Realization;
+  readonly proposal: Proposal;
+}
+
+/**
+ * @param domains of the last diff; none for a deletion, which needs no destination
+ * @throws PoolError `forbidden`, `provider_not_found`; `provider_conflict` for one that ippool cannot change
+ */
+export async function loadProviders(
+  options: RealizationOptions,
+  scope: Scope,
+  names: readonly (string | undefined)[],
+  domains: readonly MappedDomain[],
+): Promise<LoadedProviders> {
+  const loaded = new Map<string, LoadedProvider>();
+  for (const provider of new Set(names.flatMap((name) => name ?? []))) {
+    const draft = await options.proposals.drafter(scope, provider);
+    const { writer } = await options.connections.of(resolveSource(options.observed, provider).spec);
+    if (!writer)
+      throw new PoolError('provider_conflict', `ippool can only read the provider ${provider}`, { provider });
+    loaded.set(provider, { draft, writer, destinations: new Destinations(options, provider, domains) });
+  }
+  return loaded;
+}
+
+/** The proposals of one commit, each with the realization that it belongs to. */
+export class Batch {
+  readonly #options: RealizationOptions;
+  readonly #providers: LoadedProviders;
+  readonly #cause: Cause;
+  readonly #entries: { readonly intent: Intent; readonly draft: Draft }[] = [];
+
+  constructor(options: RealizationOptions, providers: LoadedProviders, cause: Cause) {
+    this.#options = options;
+    this.#providers = providers;
+    this.#cause = cause;
+  }
+
+  /** @throws PoolError `conflict` if the network has another provider than when they were loaded */
+  provider(name: string): LoadedProvider {
+    const loaded = this.#providers.get(name);
+    if (loaded) return loaded;
+    throw new PoolError('conflict', 'Somebody has changed the network at the same moment: try again');
+  }
+
+  /** @throws PoolError `invalid_request` for what the provider would refuse; `provider_conflict` */
+  add(intent: Intent, action: ProviderAction): void {
+    try {
+      this.#entries.push({ intent, draft: this.provider(action.provider).draft({ ...this.#cause, action }) });
+    } catch (error) {
+      const lacksParent = action.kind === 'create_subnet' && action.parent === undefined;
+      if (!lacksParent || !(error instanceof PoolError) || error.details.field !== 'parent') throw error;
+      throw missing('provider_network', `no network of ${action.provider} in this VRF has room for ${action.cidr}`);
+    }
+  }
+
+  /** @throws PoolError as {@link decidePropose} */
+  decide(origin: Origin): { readonly also: ProposalEvent[]; readonly proposing: Proposing[] } {
+    const drafts = this.#entries.map(({ draft }) => draft);
+    const { proposals, events } = decidePropose(this.#options.table, drafts, origin);
+    const proposing = this.#entries.map(({ intent }, nth): Proposing => {
+      const proposal = proposals[nth] as Proposal;
+      const { action, proposal: id } = proposal.made;
+      // An equal proposal that was open has a mark of its own.
+      const mark = action.kind === 'create_subnet' && { mark: action.mark };
+      return { proposal, realization: { ...intent, type: 'realization_set', ...mark, proposed_in: id, ...origin } };
+    });
+    return { also: [...events, ...proposing.map(({ realization }) => realization)], proposing };
+  }
+}

@@ -1,0 +1,200 @@
+import { mayHaveChanged } from '../../../drift/execution/attempts.ts';
+import type { ProviderEvent } from '../../../drift/observed/events.ts';
+import type { ProposalEvent } from '../../../drift/proposals/events.ts';
+import type { Realization, SubnetId } from '../../../drift/realizations/events.ts';
+import { hasLeftovers, isUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
+import { subnetKey } from '../../../drift/realizations/table.ts';
+import type { DriftEvent } from '../../../drift/records/events.ts';
+import { invalid, PoolError } from '../../../errors.ts';
+import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
+import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
+import type { Origin, PoolEvent } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import { statusOf } from '../../../pool/network-status.ts';
+import { networkAdded, stateOf } from '../../../pool/snapshot.ts';
+import { findLinkable, unlink } from '../drift/decide-link.ts';
+import type { Batch, Intent } from './batch.ts';
+import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './decide-creation.ts';
+import { isWithheld } from './guard.ts';
+import type { RealizationOptions } from './options.ts';
+
+/** The events of one commit, besides those of its batch. */
+export interface Step {
+  readonly events: readonly PoolEvent[];
+  readonly also: readonly (ProposalEvent | DriftEvent | ProviderEvent)[];
+}
+
+/** Decides what becomes of the realization of a network that exists. */
+export class RealizationChange {
+  readonly #options: RealizationOptions;
+  readonly #network: Network;
+  readonly #origin: Origin;
+  readonly #known: Realization | undefined;
+
+  constructor(options: RealizationOptions, network: Network, origin: Origin) {
+    this.#options = options;
+    this.#network = network;
+    this.#origin = origin;
+    this.#known = options.table.realizations.all.get(network.id);
+  }
+
+  /**
+   * Leads towards a subnet from wherever the network is: proposes one, tries again, or ends a deletion.
+   *
+   * @param spec the other changes of the request
+   * @throws PoolError as {@link decideCreation}; `network_realized` while its subnet is being deleted
+   */
+  realize(batch: Batch, request: RealizationRequest, spec: NetworkSpec): Step {
+    const { pool, observed } = this.#options;
+    const [network, known] = [this.#network, this.#known];
+    const own = decideUpdateNetwork(pool, network, spec, this.#origin);
+    const exists = known !== undefined && mayExist(observed, known, network.cidrText);
+    if (exists) this.#refuseElsewhere(known, request);
+    const isCreating = known?.phase === 'creating';
+    if (exists && (isCreating ? isUnderWay(known) : known.phase === 'realized')) return { events: own, also: [] };
+    const withdrawn = this.#withdraw('The network is to keep its subnet');
+    const changed = stateOf([networkAdded(network), ...own]).network(network.id);
+    const kept = known ? exists && !isCreating && !hasLeftovers(known) && intentOf(known) : this.#adopt(changed);
+    if (kept) {
+      const isDrained =
+        known && statusOf(network.settings) === 'deprecated' && (spec.status ?? spec.drain) === undefined;
+      const events = this.#update(isDrained ? { ...spec, status: 'active' } : spec);
+      return { events, also: [...withdrawn, { type: 'realization_set', ...kept, phase: 'realized', ...this.#origin }] };
+    }
+    const more = decideCreation(this.#options, batch, changed, request);
+    const gateway = more.gateway ?? spec.gateway;
+    const meta = { ...spec.meta, ...Object.fromEntries(Object.entries(more.meta ?? {}).filter(([, value]) => value)) };
+    return { events: this.#update({ ...spec, ...more, drain: undefined, gateway, meta }), also: withdrawn };
+  }
+
+  /** Leaves the subnet as it is, and the link to it. @throws PoolError `network_realized` while it is being changed */
+  letGo(spec: NetworkSpec): Step {
+    if (!this.#known)
+      return { events: decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin), also: [] };
+    return {
+      events: this.#update(spec),
+      also: [...this.#withdraw('The network is no longer realized'), this.#removed()],
+    };
+  }
+
+  /**
+   * Stops the network from giving addresses, and proposes to delete its subnet. Without one, it deletes the network at once.
+   *
+   * @throws PoolError `invalid_request` unless it is realized; `network_in_use`, `network_realized`, `renumbering_conflict`
+   */
+  decommission(batch: Batch): Step {
+    const { observed, table, renumberings } = this.#options;
+    const [{ id, count, cidrText: cidr }, known] = [this.#network, this.#known];
+    if (!known) throw invalid('network', `${id} is not realized; delete it as any other (ippool network delete ${id})`);
+    if (known.phase === 'deleting' && isUnderWay(known)) return { events: [], also: [] };
+    if (count > 0) {
+      const text = `Network ${id} has ${count} ${count === 1 ? 'allocation' : 'allocations'}: release them first`;
+      throw new PoolError('network_in_use', text, { network: id });
+    }
+    refuseRenumbering(renumberings, [id]);
+    const withdrawn = this.#withdraw('The network is deleted');
+    const after: Realization = withdrawn.length > 0 ? { ...known, outcome: { status: 'withdrawn' } } : known;
+    if (!mayExist(observed, after, cidr)) {
+      const { events, also } = this.remove();
+      return { events, also: [...withdrawn, ...also] };
+    }
+    const subnet = subnetOf(known);
+    if (!subnet)
+      throw this.#refusal('may have a subnet whose id is not known: realize it again first, or let go of it');
+    if (known.range_of === undefined) this.#refuseShared(subnet);
+    const mark = table.realizations.findMark(subnet);
+    const kind = known.range_of === undefined ? 'delete_subnet' : 'remove_range';
+    const action = { kind, ...subnet, ...(mark !== undefined && { mark }), block: id, cidr } as const;
+    batch.add({ ...intentOf(known), phase: 'deleting' }, action);
+    return { events: this.#update({ status: 'deprecated' }), also: withdrawn };
+  }
+
+  /** Deletes a network whose subnet is gone. One that an import has given allocations meanwhile stays. */
+  remove(): Step {
+    const { records, keepDeletedMs } = this.#options;
+    const [network, known] = [this.#network, this.#known];
+    const id = known && subnetOf(known);
+    const links = records.links.get(network.id)?.filter(({ observation }) => id && observation === subnetKey(id)) ?? [];
+    const events = network.count > 0 ? [] : decideRemoveNetwork(network, false, this.#origin, Infinity, keepDeletedMs);
+    return { events, also: [this.#removed(), ...unlink(links, this.#origin)] };
+  }
+
+  /** Without a difference, too, there is an event: it conflicts with another node that changes the network, and knows no realization. */
+  #update(spec: NetworkSpec): PoolEvent[] {
+    const { id, vrfField, settings } = this.#network;
+    const events = decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin);
+    return events.length > 0
+      ? events
+      : [{ type: 'network_updated', network: id, ...vrfField, ...settings, ...this.#origin }];
+  }
+
+  #removed(): ProposalEvent {
+    return { type: 'realization_removed', block: this.#network.id, ...this.#origin };
+  }
+
+  /** Ends the open proposal of the network, if it has one. @throws PoolError `network_realized` if that may have had an effect */
+  #withdraw(reason: string): ProposalEvent[] {
+    if (!this.#known || !isUnderWay(this.#known)) return [];
+    const { proposed_in: proposal = '' } = this.#known;
+    const open = this.#options.table.open.get(proposal);
+    if (!open || mayHaveChanged(open))
+      throw this.#refusal(`is being changed by the proposal ${proposal}: wait until that has ended`);
+    return [{ type: 'proposal_ended', proposal, status: 'withdrawn', reason, ...this.#origin }];
+  }
+
+  /**
+   * Takes up a subnet again that ippool has created. Undefined: the network has none.
+   *
+   * @param changed the network with the other changes of the request
+   * @throws PoolError for another's, and if the network would give addresses that the subnet does not
+   */
+  #adopt(changed: Network): Intent | undefined {
+    const { id: block, cidrText } = this.#network;
+    const id = findSubnet(this.#options, block);
+    const resource = id && findLinkable(this.#options, subnetKey(id))?.resource;
+    if (!id || (resource && (resource.kind !== 'subnet' || !resource.cidrs.includes(cidrText)))) return undefined;
+    const mark = this.#options.table.realizations.findMark(id);
+    if (mark === undefined)
+      throw invalid('realize', `network ${block} has the subnet ${id.subnet} already, which ippool has not created`);
+    if (!resource)
+      throw invalid('realize', `no sync has reported the subnet ${id.subnet} yet; sync ${id.provider} first`);
+    if (resource.cidrs.length > 1)
+      throw invalid('realize', `the subnet ${id.subnet} exists already, with several CIDRs`);
+    if (changed.cidrText !== cidrText) throw this.#refusal(`has the subnet ${id.subnet}, and cannot change its CIDR`);
+    const { zone } = resource;
+    const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
+    const settings = { ...changed.settings, gateway: changed.gatewayText };
+    const free = reserved.filter((ip) => hostOf(changed, ip) && !isWithheld(ip, settings));
+    if (free.length > 0) throw this.#refusal(`would allocate what the provider reserves: exclude ${free.join(', ')}`);
+    return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
+  }
+
+  #refuseElsewhere(known: Realization, request: RealizationRequest): void {
+    const field = (['provider', 'zone'] as const).find((name) => (request[name] ?? known[name]) !== known[name]);
+    if (field)
+      throw invalid(field, `the subnet of network ${known.block} has ${known[field] ?? 'none'}, and cannot move`);
+  }
+
+  /** Ranges go before their subnet. */
+  #refuseShared(subnet: SubnetId): void {
+    const { pool, records, table } = this.#options;
+    const ranges = [...table.realizations.all.values()].filter(
+      (each) => each.subnet === subnet.subnet && subnetKey({ ...each, subnet: each.subnet }) === subnetKey(subnet),
+    );
+    const other = [...ranges, ...records.linksOf(subnetKey(subnet))].find(
+      ({ block }) => block !== this.#network.id && pool.find(block),
+    );
+    if (other) throw this.#refusal(`shares its subnet with network ${other.block}: decommission or unlink that first`);
+  }
+
+  #refusal(text: string): PoolError {
+    const { id: network } = this.#network;
+    return new PoolError('network_realized', `Network ${network} ${text}`, { network });
+  }
+}
+
+/** What of a realization the next one keeps. */
+export function intentOf(realization: Realization): Intent {
+  const { proposed_in: _, outcome: __, ...intent } = realization;
+  return hasLeftovers(realization) ? { ...intent, has_leftovers: true } : intent;
+}

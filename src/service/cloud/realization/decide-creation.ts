@@ -1,0 +1,151 @@
+import { type CreateSubnet, MARK_TAG } from '../../../drift/action.ts';
+import type { DesiredBlock } from '../../../drift/diff/desired.ts';
+import type { Realization, SubnetId } from '../../../drift/realizations/events.ts';
+import { hasLeftovers, isAwaited, subnetOf } from '../../../drift/realizations/realization.ts';
+import { invalid, PoolError } from '../../../errors.ts';
+import { type Address, parseAddress } from '../../../net/address.ts';
+import { firstHost, lastAddress, lastHost } from '../../../net/cidr.ts';
+import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
+import type { NetworkSpec } from '../../../pool/decide/network.ts';
+import type { Network } from '../../../pool/network.ts';
+import { statusOf } from '../../../pool/network-status.ts';
+import { exclusionsOf, findLinkable, toRange } from '../drift/decide-link.ts';
+import { newUuid } from '../../core/id.ts';
+import { DEFAULT_NETWORK_ID } from '../../networks/networks.ts';
+import type { Batch } from './batch.ts';
+import { missing, type Placement } from './destinations.ts';
+import { type RealizationOptions, SELF } from './options.ts';
+
+/** How a network is to be realized. What is undefined is as in its last attempt, or follows from the plan. */
+export interface RealizationRequest extends Placement {
+  /** The id, name, or CIDR of the network in the same VRF whose subnet gets it as another range. */
+  readonly rangeOf?: string | undefined;
+}
+
+/** Of a text of the metadata. */
+const META_LENGTH = 64;
+
+/**
+ * Adds the creation of a subnet or a range to a batch.
+ *
+ * @param network as it is with the other changes of the same request
+ * @returns what the network needs meanwhile: a status that gives no addresses, and the exclusions of the provider
+ * @throws PoolError `invalid_request`, which says what to set; `network_in_use` if a VM has an address of the provider
+ */
+export function decideCreation(
+  options: RealizationOptions,
+  batch: Batch,
+  network: Network,
+  request: RealizationRequest,
+): NetworkSpec {
+  const { id, settings } = network;
+  if (id === DEFAULT_NETWORK_ID)
+    throw invalid('realize', 'the flags of the server decide about the network default; add another');
+  refuseRenumbering(options.renumberings, [id]);
+  const known = options.table.realizations.all.get(id);
+  // What is half done must be continued where it is.
+  const wanted = known && hasLeftovers(known) ? requestOf(known) : withDefaults(request, known);
+  const spec =
+    wanted.rangeOf === undefined
+      ? decideSubnet(options, batch, network, wanted, known)
+      : decideRange(options, batch, network, wanted.rangeOf, known);
+  return { ...spec, status: statusOf(settings) === 'blocked' ? 'blocked' : 'reserved' };
+}
+
+/** The subnet that a network stands for; undefined: there is none, or not yet. */
+export function findSubnet(options: RealizationOptions, block: string): SubnetId | undefined {
+  const realization = options.table.realizations.all.get(block);
+  if (realization) return realization.phase === 'realized' ? subnetOf(realization) : undefined;
+  const link = options.records.links
+    .get(block)
+    ?.find((each) => findLinkable(options, each.observation) ?? (each.is_new && isAwaited(options.observed, each)));
+  return link && { provider: link.provider, account: link.account, region: link.region, subnet: link.resource_id };
+}
+
+/** The labels of a network that can be tags. */
+export function tagsOf({ settings }: DesiredBlock): [name: string, value: string][] {
+  return Object.entries(settings.meta?.labels ?? {}).filter(([name]) => name.toLowerCase() !== MARK_TAG);
+}
+
+function requestOf({ provider, parent, zone, range_of }: Realization): RealizationRequest {
+  return { provider, parent, zone, rangeOf: range_of };
+}
+
+function withDefaults(request: RealizationRequest, known: Realization | undefined): RealizationRequest {
+  if (!known || (request.provider ?? known.provider) !== known.provider) return request;
+  const { parent = known.parent, zone = known.zone, rangeOf = request.parent ? undefined : known.range_of } = request;
+  return { provider: known.provider, parent, zone, rangeOf };
+}
+
+function decideSubnet(
+  { pool, random }: RealizationOptions,
+  batch: Batch,
+  network: Network,
+  request: RealizationRequest,
+  known: Realization | undefined,
+): NetworkSpec {
+  if (request.provider === undefined) throw missing('provider', 'ippool provider list shows all');
+  const { id: block, cidr, cidrText, gatewayText, settings } = network;
+  const { writer, destinations } = batch.provider(request.provider);
+  const destination = destinations.resolve(network, request, !writer.isParentless);
+  const tags = writer.actions.includes('tag_subnet') ? tagsOf(network) : [];
+  const left = known && hasLeftovers(known) ? known : undefined;
+  const action: CreateSubnet = {
+    kind: 'create_subnet',
+    ...destination,
+    block,
+    cidr: cidrText,
+    name: settings.name ?? block,
+    ...(gatewayText !== undefined && { gateway: gatewayText }),
+    mark: left?.mark ?? newUuid(random),
+    ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
+  };
+  const { gateway, reserved = [] } = writer.reservedIn(action);
+  const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostOf(network, ip));
+  const taken = own.find((ip) => pool.find(block)?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
+  if (taken !== undefined) {
+    const text = `${request.provider} reserves ${taken} for itself, and that is allocated: release it first`;
+    throw new PoolError('network_in_use', text, { network: block });
+  }
+  const facts = {
+    ...(left && { has_leftovers: true as const }),
+    ...(left?.subnet !== undefined && { subnet: left.subnet }),
+    ...(tags.length > 0 && { tag_names: tags.map(([name]) => name) }),
+  };
+  batch.add({ block, ...destination, phase: 'creating', reserved: own, ...facts }, action);
+  const inside = exclusionsOf(network).filter(({ first, last }) => first >= cidr.base && last <= lastAddress(cidr));
+  const excluded = own.flatMap((ip) => (ip === gateway ? [] : (hostOf(network, ip) ?? []))).map(toRange);
+  return { gateway: hostOf(network, gateway), excluded: [...inside, ...excluded], meta: metaOf(destination) };
+}
+
+function decideRange(
+  options: RealizationOptions,
+  batch: Batch,
+  { id: block, vrf, cidrText: cidr, settings }: Network,
+  text: string,
+  known: Realization | undefined,
+): NetworkSpec {
+  const { realizations } = options.table;
+  const base = options.visibility.resolveNetwork(SELF, text, vrf); // the caller sees everything, too
+  const id = base.id === block ? undefined : findSubnet(options, base.id);
+  if (!id) throw invalid('range_of', `network ${base.id} has no subnet; realize or link it, and wait until it has one`);
+  const mark = realizations.findMark(id);
+  const left = known && hasLeftovers(known) && { has_leftovers: true as const };
+  batch.add(
+    { block, ...id, range_of: base.id, phase: 'creating', reserved: [], ...left },
+    { kind: 'add_range', ...id, ...(mark !== undefined && { mark }), block, cidr, name: settings.name ?? block },
+  );
+  return { meta: metaOf(id) };
+}
+
+/** Undefined: no host of the network can have this address. */
+export function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
+  const address = parseAddress(ip ?? '');
+  const isHost = address?.family === cidr.family && address.value >= firstHost(cidr) && address.value <= lastHost(cidr);
+  return isHost ? address : undefined;
+}
+
+function metaOf({ account, region }: Pick<SubnetId, 'account' | 'region'>) {
+  const fitting = (text: string) => (text === '' || text.length > META_LENGTH ? undefined : text);
+  return { account: fitting(account), region: fitting(region) };
+}

@@ -1,0 +1,133 @@
+import type { MappedDomain } from '../../../drift/diff/domain.ts';
+import { resolveSource } from '../../../drift/observed/decide.ts';
+import type { Destination } from '../../../drift/realizations/events.ts';
+import type { Location } from '../../../drift/resource.ts';
+import { invalid, PoolError } from '../../../errors.ts';
+import { contains, parseCidr } from '../../../net/cidr.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { RealizationOptions } from './options.ts';
+
+/** Where a subnet is to be, as requested. Undefined: it follows from the plan, and from what the provider has reported. */
+export interface Placement {
+  readonly provider?: string | undefined;
+  /** The provider's id or name of the network around it. */
+  readonly parent?: string | undefined;
+  readonly zone?: string | undefined;
+}
+
+/** Names in an error message. */
+const MOST_NAMED = 10;
+
+/** Finds out where at one provider the subnet of a network belongs. */
+export class Destinations {
+  readonly #options: RealizationOptions;
+  readonly #provider: string;
+  readonly #domains: readonly MappedDomain[];
+
+  /** @param domains those of a diff, which knows their VRFs */
+  constructor(options: RealizationOptions, provider: string, domains: readonly MappedDomain[]) {
+    this.#options = options;
+    this.#provider = provider;
+    this.#domains = domains.filter(({ provider: own, network }) => {
+      return own === provider && network && network.stale_since === undefined && !network.resource.is_pool;
+    });
+  }
+
+  /**
+   * The parent is the one that is named, or that a container around the network is linked to, or that has room for it in its VRF.
+   *
+   * @param hasParents false: each subnet of this provider has a network of its own
+   * @throws PoolError `invalid_request`, which says what to set
+   */
+  resolve(network: Network, { parent: name, zone }: Placement, hasParents: boolean): Destination {
+    const locations = this.#locationsOf(network);
+    const domains = this.#domains.filter((domain) => locations.some((location) => isIn(location, domain)));
+    const inferred = () => (hasParents ? this.#inferParent(network, domains) : undefined);
+    const parent = name === undefined ? inferred() : this.#resolveParent(network, name, domains);
+    const { account, region } = this.#only(locations.filter((location) => !parent || isIn(location, parent)));
+    const zones = parent?.subnets.filter((each) => each.stale_since === undefined && each.region === region) ?? [];
+    const [common, other] = new Set(zones.map(({ resource }) => resource.zone));
+    const chosen = zone ?? (other === undefined ? common : undefined);
+    const optional = { ...(parent && { parent: parent.id }), ...(chosen !== undefined && { zone: chosen }) };
+    return { provider: this.#provider, account, region, ...optional };
+  }
+
+  /** The places that the provider has listed, and that the metadata of a network permit. */
+  #locationsOf({ settings: { meta } }: Network): Location[] {
+    const provider = this.#provider;
+    const { listings } = resolveSource(this.#options.observed, provider);
+    const listed = [...listings.values()].filter(({ kind }) => kind === 'subnet');
+    // Where there are regions, only networks are outside of them.
+    const regional = new Set(listed.flatMap(({ account, region }) => (region === '' ? [] : account)));
+    const all = listed.filter(({ account, region }) => region !== '' || !regional.has(account));
+    if (all.length === 0)
+      throw invalid(
+        'provider',
+        `no sync has listed the subnets of ${provider} yet; run ippool provider sync ${provider}`,
+      );
+    const ofAccount = all.filter(({ account }) => account === (meta?.account ?? account));
+    if (ofAccount.length === 0) throw invalid('account', `${provider} has ${named(all.map((each) => each.account))}`);
+    const found = ofAccount.filter(({ region }) => region === '' || region === (meta?.region ?? region));
+    if (found.length === 0) throw invalid('region', `${provider} has ${named(ofAccount.map((each) => each.region))}`);
+    return found;
+  }
+
+  #only(locations: readonly Location[]): Location {
+    for (const field of ['account', 'region'] as const) {
+      const values = locations.map((location) => location[field]);
+      if (new Set(values).size > 1) throw missing(field, `${this.#provider} has ${named(values)}`);
+    }
+    return locations[0] as Location;
+  }
+
+  #resolveParent(network: Network, name: string, domains: readonly MappedDomain[]): MappedDomain {
+    const byId = domains.filter(({ id }) => id === name);
+    const found = byId.length > 0 ? byId : domains.filter((domain) => domain.network?.resource.name === name);
+    const [parent] = found;
+    if (!parent) throw invalid('provider_network', `${this.#provider} has ${named(domains.map(({ id }) => id))} there`);
+    if (found.length > 1)
+      throw invalid('provider_network', `several are called ${name}; set account and region, or use an id`);
+    if (!hasRoom(parent, network))
+      throw invalid('provider_network', `${network.cidrText} is not inside ${named(cidrsOf(parent))}`);
+    if (parent.vrf === network.vrf) return parent;
+    const remedy = `use that VRF, or map it (ippool mapping set ${parent.network?.key} --to-vrf ${network.vrf})`;
+    throw invalid('provider_network', `${name} belongs to the VRF ${parent.vrf}; ${remedy}`);
+  }
+
+  /** Undefined: there is none. */
+  #inferParent(network: Network, domains: readonly MappedDomain[]): MappedDomain | undefined {
+    const { pool, records } = this.#options;
+    let found: MappedDomain[] = [];
+    for (let around = pool.tree.parent(network); around && found.length === 0; around = pool.tree.parent(around)) {
+      const keys = records.links.get(around.id)?.map(({ observation }) => observation) ?? [];
+      found = domains.filter((domain) => keys.includes(domain.network?.key ?? ''));
+    }
+    if (found.length === 0) found = domains.filter((domain) => domain.vrf === network.vrf && hasRoom(domain, network));
+    if (found.length <= 1) return found[0];
+    throw missing('provider_network', `${network.cidrText} may be in ${named(found.map(({ id }) => id))}`);
+  }
+}
+
+/** A network without a region is in all of them. */
+function isIn({ account, region }: Location, domain: MappedDomain): boolean {
+  return domain.account === account && (domain.region === '' || domain.region === region);
+}
+
+function cidrsOf({ network }: MappedDomain): readonly string[] {
+  return network?.resource.cidrs ?? [];
+}
+
+/** One without CIDRs takes any. */
+function hasRoom(domain: MappedDomain, { cidr }: Network): boolean {
+  const cidrs = cidrsOf(domain).flatMap((text) => parseCidr(text) ?? []);
+  return cidrs.length === 0 || cidrs.some((outer) => contains(outer, cidr));
+}
+
+function named(values: readonly string[]): string {
+  const all = [...new Set(values)].sort();
+  return all.length === 0 ? 'none' : `${all.slice(0, MOST_NAMED).join(', ')}${all.length > MOST_NAMED ? ' …' : ''}`;
+}
+
+export function missing(field: string, text: string): PoolError {
+  return new PoolError('invalid_request', `${field} is missing: ${text}; name one`, { field });
+}

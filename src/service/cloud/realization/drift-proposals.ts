@@ -1,0 +1,196 @@
+import type { DeleteSubnet, TagSubnet } from '../../../drift/action.ts';
+import type { Drift } from '../../../drift/diff/drift.ts';
+import { labelsOf } from '../../../drift/diff/naming.ts';
+import { PUSH } from '../../../drift/observed/events.ts';
+import { findPermit } from '../../../drift/proposals/policy.ts';
+import type { Proposal } from '../../../drift/proposals/proposal.ts';
+import type { SubnetId } from '../../../drift/realizations/events.ts';
+import { type ErrorCode, PoolError, invalid } from '../../../errors.ts';
+import { findLinkable } from '../drift/decide-link.ts';
+import type { DriftFilter, Drifts } from '../drift/drifts.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
+import { type RealizationRequest, tagsOf } from './decide-creation.ts';
+import type { RealizationOptions } from './options.ts';
+import type { Realizations } from './realizations.ts';
+
+/** What makes a provider follow the plan, for each kind of drift. */
+const ACTIONS = { missing: 'create_subnet', unmanaged: 'delete_subnet', tag_mismatch: 'tag_subnet' } as const;
+export type DriftAction = (typeof ACTIONS)[keyof typeof ACTIONS];
+
+export interface DriftProposalRequest {
+  readonly action: DriftAction;
+  readonly filter: DriftFilter;
+  /** Only these, even if they are ignored; undefined: all open ones to which the action applies. */
+  readonly ids?: readonly string[] | undefined;
+  readonly reason?: string | undefined;
+  readonly isDryRun: boolean;
+  /** How many are proposed at most, and how many are listed of the other outcomes. */
+  readonly limit: number;
+}
+
+export interface DriftProposalResult {
+  /** Of the drift. */
+  readonly id: string;
+  /** Undefined: there is no such drift. */
+  readonly subject?: string;
+  /** `unchanged`: it has an open proposal, or no longer exists. */
+  readonly outcome: 'proposed' | 'unchanged' | 'failed';
+  readonly proposal?: Proposal;
+  readonly error?: PoolError;
+}
+
+export interface DriftProposalReport extends Record<DriftProposalResult['outcome'] | 'remaining', number> {
+  readonly results: DriftProposalResult[];
+}
+
+/** What a provider can be made to do about a drift, and the open proposal for that. */
+export type Prospects = (drift: Drift) => {
+  readonly action?: DriftAction | undefined;
+  readonly proposal?: string | undefined;
+};
+
+/** They are not about one drift, and end the request. */
+const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
+
+/** Proposes to change providers so that drift ends. Each proposal is one commit; so a run may end anywhere, and be repeated. */
+export class DriftProposals {
+  readonly #options: RealizationOptions;
+  readonly #drifts: Drifts;
+  readonly #realizations: Realizations;
+
+  constructor(options: RealizationOptions, drifts: Drifts, realizations: Realizations) {
+    this.#options = options;
+    this.#drifts = drifts;
+    this.#realizations = realizations;
+  }
+
+  /** For the drifts of one response. A limited scope learns nothing. */
+  prospects(scope: Scope): Prospects {
+    if (isLimited(scope)) return () => ({});
+    const open = this.#openByDrift();
+    return (drift) => {
+      const action = this.#actionOf(drift);
+      const isPossible = action !== 'delete_subnet' || !(this.#deletionOf(drift) instanceof PoolError);
+      return { action: isPossible ? action : undefined, proposal: open.get(drift.id)?.made.proposal };
+    };
+  }
+
+  /** @throws PoolError `forbidden`; as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was proposed until then */
+  async propose(scope: Scope, request: DriftProposalRequest): Promise<DriftProposalReport> {
+    requireWholeSite(scope, 'proposals');
+    const { action, filter, ids, limit } = request;
+    const report: DriftProposalReport = { proposed: 0, unchanged: 0, failed: 0, remaining: 0, results: [] };
+    const add = (result: DriftProposalResult) => ++report[result.outcome] <= limit && report.results.push(result);
+    const unknown = new Set(ids);
+    const open = this.#openByDrift();
+    for await (const slice of this.#drifts.list(scope, { ...filter, status: ids ? 'all' : 'open' })) {
+      for (const { drift } of slice) {
+        if (ids ? !unknown.delete(drift.id) : this.#actionOf(drift) !== action) continue;
+        const { id, subject } = drift;
+        const proposal = open.get(id);
+        if (proposal) add({ id, subject, outcome: 'unchanged', proposal });
+        else if (report.proposed >= limit) report.remaining++;
+        else add({ id, subject, ...(await this.#propose(scope, request, drift).catch(failure)) });
+      }
+    }
+    for (const id of unknown) add({ id, outcome: 'unchanged' });
+    return report;
+  }
+
+  async #propose(scope: Scope, { action, reason, isDryRun }: DriftProposalRequest, drift: Drift) {
+    if (this.#actionOf(drift) !== action) throw invalid('action', `${action} does not apply to this ${drift.kind}`);
+    const cause = { drift: drift.id, severity: drift.severity, ...(reason !== undefined && { reason }) };
+    if (action === 'create_subnet') {
+      const choice = { network: drift.block?.id ?? '' };
+      const { proposing } = await this.#realizations.realize(scope, choice, {}, this.#creationOf(drift), {
+        ...cause,
+        isDryRun,
+      });
+      const [{ proposal } = {}] = proposing;
+      return proposal ? { outcome: 'proposed' as const, proposal } : { outcome: 'unchanged' as const };
+    }
+    const change = action === 'delete_subnet' ? this.#deletionOf(drift) : this.#taggingOf(drift);
+    if (change instanceof PoolError) throw change;
+    const { proposal, isNew } = await this.#options.proposals.propose(scope, { ...cause, action: change }, isDryRun);
+    return { outcome: isNew ? ('proposed' as const) : ('unchanged' as const), proposal };
+  }
+
+  /** Undefined: none applies. No action is about a VPC. */
+  #actionOf({ kind, block, observation, link }: Drift): DriftAction | undefined {
+    if (kind !== 'missing' && kind !== 'unmanaged' && kind !== 'tag_mismatch') return undefined;
+    if (kind === 'missing' ? block?.kind !== 'network' : observation?.resource.kind !== 'subnet') return undefined;
+    const source = this.#options.observed.sources.get((observation ?? link)?.provider ?? '');
+    return source?.spec.provider_type === PUSH ? undefined : ACTIONS[kind];
+  }
+
+  /** Where the subnet was; without a link, the only provider that lists the account and the region of the network. */
+  #creationOf({ block, link, observation }: Drift): RealizationRequest {
+    const { observed, records, table, pool } = this.#options;
+    if (table.realizations.all.has(block?.id ?? '')) return {};
+    if (link) {
+      const { provider } = link;
+      const others = records.linksOf(link.observation).filter((each) => each !== link && pool.find(each.block));
+      if (findLinkable(this.#options, link.observation) && others[0]) return { rangeOf: others[0].block };
+      const resource = observation?.resource.kind === 'subnet' ? observation.resource : undefined;
+      const parent = this.#options.reports.last?.domains.find((domain) => {
+        return (
+          domain.provider === provider && domain.id === resource?.network && domain.network?.stale_since === undefined
+        );
+      });
+      return { provider, parent: parent?.network?.resource.id, zone: resource?.zone };
+    }
+    const { account = '', region = '' } = block?.settings.meta ?? {};
+    const providers = [...observed.sources].filter(([name, { spec }]) => {
+      return spec.provider_type !== PUSH && observed.listedAt(name, { account, region }, 'subnet') !== undefined;
+    });
+    if (providers.length === 1) return { provider: providers[0]?.[0] };
+    throw invalid(
+      'action',
+      `${providers.length} providers can create it; name one (ippool network update ${block?.id} --realize --provider)`,
+    );
+  }
+
+  /** Or why there is none. */
+  #deletionOf(drift: Drift): DeleteSubnet | PoolError {
+    const action = { kind: 'delete_subnet', ...this.#subjectOf(drift) } as const;
+    const resource = drift.observation?.resource;
+    if (resource?.kind === 'subnet' && resource.cidrs.length > 1)
+      return invalid('action', `${action.subnet} has further CIDRs, which would be deleted with ${action.cidr}`);
+    if (action.mark !== undefined || findPermit(this.#options.table.policies, action)) return action;
+    const text = `ippool has not created the subnet ${action.subnet}: import it, or name it in may_delete of a policy`;
+    return new PoolError('forbidden', text);
+  }
+
+  #taggingOf(drift: Drift): TagSubnet {
+    const { block, observation } = drift;
+    const labels = new Map(block && tagsOf(block));
+    const tags = [...labels].filter(([name, value]) => observation?.resource.tags?.[name] !== value);
+    const untags = (observation ? labelsOf(observation.resource) : []).flatMap(([name]) =>
+      labels.has(name) ? [] : name,
+    );
+    return {
+      kind: 'tag_subnet',
+      ...this.#subjectOf(drift),
+      ...(block && { block: block.id }),
+      ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
+      ...(untags.length > 0 && { untags }),
+    };
+  }
+
+  #subjectOf({ observation, subject: cidr }: Drift) {
+    const { provider = '', account = '', region = '', resource } = observation ?? {};
+    const id: SubnetId = { provider, account, region, subnet: resource?.id ?? '' };
+    const mark = this.#options.table.realizations.findMark(id);
+    return { ...id, cidr, ...(mark !== undefined && { mark }) };
+  }
+
+  #openByDrift(): Map<string | undefined, Proposal> {
+    return new Map([...this.#options.table.open.values()].map((proposal) => [proposal.made.drift, proposal]));
+  }
+}
+
+/** @throws an error that is not the refusal of one drift */
+function failure(error: unknown) {
+  if (!(error instanceof PoolError) || OUTAGES.has(error.code)) throw error;
+  return { outcome: 'failed' as const, error };
+}

@@ -1,0 +1,124 @@
+import type { ProviderEvent } from '../../../drift/observed/events.ts';
+import { observationKey } from '../../../drift/observed/key.ts';
+import { FORGET_MS } from '../../../drift/observed/reading.ts';
+import type { MarkForgotten, Realization, SubnetId } from '../../../drift/realizations/events.ts';
+import { subnetOf } from '../../../drift/realizations/realization.ts';
+import { subnetKey } from '../../../drift/realizations/table.ts';
+import type { Link } from '../../../drift/records/events.ts';
+import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
+import type { Origin } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import { statusOf } from '../../../pool/network-status.ts';
+import { findLinkable, unlink } from '../drift/decide-link.ts';
+import { intentOf, RealizationChange, type Step } from './decide-change.ts';
+import { type RealizationOptions, SELF } from './options.ts';
+
+/** How often it looks for marks to forget; milliseconds. */
+const FORGET_EVERY_MS = 86_400_000;
+/** Of those, in one commit. */
+const MOST_FORGOTTEN = 500;
+
+/**
+ * Lets networks follow the proposals that are done: they become active and linked, or are deleted. What is due is a part of the
+ * state, and one commit ends it, so that this happens once, whatever crashes.
+ */
+export class RealizationFollower {
+  readonly #options: RealizationOptions;
+  #running: Promise<void> | undefined;
+  #forgotAt = -Infinity;
+  #isClosed = false;
+
+  constructor(options: RealizationOptions) {
+    this.#options = options;
+  }
+
+  /** Call it every second. @throws PoolError when the store refuses; the next call tries again */
+  run(): Promise<void> {
+    return (this.#running ??= this.#run().finally(() => (this.#running = undefined)));
+  }
+
+  /** Resolves after the current commit. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running?.catch(() => undefined);
+  }
+
+  async #run(): Promise<void> {
+    const { table, transactions, changes } = this.#options;
+    const { due, marks } = table.realizations;
+    for (const block of due) {
+      if (this.#isClosed) return;
+      await transactions.commitAlone(
+        SELF,
+        () => block,
+        (origin) => ({ ...this.#decide(block, origin), result: undefined }),
+      );
+    }
+    if (marks.size === 0 || this.#isClosed || transactions.now() < this.#forgotAt + FORGET_EVERY_MS) return;
+    await changes.run(SELF, (origin) => this.#decideForget(origin));
+    this.#forgotAt = transactions.now();
+  }
+
+  #decide(block: string, origin: Origin): Step {
+    const { pool, table } = this.#options;
+    const realization = table.realizations.due.has(block) ? table.realizations.all.get(block) : undefined;
+    if (!realization) return { events: [], also: [] }; // another node was first
+    const [network, id] = [pool.find(block), subnetOf(realization)];
+    if (!network || !id) return { events: [], also: [{ type: 'realization_removed', block, ...origin }] };
+    if (realization.phase === 'creating') return this.#activate(network, realization, id, origin);
+    const { events, also } = new RealizationChange(this.#options, network, origin).remove();
+    return { events, also: [...also, ...this.#unobserve(network, realization, id, origin)] };
+  }
+
+  /** A status that an operator has chosen meanwhile stays. */
+  #activate(network: Network, realization: Realization, id: SubnetId, origin: Origin): Step {
+    const { pool, records, renumberings } = this.#options;
+    const { has_leftovers: _, ...intent } = intentOf(realization);
+    const { block, range_of, tag_names } = realization;
+    const { subnet: resource_id, ...place } = id;
+    const link: Link = {
+      ...{ type: 'link_set', block, observation: subnetKey(id), ...place, resource_kind: 'subnet', resource_id },
+      is_new: true,
+      ...(range_of !== undefined && { is_range: true }),
+      ...(tag_names && { tag_names }),
+      ...origin,
+    };
+    const replaced = (records.links.get(block) ?? []).filter(
+      (each) => each.observation !== link.observation && !findLinkable(this.#options, each.observation),
+    );
+    const isWaiting = statusOf(network.settings) === 'reserved' && !renumberings.partners.has(block);
+    return {
+      events: isWaiting ? decideUpdateNetwork(pool, network, { status: 'active' }, origin) : [],
+      also: [{ type: 'realization_set', ...intent, phase: 'realized', ...origin }, ...unlink(replaced, origin), link],
+    };
+  }
+
+  /** Records what the executor has read back: until the next sync, the deleted subnet would be a drift. */
+  #unobserve({ cidrText }: Network, { range_of, parent }: Realization, id: SubnetId, { at }: Origin): ProviderEvent[] {
+    const { provider, account, region } = id;
+    const resource = findLinkable(this.#options, subnetKey(id))?.resource;
+    if (resource?.kind !== 'subnet') return [];
+    const subject = { provider, account, region, at };
+    if (range_of !== undefined) {
+      const rest = { ...resource, cidrs: resource.cidrs.filter((cidr) => cidr !== cidrText) };
+      return [{ type: 'resources_observed', ...subject, kind: 'subnet', resources: [rest] }];
+    }
+    const gone: ProviderEvent = { type: 'resources_missed', ...subject, kind: 'subnet', ids: [id.subnet] };
+    const own = findLinkable(this.#options, observationKey(provider, id, 'network', resource.network))?.resource;
+    const isOwn = parent === undefined && own?.cidrs.length === 1 && own.cidrs[0] === cidrText;
+    return isOwn ? [gone, { ...gone, kind: 'network', ids: [resource.network] }] : [gone];
+  }
+
+  /** The marks of subnets that others have deleted, once discovery has forgotten these, too. */
+  #decideForget(origin: Origin): MarkForgotten[] {
+    const { table, observed } = this.#options;
+    const gone = [...table.realizations.marks].filter(([key, marked]) => {
+      const listedAt = observed.listedAt(marked.provider, marked, 'subnet') ?? 0;
+      // A snapshot would bring back the mark of a proposal that is still known.
+      return listedAt > marked.at + FORGET_MS && !observed.find(key) && !table.all.has(marked.created_by);
+    });
+    return gone.slice(0, MOST_FORGOTTEN).map(([, { provider, account, region, subnet }]) => {
+      return { type: 'mark_forgotten', provider, account, region, subnet, ...origin };
+    });
+  }
+}

@@ -1,0 +1,146 @@
+import type { ProposalTable } from '../../../drift/proposals/table.ts';
+import type { Realization, RealizationRemoved } from '../../../drift/realizations/events.ts';
+import { isUnderWay, mayExist, subnetOf } from '../../../drift/realizations/realization.ts';
+import { isRealizationEvent, subnetKey } from '../../../drift/realizations/table.ts';
+import type { DriftRecords } from '../../../drift/records/records.ts';
+import type { ObservedState } from '../../../drift/resource.ts';
+import { PoolError } from '../../../errors.ts';
+import { parseAddress } from '../../../net/address.ts';
+import { parseRange } from '../../../net/range.ts';
+import type { NetworkUpdated, PoolEvent } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { Pool } from '../../../pool/pool.ts';
+import type { Decision } from '../../core/decision.ts';
+import { isLimited, type Scope } from '../../core/scope.ts';
+
+interface GuardOptions {
+  readonly pool: Pool;
+  readonly table: ProposalTable;
+  readonly observed: ObservedState;
+  readonly records: DriftRecords;
+}
+
+/** What cannot be done to a network, and what to do instead. */
+type Refusal = readonly [change: string, remedy: string];
+
+/**
+ * Keeps realized networks in step with their subnets. It judges events instead of requests, so that no way to change a network,
+ * now or in a later release, can evade it.
+ */
+export class RealizationGuard {
+  readonly #options: GuardOptions;
+
+  constructor(options: GuardOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The decision as it may be committed: with the end of the realizations whose networks it removes. A decision that changes a
+   * realization answers for that network itself.
+   *
+   * @throws PoolError `network_realized`
+   */
+  permit<T>(scope: Scope, decision: Decision<T>): Decision<T> {
+    const { realizations, open } = this.#options.table;
+    if (realizations.all.size + open.size === 0) return decision;
+    const { events, also = [] } = decision;
+    const own = new Set(also.flatMap((event) => (isRealizationEvent(event) && 'block' in event ? event.block : [])));
+    const others = events.filter((event) => 'network' in event && !own.has(event.network));
+    this.check(scope, others);
+    const ended = others.flatMap((event): RealizationRemoved[] => {
+      if (event.type !== 'network_removed' || !realizations.all.has(event.network)) return [];
+      const { network: block, at, actor, request_id } = event;
+      return [{ type: 'realization_removed', block, at, actor, request_id }];
+    });
+    return ended.length === 0 ? decision : { ...decision, also: [...also, ...ended] };
+  }
+
+  /** For a dry run. @throws PoolError `network_realized` for events that a subnet cannot follow */
+  check(scope: Scope, events: readonly PoolEvent[]): void {
+    const { pool, table } = this.#options;
+    for (const event of events) {
+      if (event.type === 'network_added' && event.restored) this.#refuseDoomed(scope, event.network);
+      if (event.type !== 'network_updated' && event.type !== 'network_removed' && event.type !== 'networks_reshaped')
+        continue;
+      for (const id of [event.network, ...(('merged' in event && event.merged) || [])]) {
+        const [realization, network] = [table.realizations.all.get(id), pool.find(id)];
+        const refusal = realization && network && this.#judge(realization, network, event);
+        if (refusal) throw refused(scope, id, `is realized at the provider ${realization.provider}`, refusal);
+      }
+    }
+  }
+
+  #judge(realization: Realization, network: Network, event: PoolEvent): Refusal | undefined {
+    const { id } = network;
+    if (event.type === 'network_updated') return this.#judgeUpdate(realization, network, event);
+    if (event.type === 'networks_reshaped') return ['be split, merged, or moved', `first ${letGo(id)}`];
+    if (!mayExist(this.#options.observed, realization, network.cidrText)) return undefined;
+    const remedy =
+      realization.phase === 'deleting' && isUnderWay(realization)
+        ? `it is deleted when the proposal ${realization.proposed_in} is done`
+        : `delete both (POST /api/v1/networks/${id}/decommission, or ippool network decommission ${id}), or ${letGo(id)}`;
+    return ['be deleted or replaced without its subnet', remedy];
+  }
+
+  #judgeUpdate(realization: Realization, network: Network, event: NetworkUpdated): Refusal | undefined {
+    const { id, settings, cidrText } = network;
+    if (!event.drain && realization.phase !== 'realized') {
+      const remedy =
+        realization.phase === 'creating' && isUnderWay(realization)
+          ? `it becomes active when the proposal ${realization.proposed_in} is done`
+          : `realize it again ("realize":true, or ippool network update ${id} --realize), or ${letGo(id)}`;
+      return ['be active now', remedy];
+    }
+    if (!mayExist(this.#options.observed, realization, cidrText)) return undefined;
+    const { cidr = cidrText } = event;
+    if (cidr !== cidrText) {
+      if (this.#hasCidr(realization, cidr)) return undefined;
+      return ['change its CIDR', `change the subnet first, and then the plan (ippool drift correct), or ${letGo(id)}`];
+    }
+    const moved = (['account', 'region'] as const).find(
+      (name) => event.meta?.[name] !== settings.meta?.[name] && ![event.meta?.[name], ''].includes(realization[name]),
+    );
+    if (moved) return [`change its ${moved}`, `first ${letGo(id)}`];
+    const now = { ...settings, gateway: network.gatewayText };
+    const next = { ...event, gateway: event.gateway === undefined ? now.gateway : event.gateway };
+    const freed = realization.reserved.filter((ip) => isWithheld(ip, now) && !isWithheld(ip, next));
+    return freed.length === 0 ? undefined : ['allocate what the provider reserves', `exclude ${freed.join(', ')}`];
+  }
+
+  /** Whether somebody has given the subnet this CIDR, so that the plan only follows. */
+  #hasCidr(realization: Realization, cidr: string): boolean {
+    const id = realization.phase === 'realized' ? subnetOf(realization) : undefined;
+    const resource = id && this.#options.observed.find(subnetKey(id))?.resource;
+    return resource !== undefined && 'cidrs' in resource && resource.cidrs.includes(cidr);
+  }
+
+  /** A network that has let go of its subnet and was deleted must not come back while that is about to be deleted. */
+  #refuseDoomed(scope: Scope, id: string): void {
+    const { records, table } = this.#options;
+    const keys = records.links.get(id)?.map(({ observation }) => observation) ?? [];
+    for (const { made } of keys.length === 0 ? [] : table.open.values()) {
+      if (made.action.kind !== 'delete_subnet' || !keys.includes(subnetKey(made.action))) continue;
+      const remedy = `first withdraw the proposal ${made.proposal}`;
+      throw refused(scope, id, 'has a subnet that is about to be deleted', ['be restored', remedy]);
+    }
+  }
+}
+
+/** Whether the settings of a network keep an address from being allocated. */
+export function isWithheld(ip: string, settings: { excluded: readonly string[]; gateway: string | null | undefined }) {
+  const value = parseAddress(ip)?.value ?? -1n;
+  const ranges = settings.excluded.flatMap((text) => parseRange(text) ?? []);
+  return settings.gateway === ip || ranges.some(({ first, last }) => first <= value && value <= last);
+}
+
+function letGo(id: string): string {
+  return `let go of the subnet ("realize":false, or ippool network update ${id} --no-realize)`;
+}
+
+/** A limited scope learns nothing of providers and proposals. */
+function refused(scope: Scope, network: string, fact: string, [change, remedy]: Refusal): PoolError {
+  const text = isLimited(scope)
+    ? `Network ${network} is managed by the operators of this site, and this change needs one of them`
+    : `Network ${network} ${fact}, and cannot ${change}: ${remedy}`;
+  return new PoolError('network_realized', text, { network });
+}

@@ -1,0 +1,223 @@
+import type { Realization } from '../../../drift/realizations/events.ts';
+import { decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
+import type { NetworkAdded, Origin, PoolEvent } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import { networkAdded, stateOf } from '../../../pool/snapshot.ts';
+import type { Block } from '../../../pool/tree.ts';
+import type { Decision } from '../../core/decision.ts';
+import type { Precondition } from '../../core/precondition.ts';
+import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';
+import { Batch, type Cause, loadProviders, type LoadedProviders, type Proposing } from './batch.ts';
+import { RealizationChange, type Step } from './decide-change.ts';
+import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
+import type { RealizationOptions } from './options.ts';
+
+export { stateOfRealization } from '../../../drift/realizations/realization.ts';
+export type { Proposing, Realization, RealizationRequest };
+
+/** What all requests have that may propose something. */
+export interface Terms extends Cause {
+  /** Undefined: it is one if it would propose something. */
+  readonly isDryRun?: boolean | undefined;
+}
+
+/** What a request has come to, or would. */
+export interface Realized<T = Network> {
+  readonly result: T;
+  readonly isDryRun: boolean;
+  /** The networks that it changes, as they are afterwards, by id. */
+  readonly networks: ReadonlyMap<string, Network>;
+  readonly proposing: readonly Proposing[];
+}
+
+/** Names a network that exists. */
+export interface NetworkChoice {
+  /** Its id, name, or CIDR. */
+  readonly network: string;
+  readonly vrf?: string | undefined;
+  readonly precondition?: Precondition<Network> | undefined;
+}
+
+/** Gives networks subnets at providers, and takes them away. Each change throws PoolError `forbidden` for a limited scope. */
+export class Realizations {
+  readonly #options: RealizationOptions;
+
+  constructor(options: RealizationOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined: it has none, or the scope must not know. */
+  find(scope: Scope, { id }: Pick<Block, 'id'>): Realization | undefined {
+    return isLimited(scope) ? undefined : this.#options.table.realizations.all.get(id);
+  }
+
+  /**
+   * Commits a decision that adds networks, with some of them reserved and the creation of their subnets proposed.
+   *
+   * @param requests all that `requestOf` may return
+   * @param requestOf undefined: the network with this id is added as it is
+   * @throws PoolError what `decide` throws; as {@link decideCreation} and {@link Batch.decide}
+   */
+  async add<T>(
+    scope: Scope,
+    terms: Terms,
+    requests: readonly RealizationRequest[],
+    decide: (origin: Origin) => Decision<T>,
+    requestOf: (id: string) => RealizationRequest | undefined = () => requests[0],
+  ): Promise<Realized<T>> {
+    const providers = await this.#load(scope, () => requests.flatMap((request) => this.#providersOf(scope, request)));
+    return this.#commit(
+      scope,
+      terms,
+      providers,
+      () => '',
+      (batch, origin) => {
+        const decision = decide(origin);
+        const events = decision.events.map((event) => {
+          const request = event.type === 'network_added' && requestOf(event.network);
+          return request ? this.#reserve(batch, event, request, origin) : event;
+        });
+        return { ...decision, events };
+      },
+    );
+  }
+
+  /** Changes a network, and realizes it. A repeated call proposes nothing. @throws PoolError as {@link RealizationChange.realize} */
+  async realize(
+    scope: Scope,
+    choice: NetworkChoice,
+    spec: NetworkSpec,
+    request: RealizationRequest,
+    terms: Terms,
+  ): Promise<Realized> {
+    const providers = await this.#load(scope, () => {
+      const known = this.find(scope, this.#resolve(scope, choice));
+      return request.provider === undefined && request.rangeOf === undefined
+        ? [known?.provider]
+        : this.#providersOf(scope, request);
+    });
+    return this.#change(scope, choice, terms, providers, (change, batch, network, origin) => {
+      // The guard leaves this network to us, but what it refuses is refused here too; only the status is ours to set.
+      const others = decideUpdateNetwork(
+        this.#options.pool,
+        network,
+        { ...spec, status: undefined, drain: undefined },
+        origin,
+      );
+      this.#options.guard.check(scope, others);
+      return change.realize(batch, request, spec);
+    });
+  }
+
+  /** Changes a network, and lets go of its subnet. @throws PoolError as {@link RealizationChange.letGo} */
+  async letGo(scope: Scope, choice: NetworkChoice, spec: NetworkSpec, terms: Terms): Promise<Realized> {
+    requireWholeSite(scope, 'providers');
+    return this.#change(scope, choice, terms, new Map(), (change) => change.letGo(spec));
+  }
+
+  /** Deletes the subnet of a network, and then the network. @throws PoolError as {@link RealizationChange.decommission} */
+  async decommission(scope: Scope, choice: NetworkChoice, terms: Terms): Promise<Realized> {
+    requireWholeSite(scope, 'providers');
+    await this.#options.transactions.latest();
+    const providers = await loadProviders(
+      this.#options,
+      scope,
+      [this.find(scope, this.#resolve(scope, choice))?.provider],
+      [],
+    );
+    return this.#change(scope, choice, terms, providers, (change, batch) => change.decommission(batch));
+  }
+
+  /** Ends the deletion of a network, if it is on its way: to restore it must not leave it to be deleted. @throws as {@link realize} */
+  async keep(scope: Scope, choice: NetworkChoice): Promise<void> {
+    const { table, transactions, visibility, guard, pool } = this.#options;
+    await transactions.latest();
+    const network = visibility.findBlock(scope, choice.network, choice.vrf);
+    if (network?.kind !== 'network' || table.realizations.all.get(network.id)?.phase !== 'deleting') return;
+    // A limited scope gets the refusal of any other attempt to make it active.
+    if (isLimited(scope)) guard.check(scope, decideUpdateNetwork(pool, network, { status: 'active' }, NOBODY));
+    await this.realize(scope, { network: network.id }, {}, {}, { isDryRun: false });
+  }
+
+  #resolve(scope: Scope, { network, vrf }: NetworkChoice): Network {
+    return this.#options.visibility.resolveNetwork(scope, network, vrf);
+  }
+
+  async #load(scope: Scope, names: () => (string | undefined)[]): Promise<LoadedProviders> {
+    requireWholeSite(scope, 'providers');
+    const { domains } = await this.#options.reports.latest();
+    return loadProviders(this.#options, scope, names(), domains);
+  }
+
+  /** A range has the provider of its subnet. Its VRF is not known yet, so there may be several. */
+  #providersOf(scope: Scope, { provider, rangeOf }: RealizationRequest): (string | undefined)[] {
+    if (rangeOf === undefined) return [provider];
+    return this.#options.visibility.named(scope, rangeOf).map(({ id }) => findSubnet(this.#options, id)?.provider);
+  }
+
+  #reserve(batch: Batch, added: NetworkAdded, request: RealizationRequest, origin: Origin): PoolEvent {
+    const state = stateOf([added]);
+    const network = state.network(added.network);
+    const [update] = decideUpdateNetwork(
+      state,
+      network,
+      decideCreation(this.#options, batch, network, request),
+      origin,
+    );
+    if (update?.type !== 'network_updated') return added;
+    const { gateway, ...settings } = update;
+    return { ...added, ...settings, type: 'network_added', ...(gateway && { gateway }) };
+  }
+
+  #change(
+    scope: Scope,
+    choice: NetworkChoice,
+    terms: Terms,
+    providers: LoadedProviders,
+    decide: (change: RealizationChange, batch: Batch, network: Network, origin: Origin) => Step,
+  ): Promise<Realized> {
+    return this.#commit(
+      scope,
+      terms,
+      providers,
+      () => this.#resolve(scope, choice).id,
+      (batch, origin) => {
+        const network = this.#resolve(scope, choice);
+        const refusal = choice.precondition?.(network);
+        if (refusal) throw refusal;
+        return {
+          ...decide(new RealizationChange(this.#options, network, origin), batch, network, origin),
+          result: network,
+        };
+      },
+    );
+  }
+
+  /** It holds up the executor meanwhile, which therefore cannot begin a proposal that the decision withdraws. */
+  #commit<T>(
+    scope: Scope,
+    { isDryRun: isRequested, ...cause }: Terms,
+    providers: LoadedProviders,
+    id: () => string,
+    decide: (batch: Batch, origin: Origin) => Decision<T>,
+  ): Promise<Realized<T>> {
+    const { changes, transactions, pool, guard } = this.#options;
+    return changes.exclusively(() =>
+      transactions.commitAlone(scope, id, (origin) => {
+        const batch = new Batch(this.#options, providers, cause);
+        const { events, also: own = [], result } = decide(batch, origin);
+        const { also, proposing } = batch.decide(origin);
+        const isDryRun = isRequested ?? proposing.length > 0;
+        const changed = events.filter(({ type }) => type === 'network_added' || type === 'network_updated');
+        const before = changed.flatMap((event) =>
+          event.type === 'network_updated' ? networkAdded(pool.network(event.network)) : [],
+        );
+        const networks = new Map([...stateOf([...before, ...changed]).networks].map((each) => [each.id, each]));
+        const decision = { events, also: [...own, ...also], result: { result, isDryRun, networks, proposing } };
+        return isDryRun ? { events: [], result: guard.permit(scope, decision).result } : decision;
+      }),
+    );
+  }
+}
+
+const NOBODY: Origin = { at: 0, actor: '', request_id: '' };

@@ -1,0 +1,204 @@
+import { PoolError } from '../../errors.ts';
+import { isNearlyFull, type LiveNode, type Member, type Membership } from '../../store/membership.ts';
+import type { Seen } from '../../site/decide.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+
+export interface ClusterOptions {
+  readonly membership: Membership;
+  /** Id of this node. */
+  readonly node: string;
+  /** Name of the cluster; undefined: the id that the store has for it. */
+  readonly name: string | undefined;
+  /** Whether each node runs a member, so that every learner belongs to one of our nodes. */
+  readonly ownsMembers: boolean;
+  readonly probe: Probe;
+  /** Milliseconds for which a change of the members is repeated while the members are still connecting to each other. */
+  readonly settleMs: number;
+}
+
+/** Probes the processes directly, because the shared store lists a killed one for up to 15 s. */
+export interface Probe {
+  /** Whether a member responds at its address; undefined: only the store knows the members. */
+  readonly member: ((address: string) => Promise<boolean>) | undefined;
+  /** Whether a node responds; true also if that cannot be determined. */
+  readonly node: (node: LiveNode) => Promise<boolean>;
+}
+
+/** A member, and whether it responds. Without a response, it has no state. */
+export interface ProbedMember extends Member {
+  readonly responds: boolean;
+  /** Whether its database will soon refuse changes. */
+  readonly isNearlyFull: boolean;
+}
+
+export interface ClusterState {
+  readonly cluster: string;
+  readonly node: string;
+  /** The member that this node runs; undefined: it runs none. */
+  readonly own: ProbedMember | undefined;
+  readonly leader: ProbedMember | undefined;
+  /** By node: 2 comes before 10. */
+  readonly members: readonly ProbedMember[];
+  /** Processes that are alive, by node; undefined: unknown at the moment. */
+  readonly nodes: readonly LiveNode[] | undefined;
+}
+
+/** One in this many calls of {@link Cluster.tend} looks for learners that this node did not add. */
+const LOOK = 10;
+/** Milliseconds between two attempts to change the members. */
+const RETRY_MS = 500;
+
+/** The use cases of the nodes of a cluster. */
+export class Cluster {
+  readonly #options: ClusterOptions;
+  #calls = 0;
+  #expects = false;
+
+  constructor(options: ClusterOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `node_not_found` when the scope is limited to networks */
+  async status(scope: Scope): Promise<ClusterState> {
+    refuseLimited(scope);
+    const { node, name } = this.#options;
+    const [{ id, members }, nodes] = await Promise.all([this.#members(), this.#nodes().catch(() => undefined)]);
+    return {
+      cluster: name ?? id,
+      node,
+      own: members.find((member) => member.node === node),
+      leader: leaderOf(members),
+      members,
+      nodes: nodes?.filter((live) => members.find((member) => member.node === live.node)?.responds !== false),
+    };
+  }
+
+  /** The cluster as its database knows it, without asking each process: all nodes see the same. */
+  async seen(): Promise<Seen> {
+    const { membership, node } = this.#options;
+    const [{ members }, live] = await Promise.all([membership.cluster(), membership.nodes()]);
+    const leader = leaderOf(members.map((member) => ({ ...member, responds: true })));
+    return { nodes: [...new Set([node, ...live.map((each) => each.node)])], members, leader: leader?.node };
+  }
+
+  /**
+   * Adds a member, which gets its vote when it has started and caught up. Waits while another one is getting its vote.
+   *
+   * @throws PoolError `node_exists`, `quorum_at_risk`
+   */
+  async add(scope: Scope, node: string, address: string): Promise<void> {
+    refuseLimited(scope);
+    const { membership } = this.#options;
+    const { members } = await this.#members();
+    const double = members.find((member) => member.node === node || member.address === address);
+    if (double) {
+      const facts = { node_id: double.node, addr: double.address };
+      throw new PoolError('node_exists', `Node ${double.node} is a member already, at ${double.address}`, facts);
+    }
+    await this.#change(() => membership.add(node, address));
+    this.#expects = true;
+  }
+
+  /**
+   * Removes a member and fences its node off, so that nothing it writes takes effect; for a node without a member, only the
+   * latter. The order matters: a node that is fenced off ends, which must not happen to one that etcd then refuses to
+   * remove. If the first step succeeds and the second fails, a repeat that names the node finishes the removal.
+   *
+   * @param named a node, or the id or address of a member
+   * @throws PoolError `node_not_found`, `quorum_at_risk`
+   */
+  async remove(scope: Scope, named: string): Promise<void> {
+    refuseLimited(scope);
+    const { membership } = this.#options;
+    const { members } = await this.#members();
+    const member = members.find(({ id, node, address }) => [node, id, address].includes(named));
+    if (member && !member.isLearner) refuseLoss(members, member);
+    if (member) await this.#change(() => membership.remove(member.id));
+    const wasKnown = await membership.fenceOff(member?.node ?? named);
+    if (!member && !wasKnown) throw new PoolError('node_not_found', `There is no node ${named}`, { node_id: named });
+  }
+
+  /** Promotes learners that have caught up. Called about every second; most calls do nothing. */
+  async tend(): Promise<void> {
+    const { membership, ownsMembers } = this.#options;
+    const isTurn = this.#calls++ % LOOK === 0;
+    if (!this.#expects && !(ownsMembers && isTurn)) return;
+    const { members } = await membership.cluster();
+    const learners = members.filter(({ isLearner }) => isLearner);
+    const promoted = await Promise.all(learners.map(({ id }) => membership.promote(id)));
+    this.#expects = promoted.includes(false);
+  }
+
+  async #members(): Promise<{ id: string; members: ProbedMember[] }> {
+    const { membership, probe, node } = this.#options;
+    const { id, members } = await membership.cluster();
+    const probed = members.map(async (member): Promise<ProbedMember> => {
+      const { state } = member;
+      const responds = probe.member && member.node !== node ? await probe.member(member.address) : state !== undefined;
+      const known = responds ? state : undefined;
+      return { ...member, responds, state: known, isNearlyFull: known !== undefined && isNearlyFull(known) };
+    });
+    return { id, members: (await Promise.all(probed)).sort(byNode) };
+  }
+
+  async #nodes(): Promise<LiveNode[]> {
+    const { membership, probe, node: own } = this.#options;
+    const nodes = await membership.nodes();
+    const alive = await Promise.all(nodes.map(async (live) => live.node === own || (await probe.node(live))));
+    return nodes.filter((_, index) => alive[index]).sort(byNode);
+  }
+
+  /**
+   * Changes the members. etcd refuses every change until its members have been connected for 5 s, and a second learner until
+   * the first has its vote: both pass by themselves if all members respond, so the change is repeated then.
+   */
+  async #change(change: () => Promise<void>): Promise<void> {
+    const late = AbortSignal.timeout(this.#options.settleMs);
+    for (;;) {
+      try {
+        await change();
+        return;
+      } catch (error) {
+        const isTemporary = error instanceof PoolError && error.code === 'quorum_at_risk';
+        if (!isTemporary || late.aborted || !(await this.#allRespond())) throw error;
+      }
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
+
+  async #allRespond(): Promise<boolean> {
+    return (await this.#members()).members.every(({ responds }) => responds);
+  }
+}
+
+/** Node 2 comes before node 10. */
+function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
+  return a.node.localeCompare(b.node, 'en', { numeric: true });
+}
+
+/** The nodes belong to no network, so a caller with a limited scope does not see them. */
+function refuseLimited(scope: Scope): void {
+  if (!isLimited(scope)) return;
+  throw new PoolError('node_not_found', 'No node is visible to this caller: its scope is limited to networks');
+}
+
+/** The leader of the newest term. */
+function leaderOf<M extends Member & { readonly responds: boolean }>(members: readonly M[]): M | undefined {
+  const states = members.flatMap(({ state }) => (state?.leader === undefined ? [] : [state]));
+  const newest = states.sort((a, b) => b.term - a.term)[0];
+  return members.find(({ id, responds }) => responds && id === newest?.leader);
+}
+
+/** A majority of the remaining members has to be up. */
+function refuseLoss(members: readonly ProbedMember[], leaving: ProbedMember): void {
+  const rest = members.filter((member) => !member.isLearner && member !== leaving);
+  const up = rest.filter(({ responds }) => responds);
+  const needed = Math.floor(rest.length / 2) + 1;
+  if (up.length >= needed) return;
+  const down = rest.filter(({ responds }) => !responds).map(({ node }) => node);
+  const why =
+    rest.length === 0
+      ? `Node ${leaving.node} is the only one`
+      : `Without node ${leaving.node} the cluster would lose its quorum: of the ${rest.length} others, ${down.join(', ')} cannot be reached`;
+  throw new PoolError('quorum_at_risk', `${why}. Nothing was changed`, { node_id: leaving.node, needed, down });
+}

@@ -1,0 +1,53 @@
+import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
+import type { DomainEvent } from '../../store/families.ts';
+import type { Network } from '../../pool/network.ts';
+import { type Exclusive, ownerSubject, type Subject } from './inflight.ts';
+import type { LocatedAllocation } from './located-allocation.ts';
+
+/** What a transaction changes. It is computed again before each attempt, because it may depend on the state. */
+export interface Affected {
+  readonly networks: readonly Network[];
+  readonly owners: readonly Subject[];
+}
+
+/** The events of a transaction, and what its caller receives once they are durable. */
+export interface Decision<T> {
+  /** Empty: nothing has to change. */
+  readonly events: readonly PoolEvent[];
+  /** Of other families, in the same commit; only from a decision that is alone. */
+  readonly also?: readonly DomainEvent[];
+  readonly result: T;
+}
+
+/** Whether a decision has anything to commit. */
+export function hasEvents({ events, also }: Decision<unknown>): boolean {
+  return events.length > 0 || (also !== undefined && also.length > 0);
+}
+
+/**
+ * Makes a decision. It may be called several times, and only its last decision is committed.
+ *
+ * @param hold keeps the addresses of events from the later parts of the same decision
+ * @param affected what the attempt affects, as it was computed
+ */
+export type Decide<T, A = undefined> = (origin: Origin, hold: Hold, affected: A) => Decision<T>;
+
+/** As {@link Decide}, with exclusive access to a network, or to all, which a long decision shares with others now and then. */
+export type DecideAlone<T> = (origin: Origin, hold: Hold, access: Exclusive) => Decision<T> | Promise<Decision<T>>;
+
+export type Hold = (events: readonly PoolEvent[]) => void;
+
+/** The network and the owner of an allocation, and the owner that it will have. */
+export function affectedBy(
+  find: () => LocatedAllocation,
+  nextOwner: (found: LocatedAllocation) => Owner = ({ allocation }) => allocation,
+): () => Affected {
+  return () => {
+    const found = find();
+    const { network, allocation } = found;
+    const owners = [allocation, nextOwner(found)].flatMap((owner) => {
+      return ownerSubject(network, owner, allocation.offset) ?? [];
+    });
+    return { networks: [network], owners: [...new Set(owners)] };
+  };
+}

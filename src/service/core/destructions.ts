@@ -1,0 +1,121 @@
+import type { Destruction } from '../../drift/action.ts';
+import { decideProposeDestruction, decideSpend, findOpen, isApprovalOf } from '../../drift/proposals/destruction.ts';
+import { termsOf } from '../../drift/proposals/policy.ts';
+import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
+import { PoolError } from '../../errors.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import type { Block } from '../../pool/tree.ts';
+import { newId, newUuid } from './id.ts';
+import { isLimited, peopleOf, type Scope } from './scope.ts';
+import type { ProposalOptions } from '../cloud/proposals/options.ts';
+
+/** Stops a request, before it changes anything, unless its destruction may happen. @param description in words, for approvers */
+export type Permit = (action: Destruction, description: string) => void;
+
+type DestructionOptions = Pick<ProposalOptions, 'table' | 'transactions' | 'changes' | 'random'>;
+
+/** Addresses that a description names. */
+const MOST_NAMED = 20;
+
+class Unapproved extends Error {
+  readonly action: Destruction;
+
+  constructor(action: Destruction, description: string) {
+    super(description);
+    this.action = action;
+  }
+}
+
+/** Puts approval in front of ippool's own destructive operations, where a policy asks for it. */
+export class Destructions {
+  readonly #options: DestructionOptions;
+
+  constructor(options: DestructionOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Runs a request, which calls `permit` as soon as it knows what it would destroy. If that lacks approval, it is proposed instead.
+   * The response is then an error, because a client that knows nothing of proposals must not take the deed for done.
+   *
+   * @throws PoolError `approval_required`, with the proposal; `forbidden` instead for a limited scope; what `request` throws
+   */
+  async run<T>(scope: Scope, request: (permit: Permit) => Promise<T>): Promise<T> {
+    const { table, transactions, changes } = this.#options;
+    await transactions.latest();
+    let used: Proposal | undefined;
+    const permit: Permit = (action, description) => {
+      const open = isLimited(scope) ? undefined : findOpen(table, action, transactions.now());
+      if (this.needsApproval(action) && !(open && isApprovalOf(open, action)))
+        throw new Unapproved(action, description);
+      used ??= open;
+    };
+    const result = await request(permit).catch(async (error: unknown) => {
+      throw error instanceof Unapproved ? await this.#propose(scope, error) : error;
+    });
+    const spent = used;
+    if (spent) await changes.run(scope, (origin) => decideSpend(table, spent, origin));
+    return result;
+  }
+
+  /** Whether a policy holds up a destruction. */
+  needsApproval(action: Destruction): boolean {
+    const { table, transactions } = this.#options;
+    const isFree = action.size === 0 && action.kind !== 'purge_network';
+    return !isFree && termsOf(table.policies, { action }, transactions.now()).required > 0;
+  }
+
+  /** When the open proposal for a destruction was made; milliseconds since 1970. Undefined: there is none. */
+  proposedAt(action: Pick<Destruction, 'kind' | 'subject'>): number | undefined {
+    const { table, transactions } = this.#options;
+    return findOpen(table, action, transactions.now())?.made.at;
+  }
+
+  async #propose(scope: Scope, { action, message: description }: Unapproved): Promise<PoolError> {
+    const { table, changes, random } = this.#options;
+    if (isLimited(scope)) {
+      const text =
+        'This needs approval, and a token that sees certain networks only makes no proposal: ask an operator';
+      return new PoolError('forbidden', text);
+    }
+    const people = peopleOf(scope);
+    const ids = { proposal: newId('prop', random), token: newUuid(random) };
+    const draft = { ...ids, action, description, calls: [], ...(people && { people }) };
+    let proposal: Proposal | undefined;
+    await changes.run(scope, (origin) => {
+      const decision = decideProposeDestruction(table, draft, origin);
+      proposal = decision.proposal;
+      return decision.events;
+    });
+    return approvalRequired(proposal as Proposal);
+  }
+}
+
+function approvalRequired(proposal: Proposal): PoolError {
+  const { proposal: id, required, policy = '' } = proposal.made;
+  const text =
+    `The policy ${policy} requires approval, and the proposal ${id} has ${approvalsOf(proposal).length} of ${required}: ` +
+    `have it approved (ippool proposal approve ${id}), then repeat this request`;
+  return new PoolError('approval_required', text, { proposal: id });
+}
+
+/** The deletion of a network or container that exists. */
+export function deletionOf(kind: 'delete_network' | 'purge_network', block: Block): Destruction {
+  const size = block.kind === 'network' ? block.count : 0;
+  const account = block.settings.meta?.account;
+  return { kind, subject: block.id, size, cidr: block.cidrText, ...(account !== undefined && { account }) };
+}
+
+/** The purge of one that is deleted already. */
+export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction {
+  const [added] = kept.events;
+  const account =
+    added?.type === 'network_added' || added?.type === 'container_added' ? added.meta?.account : undefined;
+  return { kind: 'purge_network', subject, cidr, ...(account !== undefined && { account }) };
+}
+
+/** A release of addresses, in words. @param why such as `that nothing uses` */
+export function describeRelease(why: string, addresses: readonly string[]): string {
+  const rest = addresses.length > MOST_NAMED ? `, and ${addresses.length - MOST_NAMED} more` : '';
+  return `Release addresses ${why}: ${addresses.slice(0, MOST_NAMED).join(', ')}${rest}`;
+}

@@ -1,0 +1,16 @@
+import { coolingAt } from '../../pool/network-pools.ts';
+import type { LocatedAllocation } from './located-allocation.ts';
+import type { Transactions } from './transactions.ts';
+
+/** Transactions that decide as these do, behind the same changes and with the same errors, and commit nothing. */
+export function withoutCommit(transactions: Transactions): Pick<Transactions, 'commit'> {
+  return {
+    commit: (scope, affected, decide) =>
+      transactions.commit(scope, affected, (...all) => ({ events: [], result: decide(...all).result })),
+  };
+}
+
+/** For how long the addresses of an allocation would cool after its release; seconds. */
+export function cooldownOf({ network, allocation }: LocatedAllocation): number {
+  return coolingAt(network, allocation.offset).cooldown_seconds;
+}

@@ -1,0 +1,42 @@
+import { parseAddress } from '../../net/address.ts';
+import { overlaps, parseCidr } from '../../net/cidr.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Metadata } from '../../pool/metadata.ts';
+import type { Block } from '../../pool/tree.ts';
+import { isDescribedBy } from './network-filter.ts';
+
+/** Returns the test of whether a search for a text finds a network or a container. */
+export function blockTest(text: string): (block: Block) => boolean {
+  const address = parseAddress(text);
+  const cidr = address
+    ? { family: address.family, base: address.value, prefixLength: address.family === 4 ? 32 : 128 }
+    : parseCidr(text);
+  if (cidr) return (block) => overlaps(block.cidr, cidr);
+  const folded = text.toLowerCase();
+  return (block) => {
+    const { meta } = block.settings;
+    if (block.id.toLowerCase().includes(folded) || isDescribedBy(block, folded)) return true;
+    return meta !== undefined && hasText(textsOfMetadata(meta), folded);
+  };
+}
+
+function hasText(texts: Iterable<string | undefined>, folded: string): boolean {
+  for (const text of texts) if (text?.toLowerCase().includes(folded)) return true;
+  return false;
+}
+
+/** Whether a search for a text finds an allocation. @param folded in lower case */
+export function mentions(allocation: Allocation, folded: string): boolean {
+  return hasText(textsOf(allocation), folded);
+}
+
+function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {
+  const { hostname, description, mac, host, tags = [], meta } = attributes;
+  const plain = [vm_id, nic, hostname, description, mac, host, ...tags];
+  return meta ? [...plain, ...textsOfMetadata(meta)] : plain;
+}
+
+function* textsOfMetadata(meta: Metadata): Generator<string> {
+  for (const value of Object.values(meta)) if (typeof value === 'string') yield value;
+  for (const [key, value] of Object.entries(meta.labels ?? {})) yield `${key}=${value}`;
+}

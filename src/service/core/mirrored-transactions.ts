@@ -1,0 +1,95 @@
+import { PoolError } from '../../errors.ts';
+import { decideMirror } from '../../plan/renumbering/addresses.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import { ownerOf } from '../../pool/allocation.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import type { Affected, Decide } from './decision.ts';
+import type { Scope } from './scope.ts';
+import { Transactions, type TransactionsOptions } from './transactions.ts';
+import type { Visibility } from './visibility.ts';
+
+/** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
+export class MirroredTransactions extends Transactions {
+  readonly #pool: Pool;
+  readonly #visibility: Visibility;
+  readonly #partners: RenumberingTable['partners'];
+
+  constructor(options: TransactionsOptions, { partners }: RenumberingTable) {
+    super(options);
+    this.#pool = options.pool;
+    this.#visibility = options.visibility;
+    this.#partners = partners;
+  }
+
+  override commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
+    let own: A;
+    return super.commit(
+      scope,
+      () => this.#withPartners((own = affected())),
+      (origin, hold) => {
+        const decision = decide(origin, hold, own);
+        if (this.#partners.size === 0) return decision;
+        for (const event of decision.events) this.#refuseOtherHost(scope, event);
+        return { ...decision, events: this.#mirrored(scope, decision.events, origin) };
+      },
+    );
+  }
+
+  /** Adds the same owners in the other network, so that changes of a VM's two addresses wait for each other. */
+  #withPartners(affected: Affected): Affected {
+    if (this.#partners.size === 0) return affected;
+    const [networks, owners] = [new Set(affected.networks), new Set(affected.owners)];
+    for (const { id } of new Set(affected.networks)) {
+      const partner = this.#partnerOf(id);
+      if (!partner) continue;
+      networks.add(partner);
+      for (const owner of affected.owners)
+        if (owner.startsWith(`${id}\0`)) owners.add(partner.id + owner.slice(id.length));
+    }
+    return { networks: [...networks], owners: [...owners] };
+  }
+
+  /** Whoever has one address of a VM controls the other, so a host must not get one for a VM that runs elsewhere. */
+  #refuseOtherHost(scope: Scope, event: PoolEvent): void {
+    if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return;
+    const partner = this.#partnerOf(event.network);
+    const other = partner?.byOwner(storedOwner(partner, ownerOf(event)));
+    if (!other || this.#visibility.visible(scope, other)) return;
+    const text = 'Somebody else has an address for this VM: its host must hand it over first';
+    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+  }
+
+  #mirrored(scope: Scope, events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    const mirrors = events.flatMap((event) => {
+      if (event.type !== 'ip_updated') return [];
+      const partner = this.#partnerOf(event.network);
+      if (!partner) return [];
+      const updates = decideMirror(this.#pool.network(event.network), event, partner, origin);
+      return this.#visibility.canSee(scope, partner) ? updates : updates.map((each) => unshortened(partner, each));
+    });
+    if (mirrors.length === 0) return events;
+    const changed = new Set(events.map(addressOf)); // a request may name both networks itself
+    return [...events, ...mirrors.filter((event) => !changed.has(addressOf(event)))];
+  }
+
+  #partnerOf(network: string): Network | undefined {
+    const id = this.#partners.get(network);
+    return id === undefined ? undefined : this.#pool.find(id);
+  }
+}
+
+/** An update that does not shorten the lease: that would free an address which the caller may not release. */
+function unshortened(network: Network, event: PoolEvent): PoolEvent {
+  if (event.type !== 'ip_updated') return event;
+  const { expires_at: requested = Infinity, ttl: _, ...rest } = event;
+  const { expires_at, ttl } = network.byOwner(event)?.attributes ?? {};
+  if (requested >= (expires_at ?? Infinity)) return event;
+  return { ...rest, ...(expires_at !== undefined && { expires_at }), ...(ttl !== undefined && { ttl }) };
+}
+
+function addressOf(event: PoolEvent): string {
+  return 'ip' in event ? `${event.network} ${event.ip}` : '';
+}

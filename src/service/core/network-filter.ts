@@ -1,0 +1,67 @@
+import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/metadata.ts';
+import { statusOf } from '../../pool/network-status.ts';
+import type { Block } from '../../pool/tree.ts';
+
+/** Selects by the metadata of a network. */
+export interface MetadataFilter extends MetadataQuery {
+  readonly platform?: string | undefined;
+  readonly tier?: string | undefined;
+  /** Any of these, separated by commas. */
+  readonly region?: string | undefined;
+  readonly owner?: string | undefined;
+  readonly vlan?: number | undefined;
+}
+
+/** Selects the networks and containers that match every member. */
+export interface NetworkFilter extends Placement, MetadataFilter {
+  /** Words, each of which is part of the CIDR, name, VRF, description, or a tag. */
+  readonly q?: string | undefined;
+  readonly kind?: Block['kind'] | undefined;
+  readonly status?: string | undefined;
+  /** Leaves out networks without a free address. */
+  readonly has_room?: boolean | undefined;
+}
+
+const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
+
+/** Returns the test of a filter. It reads of a block only what the filter is about, because there may be 100,000. */
+export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
+  const { kind, status, has_room = false, within, containing } = filter;
+  const tests: ((block: Block) => boolean)[] = [];
+  if (kind !== undefined) tests.push((block) => block.kind === kind);
+  if (status !== undefined) tests.push(({ settings }) => statusOf(settings) === status);
+  if (has_room) tests.push((block) => block.kind !== 'network' || block.available !== 0n);
+  for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) tests.push((block) => hasWord(block, word));
+  if (isNarrowing(filter) || filter.region !== undefined || EXACT.some((name) => filter[name] !== undefined)) {
+    const hasWantedMetadata = metadataMatcherOf(filter);
+    tests.push(({ settings }) => hasWantedMetadata(settings.meta));
+  }
+  if (within ?? containing) tests.push(({ cidr }) => isPlaced(rangeOf(cidr), filter));
+  return tests.length === 0 ? () => true : (block) => tests.every((test) => test(block));
+}
+
+/** Returns the test of a filter for metadata alone, such as those of a network that is only planned. */
+export function metadataMatcherOf(filter: MetadataFilter): (meta: Metadata | undefined) => boolean {
+  const isInRegion = regionMatcherOf(filter.region);
+  const fields = EXACT.filter((name) => filter[name] !== undefined);
+  return (meta) =>
+    fields.every((name) => meta?.[name] === filter[name]) && isInRegion(meta?.region) && hasMetadata(meta, filter);
+}
+
+/** Returns the test for one of some regions. @param list separated by commas; undefined: any region, or none */
+export function regionMatcherOf(list: string | undefined): (region: string | undefined) => boolean {
+  const regions = list?.split(',').map((region) => region.trim());
+  return (region) => regions?.some((each) => each === region) ?? true;
+}
+
+function hasWord(block: Block, word: string): boolean {
+  return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
+}
+
+/** Whether the CIDR, the name, the description, or a tag has a text. @param folded in lower case */
+export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
+  if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
+  if (description?.toLowerCase().includes(folded) === true) return true;
+  return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;
+}

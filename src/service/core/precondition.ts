@@ -1,0 +1,30 @@
+import type { PoolError } from '../../errors.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+
+/**
+ * Compares the current state of an object with the one that its caller has read. It runs within the decision to change the object,
+ * so that no other change comes in between.
+ *
+ * @returns the refusal; undefined if the caller knows the current state
+ */
+export type Precondition<T> = (current: T) => PoolError | undefined;
+
+/**
+ * Decides a change that has a precondition. A refused change that finds nothing left to do succeeds: it repeats one whose
+ * response was lost (RFC 9110, section 13.1.1).
+ *
+ * @throws PoolError the refusal, which takes precedence over what `decide` throws
+ */
+export function decideIf(refusal: PoolError | undefined, decide: () => PoolEvent[]): PoolEvent[] {
+  if (!refusal) return decide();
+  if (isDone(decide)) return [];
+  throw refusal;
+}
+
+function isDone(decide: () => PoolEvent[]): boolean {
+  try {
+    return decide().length === 0;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,175 @@
+import { hasQuota, type Quota } from '../../access/quota.ts';
+import type { Token, TokenTable } from '../../access/token-table.ts';
+import { PoolError } from '../../errors.ts';
+import { parseAddress } from '../../net/address.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { Amount } from '../../pool/amount.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Subject } from './inflight.ts';
+import type { Scope } from './scope.ts';
+
+/** A network, a pool in one, a tenant, or a token with a quota. */
+interface Limited {
+  readonly kind: 'network' | 'pool' | 'tenant' | 'token';
+  readonly name: string;
+  /** That of a pool. */
+  readonly network?: string;
+  readonly quota: Quota;
+  /** What it has already. */
+  readonly amount: () => Readonly<Amount>;
+}
+
+/** Limits how many addresses and delegated prefixes a network has, a tenant in all of its networks together, and a token. */
+export class Quotas {
+  readonly #pool: Pool;
+  readonly #tokens: TokenTable;
+
+  constructor(pool: Pool, tokens: TokenTable) {
+    this.#pool = pool;
+    this.#tokens = tokens;
+  }
+
+  /**
+   * Those of a change that have a quota: the token of its scope, its networks (default: all), and their tenants. Their changes
+   * wait for each other, because each depends on the sum.
+   */
+  subjectsOf(scope: Scope, networks: Iterable<Network> = this.#pool.networks): Subject[] {
+    const token = this.#tokenOf(scope);
+    const limited = token ? [this.#ofToken(token)] : [];
+    for (const { id, vrf } of networks) limited.push(...this.#limitedIn(id, vrf));
+    return limited.length === 0 ? [] : [...new Set(limited.map(subjectOf))];
+  }
+
+  /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
+  charge(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
+    const token = this.#tokenOf(scope);
+    const changes = new Map<Subject, { readonly limited: Limited; readonly added: Amount }>();
+    const count = (limited: Limited, event: IpAllocated | IpReleased) => {
+      const subject = subjectOf(limited);
+      const change = changes.get(subject) ?? { limited, added: new Amount() };
+      change.added.add(event, event.type === 'ip_allocated' ? sizeOf(event) : -sizeOf(event));
+      changes.set(subject, change);
+    };
+    for (const event of events) {
+      if (event.type !== 'ip_allocated' && event.type !== 'ip_released') continue;
+      for (const limited of this.#limitedIn(event.network, event.vrf, event.ip)) {
+        if (!(limited.kind === 'network' || limited.kind === 'pool') || !isRestored(event)) count(limited, event);
+      }
+      if (token && (event.type === 'ip_allocated' || event[factOf(token)] === token.name)) {
+        count(this.#ofToken(token), event);
+      }
+    }
+    for (const { limited, added } of changes.values()) refuseExcess(scope, limited, added);
+    if (!token || token.own) return events; // the allocations of a hypervisor name it as their host
+    return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
+  }
+
+  /** @throws PoolError `quota_exceeded` when the tenant of a VRF would get more than its quota with a network of another one */
+  refuseMove(scope: Scope, { id, amount }: Network, vrf: string): void {
+    const added = Object.assign(new Amount(), amount);
+    for (const limited of this.#limitedIn(id, vrf)) if (limited.kind === 'tenant') refuseExcess(scope, limited, added);
+  }
+
+  #tokenOf({ role, actor }: Scope): Token | undefined {
+    return role === undefined ? undefined : this.#tokens.limited(actor);
+  }
+
+  #ofToken(token: Token): Limited {
+    const { name } = token;
+    return { kind: 'token', name, quota: token, amount: () => this.#pool.amountOf(factOf(token), name) };
+  }
+
+  /**
+   * The network, unless the same change adds it, its pools, and the tenant that has it, if they have a quota.
+   *
+   * @param ip only the pool with this address; undefined: all
+   */
+  #limitedIn(id: string, vrf = DEFAULT_VRF, ip?: string): readonly Limited[] {
+    const network = this.#pool.find(id);
+    const own = network ? limitsOf(network, ip) : NONE;
+    const tenant = this.#tokens.tenants.limitedBy({ id, vrf });
+    if (!tenant) return own;
+    const { name } = tenant;
+    return [{ kind: 'tenant', name, quota: tenant, amount: () => this.#amountOfTenant(name) }, ...own];
+  }
+
+  #amountOfTenant(name: string): Amount {
+    const sum = new Amount();
+    for (const network of this.#pool.networks) {
+      if (this.#tokens.tenants.limitedBy(network)?.name !== name) continue;
+      sum.addresses += network.amount.addresses;
+      sum.prefixes += network.amount.prefixes;
+    }
+    return sum;
+  }
+}
+
+const NONE: readonly Limited[] = [];
+const subjectOf = ({ kind, name, network }: Limited): Subject =>
+  `\0${kind}/${network === undefined ? name : `${network}/${name}`}`;
+const factOf = ({ own }: Token) => (own ? 'host' : 'allocated_by');
+
+/** Refuses an allocation for which the network, or the pool in it, has no room. @throws PoolError `quota_exceeded` */
+export function refuseFull(scope: Scope, network: Network, event: IpAllocated): void {
+  for (const limited of limitsOf(network, event.ip)) {
+    const added = new Amount();
+    added.add(event, sizeOf(event));
+    refuseExcess(scope, limited, added);
+  }
+}
+
+/** A network and its pools, if they have a quota. @param ip only the pool with this address; undefined: all */
+function limitsOf(network: Network, ip: string | undefined): readonly Limited[] {
+  const { id: name, settings, pools } = network;
+  const quota = { addresses: settings.max_addresses, prefixes: settings.max_prefixes };
+  const isLimited = hasQuota(quota);
+  if (!isLimited && !pools) return NONE;
+  const own: Limited[] = isLimited ? [{ kind: 'network', name, quota, amount: () => network.amount }] : [];
+  return pools ? [...own, ...limitedPools(network, ip)] : own;
+}
+
+function* limitedPools(network: Network, ip: string | undefined): Generator<Limited> {
+  const offset = ip === undefined ? undefined : network.offsetOf(ip);
+  const pools = offset === undefined ? network.pools?.all : [network.pools?.at(offset)];
+  for (const pool of pools ?? []) {
+    const { name = '', max_addresses: addresses } = pool?.settings ?? {};
+    if (!pool || addresses === undefined) continue;
+    yield { kind: 'pool', name, network: network.id, quota: { addresses }, amount: () => pool.amount };
+  }
+}
+
+/** A network may have more than its quota, if that was lowered, and a restore repeats it. */
+function isRestored({ type, allocated_at }: IpAllocated | IpReleased): boolean {
+  return type === 'ip_allocated' && allocated_at !== undefined;
+}
+
+function sizeOf({ ip, end_ip = ip }: IpAllocated | IpReleased): bigint {
+  if (end_ip === ip) return 1n;
+  return (parseAddress(end_ip)?.value ?? 0n) - (parseAddress(ip)?.value ?? 0n) + 1n;
+}
+
+/** Whether a caller sees all allocations that count against a quota, and may therefore learn how many there are. */
+function seesAll({ host, networks }: Scope, kind: Limited['kind']): boolean {
+  return kind === 'token' || (host === undefined && (kind !== 'tenant' || networks === undefined));
+}
+
+/** @throws PoolError `quota_exceeded` when a change adds more than is left */
+function refuseExcess(scope: Scope, { kind, name, network, quota, amount }: Limited, added: Amount): void {
+  const { addresses } = quota;
+  const limits = { addresses, prefixes: quota.prefixes ?? (addresses === undefined ? undefined : 0) };
+  for (const what of ['addresses', 'prefixes'] as const) {
+    const most = limits[what];
+    if (most === undefined || added[what] <= 0n) continue;
+    const has = amount()[what];
+    if (has + added[what] <= most) continue;
+    const isCounted = seesAll(scope, kind);
+    const state = isCounted ? `has ${has} of at most ${most} ${what}` : `may not have so many ${what}`;
+    throw new PoolError('quota_exceeded', `The ${kind} ${name} ${state}: release some, or ask for a larger quota`, {
+      [kind]: name,
+      ...(network === undefined ? {} : { network }),
+      ...(isCounted && { quota: most, allocated: Number(has) }),
+    });
+  }
+}

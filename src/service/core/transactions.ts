@@ -1,0 +1,250 @@
+import { type ErrorCode, PoolError } from '../../errors.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { contradictionOf } from '../../pool/invariants.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Store } from '../../store/store.ts';
+import type { LocatedAllocation } from './located-allocation.ts';
+import type { Clock } from './clock.ts';
+import { unavailable, withTimeout } from './deadline.ts';
+import { type Affected, type Decide, type DecideAlone, type Decision, hasEvents } from './decision.ts';
+import { Expiry } from './expiry.ts';
+import { ALL, InFlight } from './inflight.ts';
+import type { Quotas } from './quotas.ts';
+import type { Scope } from './scope.ts';
+import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
+import type { Visibility } from './visibility.ts';
+
+/** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
+const ATTEMPTS = 16;
+
+export interface TransactionsOptions {
+  readonly pool: Pool;
+  readonly visibility: Visibility;
+  readonly quotas: Quotas;
+  readonly store: Store;
+  readonly clock: Clock;
+  /** Leases that one commit ends at most. */
+  readonly atOnce?: number | undefined;
+  /** Time limit of a request with everything that it needs; milliseconds. Absent: the store's own limits. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/**
+ * Decides changes one at a time and commits them. Decisions are synchronous; the commits of all requests that arrive
+ * during one sync share the next one. A change never builds on another change of the same owner that is not durable yet.
+ */
+export class Transactions {
+  readonly #pool: Pool;
+  readonly #visibility: Visibility;
+  readonly #quotas: Quotas;
+  readonly #store: Store;
+  readonly #clock: Clock;
+  readonly #inFlight: InFlight;
+  readonly #expiry: Expiry;
+  readonly #timeoutMs: number | undefined;
+  /** Whether the last commit failed for lack of space: such a store responds at once, so that it may be tried. */
+  #isFull = false;
+
+  constructor({ pool, visibility, quotas, store, clock, atOnce, timeoutMs }: TransactionsOptions) {
+    this.#visibility = visibility;
+    this.#quotas = quotas;
+    this.#timeoutMs = timeoutMs;
+    this.#pool = pool;
+    this.#store = store;
+    this.#clock = clock;
+    this.#inFlight = new InFlight(pool);
+    this.#expiry = new Expiry({
+      pool,
+      inFlight: this.#inFlight,
+      commit: (events) => this.#commit(events),
+      originOf: (scope) => this.#origin(scope),
+      now: () => this.now(),
+      atOnce,
+    });
+  }
+
+  /**
+   * The time by which leases end, in milliseconds since 1970. It continues from the newest event of this node, but not from that
+   * of another one: its clock may have been a day ahead, and all leases would end at once.
+   */
+  now(): number {
+    if (!this.#isShared) this.#clock.notBefore(this.#pool.time);
+    return this.#clock.now();
+  }
+
+  /** The newest state: everything that any node had committed before this call. */
+  async latest(): Promise<Pool> {
+    await this.#store.barrier();
+    return this.local();
+  }
+
+  /** The state as this node knows it, without asking the store: for lists, which may be stale. */
+  local(): Pool {
+    this.#pool.advance(this.now());
+    return this.#pool;
+  }
+
+  /** As {@link Visibility.resolveNetwork}, also for a network that another node added a moment ago. @throws as that does */
+  async resolveNetwork(scope: Scope, text: string, vrf?: string): Promise<Network> {
+    this.local();
+    const [known, another] = this.#visibility.named(scope, text, vrf);
+    if (known && !another) return known;
+    await this.latest();
+    return this.#visibility.resolveNetwork(scope, text, vrf);
+  }
+
+  /** Changes allocations. Resolves with the result of the decision when its events are durable. @throws PoolError what `decide` throws */
+  commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
+    let all: A | undefined;
+    const step = (): Step<T> | Promise<Step<T>> => {
+      all = affected();
+      const limited = this.#quotas.subjectsOf(scope, all.networks);
+      if (limited.length > 0) all = { ...all, owners: [...all.owners, ...limited] };
+      const earlier = this.#inFlight.before(all.networks, all.owners);
+      if (earlier) return { earlier };
+      const now = this.now();
+      const origin = this.#origin(scope, now);
+      const expired = this.#expiry.expiredOf(all, now);
+      return expired.length > 0 ? this.#releaseExpired(all, expired) : this.#decide(scope, origin, all, decide);
+    };
+    return this.#run(scope, step, async (code) => {
+      for (const each of networksToSweep(code, all?.networks ?? [], this.#pool.networks)) await this.settle(each);
+    });
+  }
+
+  /**
+   * Changes a network itself, or several of them, while nothing else is under way in it.
+   *
+   * @param id the network, or ALL
+   * @param decide may take several turns of the event loop
+   */
+  commitAlone<T>(scope: Scope, id: () => string, decide: DecideAlone<T>): Promise<T> {
+    return this.#run(scope, async (isLate): Promise<Step<T>> => {
+      const network = id();
+      for (const each of network === ALL ? [...this.#pool.networks] : [this.#pool.find(network)]) {
+        if (each && this.#expiry.hasExpired(each)) await this.sweep(each);
+      }
+      const access = await this.#inFlight.alone(network, () => this.#quotas.subjectsOf(scope));
+      const holds: (() => void)[] = [];
+      try {
+        if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now
+        const origin = this.#origin(scope);
+        this.#pool.advance(origin.at);
+        const decision = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
+        const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, decision.events));
+        if (hasEvents(decision)) await this.#commit(events, decision.also);
+        return { decision, committed: undefined };
+      } finally {
+        for (const letGo of holds) letGo();
+        access.end();
+      }
+    });
+  }
+
+  /** Releases everything in a network that has expired. @throws PoolError if that cannot be committed */
+  sweep(network: Network): Promise<void> {
+    return this.#expiry.sweep(network);
+  }
+
+  /** As {@link sweep}, but ignores failures; for requests that only read. */
+  async settle(network: Network): Promise<void> {
+    if (this.#expiry.hasExpired(network) && !this.#isAway) await this.sweep(network).catch(nothing);
+  }
+
+  get #isShared(): boolean {
+    return this.#timeoutMs !== undefined;
+  }
+
+  /** Whether a shared store is known to be out of reach: waiting for it again would only repeat the error. */
+  get #isAway(): boolean {
+    return this.#isShared && !this.#store.health().writable;
+  }
+
+  /** An expired allocation is released durably before its owner gets a response. @throws PoolError if it cannot be */
+  async #releaseExpired(all: Affected, expired: readonly LocatedAllocation[]): Promise<Waiting> {
+    if (this.#isAway && !this.#isFull) throw unavailable(this.#store.health().reason);
+    await this.#expiry.release(expired, all);
+    return { earlier: AT_ONCE };
+  }
+
+  /** @param makeRoom called before a decision is repeated that has failed */
+  #run<T>(scope: Scope, step: Attempt<T>, makeRoom?: MakeRoom): Promise<T> {
+    return withTimeout(this.#timeoutMs, (isLate) => this.#retry(scope, step, isLate, makeRoom));
+  }
+
+  async #retry<T>(scope: Scope, step: Attempt<T>, isLate: IsLate, makeRoom?: MakeRoom): Promise<T> {
+    let isExact = false;
+    for (let attempt = 1; !isLate();) {
+      try {
+        const made = step(isLate);
+        const result = made instanceof Promise ? await made : made; // most are made at once
+        if ('earlier' in result) {
+          await result.earlier.catch(nothing); // its own caller handles the outcome
+          if (result.conflict && attempt++ >= ATTEMPTS) throw result.conflict;
+          continue;
+        }
+        if (hasEvents(result.decision) || isExact) {
+          await result.committed;
+          return result.decision.result;
+        }
+      } catch (error) {
+        const code = codeOf(error);
+        if (code === 'conflict' && attempt++ < ATTEMPTS) continue;
+        if (isExact || code === undefined || !NEEDS_BARRIER.has(code)) throw this.#visibility.conceal(scope, error);
+        await makeRoom?.(code);
+      }
+      await this.#store.barrier();
+      isExact = true;
+    }
+    throw unavailable('the request has timed out'); // nobody receives this: its caller has the timeout error
+  }
+
+  #decide<T, A extends Affected>(scope: Scope, origin: Origin, affected: A, decide: Decide<T, A>): Step<T> {
+    const { networks, owners } = affected;
+    for (const network of networks) network.advance(origin.at);
+    const holds: (() => void)[] = [];
+    const letGo = () => holds.forEach((release) => release());
+    try {
+      const decision = decide(origin, (some) => holds.push(this.#inFlight.hold(some)), affected);
+      if (decision.events.length === 0) {
+        letGo();
+        return { decision, committed: undefined };
+      }
+      const events = this.#quotas.charge(scope, decision.events);
+      if (holds.length === 0) holds.push(this.#inFlight.hold(events));
+      return { decision, committed: this.#inFlight.track(networks, owners, this.#commit(events), letGo) };
+    } catch (error) {
+      letGo();
+      if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
+      // The address may be free once the other request has ended.
+      const other = networks.map(({ id }) => this.#inFlight.holderIn(id)).find((change) => change !== undefined);
+      if (other) return { earlier: other, conflict: error };
+      throw error;
+    }
+  }
+
+  /** Checks the events against the state once more, because a journal that contradicts itself is refused at the next start. */
+  #commit(events: readonly PoolEvent[], also: Decision<unknown>['also'] = []): Promise<void> {
+    const contradiction = contradictionOf(this.#pool, events);
+    if (contradiction !== undefined)
+      throw new PoolError('internal', `A decision contradicts the state: ${contradiction}`);
+    const committed = this.#store.commit(also.length === 0 ? events : [...events, ...also]);
+    committed.catch((error: unknown) => (this.#isFull = codeOf(error) === 'storage_full'));
+    return committed;
+  }
+
+  #origin({ actor, requestId }: Scope, now = this.now()): Origin {
+    return { at: Math.max(now, this.#pool.time), actor, request_id: requestId };
+  }
+}
+
+type IsLate = () => boolean;
+type MakeRoom = (code: ErrorCode) => Promise<void>;
+type Attempt<T> = (isLate: IsLate) => Promise<Step<T>> | Step<T>;
+type Waiting = { readonly earlier: Promise<void>; readonly conflict?: PoolError };
+type Step<T> = Waiting | { readonly decision: Decision<T>; readonly committed: Promise<void> | undefined };
+
+const nothing = () => undefined;
+const AT_ONCE = Promise.resolve();
+const codeOf = (error: unknown) => (error instanceof PoolError ? error.code : undefined);

@@ -1,0 +1,247 @@
+import { type InNetwork, TenantTable } from '../../access/tenant-table.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { PoolError } from '../../errors.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Attributes, Owner, PoolEvent } from '../../pool/events.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import { hasMetadata } from '../../pool/metadata.ts';
+import type { MetadataFilter } from '../../pool/metadata-index.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Container } from '../../pool/container.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { isPoolEvent } from '../../pool/family.ts';
+import type { Block } from '../../pool/tree.ts';
+import { findById } from '../../pool/allocation-id.ts';
+import { CONCEALED, TAKEN } from './concealed-errors.ts';
+import type { LocatedAllocation } from './located-allocation.ts';
+import { isContainer, networkNotFound } from './network-errors.ts';
+import { onlyNetwork } from './only-network.ts';
+import type { DomainEvent } from '../../store/families.ts';
+import type { Within } from '../../store/history.ts';
+import { orderedNetworks, ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
+import { isLimited, type Scope } from './scope.ts';
+
+/** Finds networks or containers; see {@link ../pool/pool.ts}. */
+interface BlockIndex<T> {
+  find(id: string): T | undefined;
+  labelled(label: string): readonly T[];
+}
+
+/**
+ * Resolves text to the networks and allocations that a scope may see. The use cases find them in no other way, so that
+ * what is outside a scope looks exactly like what does not exist.
+ */
+export class Visibility {
+  readonly #pool: Pool;
+
+  readonly #tenants: TenantTable;
+
+  constructor(pool: Pool, tenants = new TenantTable()) {
+    this.#pool = pool;
+    this.#tenants = tenants;
+  }
+
+  /** Whether a scope may see a network, or an event of a network that may be removed. */
+  canSee({ networks, tenant }: Pick<Scope, 'networks' | 'tenant'>, network: InNetwork): boolean {
+    if (networks !== undefined && !networks.has(network.id)) return false;
+    return tenant === undefined || this.#tenants.has(tenant, network);
+  }
+
+  /** Since when a scope may see what happens in a network that it sees now; milliseconds since 1970. */
+  seesSince({ tenant }: Pick<Scope, 'tenant'>, network: InNetwork): number {
+    return tenant === undefined ? -Infinity : (this.#tenants.since(tenant, network) ?? Infinity);
+  }
+
+  /**
+   * For what takes space that nobody has yet: networks and containers that are added, and networks that grow.
+   *
+   * @throws PoolError `forbidden` for a tenant that has not the whole VRF, whoever has it, and for a token with certain networks
+   */
+  requireVrf({ tenant, networks }: Scope, vrf = DEFAULT_VRF): void {
+    if (tenant !== undefined && this.#tenants.ownerOf(vrf) !== tenant) {
+      const text = `The VRF ${vrf} does not belong to the tenant ${tenant}, which therefore adds and enlarges no network there`;
+      throw new PoolError('forbidden', `${text}: use a VRF of its own, or ask an admin`, { field: 'vrf' });
+    }
+    if (!networks) return;
+    const text = 'This token is for certain networks, and adds and enlarges none: use one without --network';
+    throw new PoolError('forbidden', text, { field: 'network' });
+  }
+
+  /** The events that a scope is about to commit. @throws PoolError as {@link refuseForeignAccount} */
+  requireAccounts(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
+    if (isLimited(scope)) refuseForeignAccount(events, () => this.blocks(scope));
+    return events;
+  }
+
+  /** Whether a scope may see an allocation, or an event of one, in a network that it may see. */
+  canSeeAllocation({ host }: Pick<Scope, 'host'>, attributes: Attributes): boolean {
+    return host === undefined || isOnHost(attributes, host);
+  }
+
+  /** Whether a scope may see an event. A limited one sees none that belongs to no network. */
+  canSeeEvent(scope: Pick<Scope, 'networks' | 'tenant' | 'host'>, event: DomainEvent): boolean {
+    if (!isLimited(scope)) return true;
+    if (!isPoolEvent(event) || !('network' in event)) return false;
+    const { network: id, vrf = DEFAULT_VRF, at } = event;
+    return this.canSee(scope, { id, vrf, at }) && this.canSeeAllocation(scope, event as Attributes);
+  }
+
+  /** See {@link ownEvents}. */
+  within(scope: Pick<Scope, 'networks' | 'tenant'>): Within | undefined {
+    return ownEvents(this.#tenants, scope);
+  }
+
+  /** The networks in the order in which they were added. @param vrf undefined: of all VRFs */
+  networks(scope: Scope, vrf?: string, filter?: MetadataFilter): Network[] {
+    const own = ownBlocks(this.#pool, this.#tenants, scope);
+    if (!own) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
+    const visible = this.#visible(scope, own, vrf);
+    return filter ? visible.filter(({ settings }) => hasMetadata(settings.meta, filter)) : visible;
+  }
+
+  /** As {@link networks}, in the order of their addresses. */
+  ordered(scope: Scope, vrf?: string): Network[] {
+    return this.#visible(scope, orderedNetworks(this.#pool, this.#tenants, scope), vrf);
+  }
+
+  /** The networks in which a lease or a reservation expires, and perhaps others. @param vrf undefined: of all VRFs */
+  expiring(scope: Scope, vrf?: string): Network[] {
+    return this.#visible(scope, ownBlocks(this.#pool, this.#tenants, scope) ?? this.#pool.timed.list(), vrf);
+  }
+
+  /** The networks and containers. @param vrf undefined: of all VRFs */
+  blocks(scope: Scope, vrf?: string): Block[] {
+    const { tree } = this.#pool;
+    const containers = ownBlocks(tree, this.#tenants, scope) ?? tree.containers;
+    return [...this.networks(scope, vrf), ...this.#visible(scope, containers, vrf)];
+  }
+
+  /** What was deleted and can be restored. @param now milliseconds since 1970 @param vrf undefined: in all VRFs */
+  deleted(scope: Scope, now: number, vrf?: string): Deletion[] {
+    return this.#pool.deleted.at(now).filter(({ network: id, vrf: own = DEFAULT_VRF, at }) => {
+      return (vrf === undefined || own === vrf) && this.canSee(scope, { id, vrf: own, at });
+    });
+  }
+
+  /** The network of an id; undefined when there is none. */
+  find(scope: Scope, id: string): Network | undefined {
+    const network = this.#pool.find(id);
+    return network && this.canSee(scope, network) ? network : undefined;
+  }
+
+  /** The networks that an id, a name, or a CIDR in any spelling refers to; at most one in each VRF. An id takes precedence. */
+  named(scope: Scope, text: string, vrf?: string): Network[] {
+    return this.#named(scope, this.#pool, text, vrf);
+  }
+
+  /**
+   * The network with an id, name, or CIDR; or the container, if there is no such network.
+   *
+   * @param vrf undefined: the only VRF that has one
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  resolveBlock(scope: Scope, text: string, vrf?: string): Block {
+    const block = this.findBlock(scope, text, vrf);
+    if (!block) throw networkNotFound(text, vrf);
+    return block;
+  }
+
+  /** As {@link resolveBlock}; undefined when there is none. @throws PoolError `ambiguous_vrf` */
+  findBlock(scope: Scope, text: string, vrf?: string): Block | undefined {
+    return this.findNetwork(scope, text, vrf) ?? this.#findContainer(scope, text, vrf);
+  }
+
+  /** As {@link resolveBlock}, for containers only. */
+  resolveContainer(scope: Scope, text: string, vrf?: string): Container {
+    const container = this.#findContainer(scope, text, vrf);
+    if (container) return container;
+    const { id } = this.resolveNetwork(scope, text, vrf);
+    throw new PoolError('invalid_request', `${text.slice(0, 64)} is a network, and only a container gives networks`, {
+      field: 'network',
+      network: id,
+    });
+  }
+
+  #findContainer(scope: Scope, text: string, vrf?: string): Container | undefined {
+    return onlyNetwork(this.#named(scope, this.#pool.tree, text, vrf), text);
+  }
+
+  #named<T extends Block>(scope: Scope, index: BlockIndex<T>, text: string, vrf: string | undefined): T[] {
+    const byId = index.find(text);
+    if (byId && this.canSee(scope, byId)) return vrf === undefined || byId.vrf === vrf ? [byId] : [];
+    return this.#visible(scope, index.labelled(text), vrf);
+  }
+
+  /** The networks that contain an address, at most one in each VRF; none when the text is not an address. */
+  containing(scope: Scope, ip: string, vrf?: string): Network[] {
+    return this.#visible(scope, this.#pool.networksAt(ip, vrf), vrf);
+  }
+
+  /**
+   * The network with an id, name, or CIDR.
+   *
+   * @param vrf undefined: the only VRF that has such a network
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  resolveNetwork(scope: Scope, text: string, vrf?: string): Network {
+    const network = this.findNetwork(scope, text, vrf);
+    if (network) return network;
+    const container = this.#findContainer(scope, text, vrf);
+    throw container ? isContainer(container) : networkNotFound(text, vrf);
+  }
+
+  /** As {@link resolveNetwork}; undefined when there is none. @throws PoolError `ambiguous_vrf` */
+  findNetwork(scope: Scope, text: string, vrf?: string): Network | undefined {
+    return onlyNetwork(this.named(scope, text, vrf), text);
+  }
+
+  /** The network that contains an address; undefined when there is none. @throws PoolError `ambiguous_vrf` */
+  networkAt(scope: Scope, ip: string, vrf?: string): Network | undefined {
+    return onlyNetwork(this.containing(scope, ip, vrf), ip);
+  }
+
+  /** The allocation with an id; undefined when it has ended or never existed. */
+  findAllocation(scope: Scope, id: string): LocatedAllocation | undefined {
+    const found = findById(this.#pool, id);
+    if (!found || !this.canSee(scope, found.network)) return undefined;
+    return this.canSeeAllocation(scope, found.allocation.attributes) ? found : undefined;
+  }
+
+  /** The allocation of an owner; undefined when it has none that the scope may see. */
+  ofOwner(scope: Scope, network: Network, owner: Owner): Allocation | undefined {
+    return this.visible(scope, network.byOwner(storedOwner(network, owner)));
+  }
+
+  /** The allocation, unless the scope may not see it. */
+  visible(scope: Scope, allocation: Allocation | undefined): Allocation | undefined {
+    return allocation && this.canSeeAllocation(scope, allocation.attributes) ? allocation : undefined;
+  }
+
+  /**
+   * Removes from a conflict with a network outside the scope what it says about that network. The conflict itself cannot be
+   * hidden: CIDRs and names are unique within a VRF, including hidden networks.
+   */
+  conceal(scope: Scope, error: unknown): unknown {
+    if (!(error instanceof PoolError)) return error;
+    const { network, field, index } = error.details;
+    const held = scope.host === undefined ? undefined : TAKEN[error.code];
+    if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });
+    const message = CONCEALED[error.code];
+    if (message === undefined) return error;
+    const container = typeof network === 'string' ? this.#pool.tree.find(network) : undefined;
+    const isVisible = container && this.canSee(scope, container);
+    return typeof network !== 'string' || isVisible || this.find(scope, network) !== undefined
+      ? error
+      : new PoolError(error.code, message, { field });
+  }
+
+  #visible<T extends Block>(scope: Scope, found: Iterable<T>, vrf: string | undefined): T[] {
+    const visible: T[] = [];
+    for (const network of found) {
+      if (this.canSee(scope, network) && (vrf === undefined || network.vrf === vrf)) visible.push(network);
+    }
+    return visible;
+  }
+}

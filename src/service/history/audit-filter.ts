@@ -1,0 +1,49 @@
+import type { Placement } from '../../net/placement.ts';
+import type { Block } from '../../pool/tree.ts';
+import type { Recorded } from '../../store/history.ts';
+import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
+import { isPlacedRecord } from './past-filter.ts';
+
+/** The filter of the audit log. */
+export interface AuditQuery extends Placement {
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+  /** An event type, or `network_created` or `network_deleted`. */
+  readonly action?: string | undefined;
+  /** An address; a network by its id, or its name or CIDR while it exists; or the subject of an event. */
+  readonly resource?: string | undefined;
+  readonly vrf?: string | undefined;
+  /** Who made the change. */
+  readonly user?: string | undefined;
+  readonly request_id?: string | undefined;
+  /** Only entries older than the entry with this id. */
+  readonly after?: string | undefined;
+  /** By the metadata that the network of an entry has now. */
+  readonly networks?: NetworkFilter | undefined;
+}
+
+/**
+ * Returns the test of what the history cannot search for.
+ *
+ * @param blocksOf the networks and containers that the caller sees; only called if the filter needs them
+ */
+export function auditTest(
+  { user, request_id, networks = {}, within, containing }: AuditQuery,
+  blocksOf: () => readonly Block[],
+): (recorded: Recorded) => boolean {
+  const isFiltered = Object.values<unknown>({ ...networks }).some((value) => value !== undefined);
+  const ids = isFiltered
+    ? new Set(
+        blocksOf()
+          .filter(matcherOf(networks))
+          .map(({ id }) => id),
+      )
+    : undefined;
+  return ({ event }) => {
+    const origin = event as Partial<Readonly<Record<'actor' | 'request_id', string>>>;
+    if (user !== undefined && user !== (origin.actor ?? '')) return false;
+    if (request_id !== undefined && request_id !== origin.request_id) return false;
+    if (ids && !ids.has(event.network ?? '')) return false;
+    return isPlacedRecord(event, { within, containing });
+  };
+}

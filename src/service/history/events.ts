@@ -1,0 +1,191 @@
+export { isBehind } from '../../store/history.ts';
+import { PoolError } from '../../errors.ts';
+import type { Placement } from '../../net/placement.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { isPoolEvent } from '../../pool/family.ts';
+import type { Delivered } from '../../store/delivered.ts';
+import type { DomainEvent } from '../../store/families.ts';
+import { type History, isBehind, type Recorded, type Where } from '../../store/history.ts';
+import type { Feed, Subscription } from '../core/feed.ts';
+import { isPlacedRecord } from './past-filter.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** Which events. An event must match all fields that are set. */
+export interface EventFilter extends Placement {
+  /** The id of a network; see {@link Events.resolve}. */
+  readonly network?: string | undefined;
+  readonly vrf?: string | undefined;
+  /** Of the networks that a tenant had at the time of the event. */
+  readonly tenant?: string | undefined;
+  readonly types?: readonly string[] | undefined;
+}
+
+/** Where to begin; without any, with the oldest event that is kept. */
+export interface EventStart {
+  /** Behind the event with this id. */
+  readonly after?: string | undefined;
+  /** Milliseconds since 1970. */
+  readonly since?: number | undefined;
+  /** As {@link Events.where} says; undefined: anywhere. */
+  readonly where?: Where | undefined;
+}
+
+/** Tells which events a caller wants and may see. */
+export type Selects = (event: DomainEvent) => boolean;
+
+/** Receives the events that a caller wants and may see. */
+export interface EventListener {
+  /** For the log. */
+  readonly name: string;
+  /** Called for each delivery, also without any such event. A promise delays what follows, for this listener only. */
+  receive(events: readonly Recorded[]): Promise<void> | undefined;
+  /** Called when everything that has happened so far was received. */
+  caughtUp?(): void;
+  /** As in {@link ../service/feed.ts}. */
+  ended(error?: unknown): void;
+}
+
+/** Where events begin. */
+export interface EventPosition {
+  /** Undefined: nothing has happened yet. */
+  readonly position?: string;
+  /** The last event after that position which does not count. */
+  readonly after?: string;
+  /** As for {@link EventStart}. */
+  readonly where?: Where | undefined;
+}
+
+export interface EventsOptions {
+  readonly feed: Feed;
+  readonly history: History;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+}
+
+/** Ids of networks that may have been removed, so that their events can still be asked for. */
+const NETWORK_ID = /^(?:default|net[-_]\w+)$/;
+
+/** What happened, oldest first, and what happens. The audit log has the same events with the same ids. */
+export class Events {
+  readonly #options: EventsOptions;
+
+  constructor(options: EventsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * A filter that names its network by the id, so that it stays with that network whatever gets its name.
+   *
+   * @param filter with a network by its id, or by its name or CIDR while it exists
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async resolve(scope: Scope, filter: EventFilter): Promise<EventFilter> {
+    const { network: text, vrf } = filter;
+    return text === undefined ? filter : { ...filter, network: await this.#networkOf(scope, text, vrf) };
+  }
+
+  /** Makes a filter of what a caller wants and may see. */
+  selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventFilter): Selects {
+    const { visibility } = this.#options;
+    const wanted = types && new Set(types);
+    return (event) => {
+      if (wanted && !wanted.has(event.type)) return false;
+      if (network !== undefined && event.network !== network) return false;
+      if (vrf !== undefined && (!isPoolEvent(event) || !('network' in event) || (event.vrf ?? DEFAULT_VRF) !== vrf))
+        return false;
+      if (tenant !== undefined && !visibility.canSeeEvent({ tenant }, event)) return false;
+      return isPlacedRecord(event, placement) && visibility.canSeeEvent(scope, event);
+    };
+  }
+
+  /** Where all events are that a caller wants and may see: nothing else is read of the history. */
+  where(scope: Scope, { network, tenant }: EventFilter): Where {
+    const { visibility } = this.#options;
+    const within = visibility.within(scope) ?? visibility.within({ tenant });
+    return { ...(network !== undefined && { network }), ...(within && { within }) };
+  }
+
+  /** The events up to now. @throws PoolError `position_gone` */
+  async *list(selects: Selects, start: EventStart): AsyncGenerator<Recorded> {
+    const { after, position, where } = await this.begin(start);
+    if (position !== undefined) await this.#options.feed.reached(position);
+    for await (const delivered of this.#options.history.after(position, where))
+      yield* this.#selected(delivered, selects, after);
+  }
+
+  /** Sends events to a listener until the subscription is closed. @param from undefined: only new events */
+  subscribe(selects: Selects, from: EventPosition | undefined, listener: EventListener): Subscription {
+    const { feed } = this.#options;
+    return feed.subscribe(
+      {
+        name: listener.name,
+        where: from?.where,
+        receive: (delivered) => listener.receive(this.#selected(delivered, selects, from?.after)),
+        ended: (error) => listener.ended(error),
+        caughtUp: () => listener.caughtUp?.(),
+      },
+      from?.position,
+    );
+  }
+
+  /** The id of the newest event; undefined: there is none. */
+  newest(): string | undefined {
+    const { last } = this.#options.feed;
+    return last && this.#options.history.idOf(last, last.events.length - 1);
+  }
+
+  /** Whether a text has the form of an id of this store. */
+  isId(text: string): boolean {
+    return this.#options.history.isId(text);
+  }
+
+  /** The event with an id; undefined: it is no longer kept. */
+  async byId(id: string): Promise<Recorded | undefined> {
+    const { history } = this.#options;
+    try {
+      for await (const delivered of history.after(history.positionBefore(id))) {
+        const place = delivered.events.findIndex((_, index) => history.idOf(delivered, index) === id);
+        const event = delivered.events[place];
+        if (event || isBehind(history.idOf(delivered, 0), id)) return event && { id, event };
+      }
+    } catch (error) {
+      if (!(error instanceof PoolError) || error.code !== 'position_gone') throw error;
+    }
+    return undefined;
+  }
+
+  async begin({ after, since, where }: EventStart): Promise<EventPosition> {
+    const { history } = this.#options;
+    if (after !== undefined) return { after, position: history.positionBefore(after), where };
+    if (since !== undefined) {
+      for await (const { id } of history.search({ ...where, until: since - 1 })) {
+        return { after: id, position: history.positionBefore(id), where };
+      }
+    }
+    for await (const first of history.after())
+      return { position: history.positionBefore(history.idOf(first, 0)), where };
+    return {};
+  }
+
+  #selected(delivered: Delivered, selects: Selects, after: string | undefined): Recorded[] {
+    const { history } = this.#options;
+    const selected: Recorded[] = [];
+    for (const [place, event] of delivered.events.entries()) {
+      if (!selects(event)) continue;
+      const id = history.idOf(delivered, place);
+      if (after === undefined || isBehind(id, after)) selected.push({ id, event });
+    }
+    return selected;
+  }
+
+  async #networkOf(scope: Scope, text: string, vrf: string | undefined): Promise<string> {
+    try {
+      return (await this.#options.transactions.resolveNetwork(scope, text, vrf)).id;
+    } catch (error) {
+      if (error instanceof PoolError && error.code === 'network_not_found' && NETWORK_ID.test(text)) return text;
+      throw error;
+    }
+  }
+}

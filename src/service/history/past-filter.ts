@@ -1,0 +1,35 @@
+import { parseAddress } from '../../net/address.ts';
+import { lastAddress } from '../../net/cidr.ts';
+import { isPlaced, type Placement } from '../../net/placement.ts';
+import { parseRange } from '../../net/range.ts';
+import type { IpReleased } from '../../pool/events.ts';
+import { hasMetadata } from '../../pool/metadata.ts';
+import { isSameHost } from '../../pool/spelling.ts';
+import type { ListFilter } from '../allocations/listing.ts';
+
+/** The addresses that an event or a tenure names. */
+type Named = Readonly<Partial<Record<'ip' | 'end_ip' | 'range' | 'cidr' | 'address', string | undefined>>>;
+
+/** Whether a list has an event or a tenure. One that names no address is only in lists that ask for none. */
+export function isPlacedRecord(record: Named, placement: Placement): boolean {
+  if (!placement.within && !placement.containing) return true;
+  const { ip, end_ip = '', range, cidr, address } = record;
+  const named = parseRange(end_ip === '' ? (ip ?? range ?? address ?? cidr ?? '') : `${ip ?? ''}-${end_ip}`);
+  return named !== undefined && isPlaced(named, placement);
+}
+
+/** Whether a list has an allocation that has ended. Its network, address, and VM are those that the history was searched for. */
+export function isListed(event: IpReleased, filter: ListFilter): boolean {
+  const { cidr, within, containing, vmIdPrefix = '', hostname, mac, tag } = filter;
+  if (cidr ?? within ?? containing) {
+    const [first, last] = [parseAddress(event.ip), parseAddress(event.end_ip ?? event.ip)];
+    if (!first || !last) return false;
+    if (!isPlaced({ family: first.family, first: first.value, last: last.value }, filter)) return false;
+    if (cidr && (first.family !== cidr.family || last.value < cidr.base || first.value > lastAddress(cidr)))
+      return false;
+  }
+  if (hostname !== undefined && !isSameHost(event.hostname, hostname)) return false;
+  if (mac !== undefined && event.mac !== mac) return false;
+  if (tag !== undefined && !event.tags?.includes(tag)) return false;
+  return event.vm_id.startsWith(vmIdPrefix) && hasMetadata(event.meta, filter);
+}

@@ -1,0 +1,112 @@
+import { PoolError } from '../../errors.ts';
+import { PendingBlocks } from '../../pool/decide/carve.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Decision } from '../core/decision.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** What a batch has decided so far, which the state does not show yet. */
+export class CarveDraft {
+  readonly pending = new PendingBlocks();
+  /** Ids and names, each with its VRF. */
+  readonly #names = new Set<string>();
+
+  /** @throws PoolError `conflict` for a name that an earlier request of the batch gets, perhaps the same one */
+  name(vrf: string, names: readonly string[]): void {
+    const all = names.map((name) => `${vrf}\0${name}`);
+    if (all.some((name) => this.#names.has(name))) throw new PoolError('conflict', 'The name is being given');
+    for (const name of all) this.#names.add(name);
+  }
+}
+
+type Decide<T> = (origin: Origin, draft: CarveDraft) => Decision<T>;
+
+interface Waiting {
+  readonly scope: Scope;
+  readonly decide: Decide<unknown>;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The outcome of a request; undefined: it waits for the next batch. */
+type Outcome = { readonly result: unknown } | { readonly error: unknown } | undefined;
+
+/** Networks that one commit adds at most, unless one request has more. */
+const MOST = 100;
+
+/**
+ * Decides requests together that arrive while a commit is on its way, and commits them at once: changes of networks run one at a
+ * time, and on a shared store each of them is a race with the other nodes.
+ */
+export class CarveBatches {
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  #waiting: Waiting[] = [];
+  #isRunning = false;
+
+  constructor(transactions: Transactions, visibility: Visibility) {
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+  }
+
+  /** Resolves with the result of the decision when its events are durable. @throws PoolError what `decide` throws */
+  async add<T>(scope: Scope, decide: Decide<T>): Promise<T> {
+    const result = new Promise<unknown>((resolve, reject) => this.#waiting.push({ scope, decide, resolve, reject }));
+    if (!this.#isRunning) void this.#run();
+    return (await result) as T;
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#waiting.length > 0) {
+      const batch = this.#waiting;
+      this.#waiting = [];
+      try {
+        const outcomes = await this.#commit(batch);
+        const postponed = batch.filter((_, nth) => !outcomes[nth]);
+        this.#waiting.unshift(...postponed);
+        for (const [nth, { scope, resolve, reject }] of batch.entries()) {
+          const outcome = outcomes[nth];
+          if (outcome && 'error' in outcome) reject(this.#visibility.conceal(scope, outcome.error));
+          else if (outcome) resolve(outcome.result);
+        }
+      } catch (error) {
+        for (const { reject } of batch) reject(error);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  /** Returns the outcomes in the order of the requests. @throws PoolError when the commit fails */
+  async #commit(batch: readonly Waiting[]): Promise<Outcome[]> {
+    await this.#transactions.latest(); // so that what is refused here is refused by the newest state
+    const own = { actor: '', requestId: '' }; // each event has the actor of its request
+    return this.#transactions.commitAlone(
+      own,
+      () => '',
+      (origin) => {
+        const draft = new CarveDraft();
+        const events: PoolEvent[] = [];
+        try {
+          const result = batch.map(({ scope, decide }): Outcome => {
+            if (events.length >= MOST) return undefined;
+            const pending = draft.pending.count;
+            try {
+              const decision = decide({ ...origin, actor: scope.actor, request_id: scope.requestId }, draft);
+              events.push(...decision.events);
+              return { result: decision.result };
+            } catch (error) {
+              draft.pending.release(pending);
+              // The next batch sees what it collides with, or that there is room: this one may not become durable.
+              return events.length > 0 && error instanceof PoolError ? undefined : { error };
+            }
+          });
+          return { events, result };
+        } finally {
+          draft.pending.release(0); // until the events are applied
+        }
+      },
+    );
+  }
+}

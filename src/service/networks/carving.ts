@@ -1,0 +1,194 @@
+import { invalid, PoolError } from '../../errors.ts';
+import { contains, formatCidr, sizeOf } from '../../net/cidr.ts';
+import { isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
+import { type BlockFilter, type BlockState, blocksOf } from '../../pool/blocks.ts';
+import type { Container } from '../../pool/container.ts';
+import { type CarveSpec, type ChildName, decideCarve, prefixLengthFor, refuseLength } from '../../pool/decide/carve.ts';
+import type { Origin } from '../../pool/events.ts';
+import { stateOf } from '../../pool/snapshot.ts';
+import type { Block } from '../../pool/tree.ts';
+import { CarveBatches, CarveDraft } from './carve-batches.ts';
+import type { ContainersOptions } from './containers.ts';
+import type { Decision } from '../core/decision.ts';
+import { newId } from '../core/id.ts';
+import { gatewayOf } from './networks.ts';
+import { findFree } from './free-space.ts';
+import type { Scope } from '../core/scope.ts';
+
+export type { BlockState };
+
+/** Blocks to carve, as requested. */
+export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
+  /** One of these, unless `cidr` is set. */
+  readonly prefixLength?: number | undefined;
+  /** How many addresses for hosts each has at least. */
+  readonly hosts?: number | undefined;
+  /** Undefined: one. Several with a name are called `name-1`, `name-2` … */
+  readonly count?: number | undefined;
+  /** A repeated request with the same name, or key, gets what the first one has carved. */
+  readonly name?: string | undefined;
+  /** Letters and digits for ids, which nobody else has. */
+  readonly key?: string | undefined;
+}
+
+export interface CarvingOptions extends ContainersOptions {
+  /** Of networks that are carved without a gateway; undefined: none. */
+  readonly defaultGateway?: 'first' | 'last' | undefined;
+}
+
+export interface Carved {
+  readonly blocks: readonly Block[];
+  /** Whether one of them did not exist before. */
+  readonly isNew: boolean;
+}
+
+const NAME_LENGTH = 64;
+/** Blocks that a list visits between two turns of the event loop: about a millisecond of work. */
+const SLICE = 100;
+
+/** Carves networks and containers from containers. */
+export class Carving {
+  readonly #options: CarvingOptions;
+  readonly #batches: CarveBatches;
+
+  constructor(options: CarvingOptions) {
+    this.#options = options;
+    this.#batches = new CarveBatches(options.transactions, options.visibility);
+  }
+
+  /**
+   * Carves blocks from a container: those that a repeated request has carved already, and the others, or none.
+   *
+   * @param text id, name, or CIDR of the container
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link decideCarve}; `network_exists` when something else has a
+   *   name; `forbidden` as for an addition in any other way: that a caller sees the container permits nothing
+   */
+  async carve(scope: Scope, text: string, request: CarveRequest, vrf?: string): Promise<Carved> {
+    return this.#batches.add(scope, await this.#decider(scope, text, request, vrf));
+  }
+
+  /** The decision of {@link carve}, for a commit of its own that does more. */
+  async carving(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
+    const decide = await this.#decider(scope, text, request, vrf);
+    return (origin: Origin): Decision<Carved> => {
+      const draft = new CarveDraft();
+      try {
+        return decide(origin, draft);
+      } finally {
+        draft.pending.release(0);
+      }
+    };
+  }
+
+  async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
+    const { pool, visibility, random, defaultGateway } = this.#options;
+    const parent = visibility.findBlock(scope, text, vrf);
+    if (parent?.kind === 'container') await findFree(pool.tree, parent);
+    return (origin: Origin, draft: CarveDraft): Decision<Carved> => {
+      const container = visibility.resolveContainer(scope, text, vrf);
+      visibility.requireVrf(scope, container.vrf);
+      const prefixLength = prefixLengthOf(request, container);
+      const size = sizeOf({ ...container.cidr, prefixLength });
+      const gateway = gatewayOf(request.settings.gateway, size, defaultGateway);
+      const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
+      const children = childrenOf(request, random);
+      const known = children.map((child) => this.#existing(scope, container, spec, child));
+      const missing = children.filter((_, nth) => !known[nth]);
+      const events =
+        missing.length === 0 ? [] : decideCarve(pool, container, spec, missing, draft.pending, random, origin);
+      visibility.requireAccounts(scope, events);
+      draft.name(
+        container.vrf,
+        missing.flatMap(({ id, name }) => (name === undefined ? [id] : [id, name])),
+      );
+      const fresh = stateOf(events);
+      const blocks = children.map(({ id }, nth) => known[nth] ?? fresh.find(id) ?? fresh.tree.container(id));
+      return { events, result: { blocks, isNew: missing.length > 0 } };
+    };
+  }
+
+  /**
+   * The blocks of a container in order: those of a prefix length, or the free space as the fewest CIDRs and what else there is.
+   * Who has them is in there for what the caller may see.
+   *
+   * @param text id, name, or CIDR of the container
+   * @param from the address at which they begin; undefined: at its first one
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, and for another prefix length
+   */
+  async *blocks(
+    scope: Scope,
+    text: string,
+    filter: BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined },
+  ): AsyncGenerator<BlockState[]> {
+    const { pool, transactions, visibility } = this.#options;
+    await transactions.latest();
+    const container = visibility.resolveContainer(scope, text, filter.vrf);
+    if (filter.prefixLength !== undefined) refuseLength(container, filter.prefixLength);
+    const starts = startsIn(container.cidr, filter, filter.prefixLength);
+    if (!starts) return;
+    await findFree(pool.tree, container);
+    const { from = starts.first } = filter;
+    let slice: BlockState[] = [];
+    let visited = 0;
+    for (const block of blocksOf(
+      pool.tree,
+      container,
+      filter,
+      from > starts.first ? from : starts.first,
+      starts.last,
+    )) {
+      if (block && isPlaced(rangeOf(block.cidr), filter))
+        slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
+      if (++visited % SLICE !== 0) continue;
+      yield slice;
+      slice = [];
+      await new Promise(setImmediate);
+    }
+    yield slice;
+  }
+
+  /** What an earlier request has carved. What the caller may not see is a conflict, as for any other addition. */
+  #existing(
+    scope: Scope,
+    container: Container,
+    { kind, cidr, prefixLength, key }: CarveSpec & Pick<CarveRequest, 'key'>,
+    { id, name }: ChildName,
+  ): Block | undefined {
+    const { visibility } = this.#options;
+    const found =
+      (key !== undefined ? visibility.findBlock(scope, id) : undefined) ??
+      (name === undefined ? undefined : visibility.findBlock(scope, name, container.vrf));
+    if (!found) return undefined;
+    const isSame = found.kind === kind && found.cidr.prefixLength === prefixLength && found.vrf === container.vrf;
+    const isInside = found !== container && contains(container.cidr, found.cidr);
+    if (isSame && isInside && (!cidr || cidr.base === found.cidr.base)) return found;
+    const wanted = cidr ? formatCidr(cidr) : `a /${prefixLength} in ${container.cidrText}`;
+    const field = found.id === id ? 'Idempotency-Key' : 'name';
+    const what = `${field} ${field === 'name' ? `${name} ` : ''}is that of ${found.kind} ${found.id} (${found.cidrText}) already`;
+    throw new PoolError('network_exists', `${what}, which is not the requested ${kind} (${wanted}): choose another`, {
+      field,
+      network: found.id,
+    });
+  }
+}
+
+function prefixLengthOf({ cidr, prefixLength, hosts }: CarveRequest, container: Container): number {
+  if (prefixLength !== undefined) {
+    if (!cidr || cidr.prefixLength === prefixLength) return prefixLength;
+    throw invalid('prefix_length', 'it contradicts cidr: leave one of them out');
+  }
+  if (cidr) return cidr.prefixLength;
+  if (hosts !== undefined) return prefixLengthFor(hosts, container);
+  throw invalid('prefix_length', 'it is missing: say how large the network is, with this, hosts, or cidr');
+}
+
+/** Ids follow from the key, if there is one: so a repeated request finds what the first one has carved, on any node. */
+function childrenOf({ cidr, key, name, count }: CarveRequest, random: () => number): ChildName[] {
+  if (cidr && (count ?? 1) > 1) throw invalid('count', 'a cidr is one block: leave one of them out');
+  if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH)
+    throw invalid('name', `with -${count} at its end, it is longer than ${NAME_LENGTH} characters`);
+  return Array.from({ length: count ?? 1 }, (_, nth) => ({
+    id: key === undefined ? newId('net', random) : `net-${key}${nth === 0 ? '' : `-${nth + 1}`}`,
+    name: name === undefined || count === undefined ? name : `${name}-${nth + 1}`,
+  }));
+}

@@ -1,0 +1,243 @@
+import { type Cidr, contains } from '../../net/cidr.ts';
+import { compareVrfs } from '../../net/vrf.ts';
+import { PoolError } from '../../errors.ts';
+import type { Container } from '../../pool/container.ts';
+import {
+  type ContainerSpec,
+  decideAddContainer,
+  decideRemoveContainer,
+  decideUpdateContainer,
+} from '../../pool/decide/container.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { byPosition } from '../../pool/network-order.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { stateOf } from '../../pool/snapshot.ts';
+import type { Block } from '../../pool/tree.ts';
+import { newId } from '../core/id.ts';
+import { decideIf, type Precondition } from '../core/precondition.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import { isFrom, parseTreePosition } from './tree-position.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { Block, Container, ContainerSpec };
+
+/** A network or container, and where it is in the tree that the caller sees. */
+export interface TreeEntry {
+  readonly block: Block;
+  /** The smallest container that it lies in. */
+  readonly parent: Container | undefined;
+  /** How many containers it lies in. */
+  readonly depth: number;
+}
+
+interface TreeQuery {
+  readonly vrf?: string | undefined;
+  /** A position, as {@link ./tree-position.ts} writes it. */
+  readonly after?: string | undefined;
+  /** Networks that fail it are left out, for far less than their entries would cost. */
+  readonly isNeeded?: ((block: Block) => boolean) | undefined;
+}
+
+export interface ContainersOptions {
+  readonly pool: Pool;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** For how long deleted containers can be restored; milliseconds. */
+  readonly keepDeletedMs?: number | undefined;
+}
+
+/** Entries that a list visits between two turns of the event loop: about a millisecond of work. */
+const SLICE = 250;
+/** Networks that it leaves out in the time of one entry. */
+const SKIPPED = 8;
+
+/** The use cases of containers, and of the tree that they make with the networks. */
+export class Containers {
+  readonly #options: ContainersOptions;
+
+  constructor(options: ContainersOptions) {
+    this.#options = options;
+  }
+
+  /** The network or container with an id, name, or CIDR; of two with the same CIDR, the network. @throws PoolError `network_not_found`, `ambiguous_vrf` */
+  async resolve(scope: Scope, text: string, vrf?: string): Promise<Block> {
+    const { transactions, visibility } = this.#options;
+    await transactions.latest();
+    return visibility.resolveBlock(scope, text, vrf);
+  }
+
+  /**
+   * Adds a container around what there is in it.
+   *
+   * @throws PoolError as {@link decideAddContainer}; `forbidden` for a caller that sees certain networks only: there may be others in it
+   */
+  add(
+    scope: Scope,
+    spec: ContainerSpec & { readonly cidr: Cidr },
+    id = newId('net', this.#options.random),
+  ): Promise<Container> {
+    const { pool, transactions, visibility } = this.#options;
+    return transactions.commitAlone(
+      scope,
+      () => id,
+      (origin) => {
+        visibility.requireVrf(scope, spec.vrf);
+        const events = decideAddContainer(pool, id, spec, origin);
+        return { events, result: stateOf(events).tree.container(id) };
+      },
+    );
+  }
+
+  /** Changes the settings that are present. @throws PoolError as {@link decideUpdateContainer}, and as the precondition */
+  update(
+    scope: Scope,
+    text: string,
+    spec: ContainerSpec,
+    vrf?: string,
+    precondition?: Precondition<Container>,
+  ): Promise<Container> {
+    const { pool } = this.#options;
+    return this.#change(scope, text, vrf, (container, origin) =>
+      decideIf(precondition?.(container), () => decideUpdateContainer(pool, container, spec, origin)),
+    );
+  }
+
+  /**
+   * Removes a container; what is in it stays.
+   *
+   * @param keepMs for how long it can be restored
+   * @throws PoolError `network_not_found`, and as the precondition
+   */
+  async remove(
+    scope: Scope,
+    text: string,
+    vrf?: string,
+    precondition?: Precondition<Container>,
+    keepMs = this.#options.keepDeletedMs,
+  ): Promise<void> {
+    await this.#change(scope, text, vrf, (container, origin) =>
+      decideIf(precondition?.(container), () => decideRemoveContainer(container, origin, keepMs)),
+    );
+  }
+
+  /**
+   * Networks and containers in the order of their addresses, each container before what is in it. They come in slices, between
+   * which other requests are served.
+   *
+   * @throws PoolError `invalid_request`
+   */
+  async *tree(scope: Scope, { vrf, after, isNeeded }: TreeQuery): AsyncGenerator<TreeEntry[]> {
+    const { pool, transactions, visibility } = this.#options;
+    const position = after === undefined ? undefined : parseTreePosition(after);
+    if (after !== undefined && !position)
+      throw new PoolError('invalid_request', 'cursor is invalid', { field: 'cursor' });
+    transactions.local();
+    if ((scope.networks ?? scope.tenant) !== undefined) {
+      const own = visibility.blocks(scope, vrf).filter((block) => !position || isFrom(position, block));
+      yield* this.#entries(scope, singly(own.sort(byPosition)), isNeeded);
+      return;
+    }
+    for (const name of vrf === undefined ? pool.tree.vrfs : [vrf]) {
+      for (const family of [4, 6] as const) {
+        const order = position ? compareVrfs(name, position.vrf) || family - position.family : 1;
+        if (order < 0) continue;
+        yield* this.#entries(scope, pool.tree.from(name, family, order === 0 ? position : undefined), isNeeded);
+      }
+    }
+  }
+
+  /** What lies in a container and in no smaller one. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a network */
+  async *children(scope: Scope, text: string, vrf?: string): AsyncGenerator<TreeEntry[]> {
+    const { transactions, visibility } = this.#options;
+    await transactions.latest();
+    yield* this.#entries(scope, singly(this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf))));
+  }
+
+  /** What is in a container that the caller may not see lies in the next larger one. */
+  *#childrenOf(scope: Scope, container: Container): Generator<Block> {
+    const { pool, visibility } = this.#options;
+    for (const block of pool.tree.children(container)) {
+      if (block.kind === 'container' && !visibility.canSee(scope, block)) yield* this.#childrenOf(scope, block);
+      else yield block;
+    }
+  }
+
+  /** @param runs each a container, or networks between which none begins */
+  async *#entries(
+    scope: Scope,
+    runs: Iterable<readonly Block[]>,
+    isNeeded?: TreeQuery['isNeeded'],
+  ): AsyncGenerator<TreeEntry[]> {
+    const add = this.#placer(scope);
+    const isListed = (block: Block) =>
+      this.#options.visibility.canSee(scope, block) && (isNeeded?.(block) !== false || block.kind === 'container');
+    let slice: TreeEntry[] = [];
+    let visited = 0;
+    for (const run of runs) {
+      add(run.filter(isListed), slice);
+      if (slice.length + (visited += run.length) / SKIPPED < SLICE) continue;
+      yield slice;
+      [slice, visited] = [[], 0];
+      await new Promise(setImmediate);
+    }
+    yield slice;
+  }
+
+  /**
+   * Returns what adds the entries of a run to a slice; call it with the runs in order. It is apart from {@link #entries} because V8
+   * takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as a list of 100,000 networks takes.
+   */
+  #placer(scope: Scope): (run: readonly Block[], slice: TreeEntry[]) => void {
+    /** The containers around the last entry that the caller may see, the largest first. */
+    let around: Container[] | undefined;
+    return (blocks, slice) => {
+      for (let at = 0; at < blocks.length;) {
+        const first = blocks[at] as Block;
+        around ??= this.#around(scope, first);
+        while (!isIn(around.at(-1), first)) around.pop();
+        const parent = around.at(-1);
+        // If the last one is in it, the rest has the same parent.
+        const end = isIn(parent, blocks.at(-1) ?? first) ? blocks.length : at + 1;
+        for (; at < end; at++) slice.push({ block: blocks[at] as Block, parent, depth: around.length });
+        if (first.kind === 'container') around.push(first);
+      }
+    };
+  }
+
+  #around(scope: Scope, block: Block): Container[] {
+    const { pool, visibility } = this.#options;
+    const parent = pool.tree.parent(block);
+    if (!parent) return [];
+    return [...this.#around(scope, parent), ...(visibility.canSee(scope, parent) ? [parent] : [])];
+  }
+
+  #change(
+    scope: Scope,
+    text: string,
+    vrf: string | undefined,
+    decide: (container: Container, origin: Origin) => PoolEvent[],
+  ): Promise<Container> {
+    const { transactions, visibility } = this.#options;
+    const find = () => visibility.resolveContainer(scope, text, vrf);
+    return transactions.commitAlone(
+      scope,
+      () => find().id,
+      (origin) => {
+        const container = find();
+        return { events: decide(container, origin), result: container };
+      },
+    );
+  }
+}
+
+/** @param container undefined: the top of the tree */
+function isIn(container: Container | undefined, block: Block): boolean {
+  return !container || (container.vrf === block.vrf && contains(container.cidr, block.cidr));
+}
+
+function* singly(blocks: Iterable<Block>): Generator<Block[]> {
+  for (const block of blocks) yield [block];
+}

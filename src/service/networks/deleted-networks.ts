@@ -1,0 +1,216 @@
+import { type Deletion, isDeletion } from '../../pool/deleted.ts';
+import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
+import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
+import { isPoolEvent } from '../../pool/family.ts';
+import { violation } from '../../pool/invariants.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { networkAdded, stateOf } from '../../pool/snapshot.ts';
+import type { Block } from '../../pool/tree.ts';
+import type { History } from '../../store/history.ts';
+import { networkNotFound } from '../core/network-errors.ts';
+import { coolingAgain, fitting } from '../transfer/restore-released.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** A network or container as it was when it was deleted. */
+export interface DeletedBlock {
+  readonly block: Block;
+  /** Milliseconds since 1970. */
+  readonly deleted_at: number;
+  /** Until then, it can be restored. */
+  readonly kept_until: number;
+}
+
+export interface DeletedNetworksOptions {
+  readonly pool: Pool;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly history: History;
+  /** The most allocations that one commit may change. */
+  readonly atOnce?: number | undefined;
+}
+
+/** Allocations that one commit restores: about 10 ms of work. */
+const SLICE = 500;
+
+/** A deletion that releases many allocations takes several commits, all within this time. */
+const DELETION_MS = 3_600_000;
+
+/** The use cases of networks and containers that are deleted and can be restored. */
+export class DeletedNetworks {
+  readonly #options: DeletedNetworksOptions;
+
+  constructor(options: DeletedNetworksOptions) {
+    this.#options = options;
+  }
+
+  /** What can be restored, the first deleted first. @param vrf undefined: of all VRFs */
+  list(scope: Scope, vrf?: string): DeletedBlock[] {
+    this.#options.transactions.local();
+    return this.#visible(scope, vrf).flatMap(({ at, kept: { since = at, until, events } }) =>
+      blocksOf(stateOf(events)).map((block) => ({ block, deleted_at: since, kept_until: until })),
+    );
+  }
+
+  /**
+   * Restores a deleted network or container with its id, settings, and reservations, with the allocations that its deletion
+   * released, and with what was cooling. One that exists is returned as it is, so that a request can be repeated.
+   *
+   * @param text id, name, or CIDR; of several, the one that was deleted last
+   * @throws PoolError `network_not_found`; as {@link decideRestoreDeleted}; `forbidden` as for an addition
+   */
+  async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
+    const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
+    await transactions.latest();
+    const deletion = this.#find(scope, text, vrf);
+    const { network: id } = deletion ?? { network: visibility.resolveBlock(scope, text, vrf).id };
+    if (deletion) {
+      const released = await this.#releasedBy(deletion);
+      await transactions.commitAlone(
+        scope,
+        () => id,
+        (origin) => {
+          if (pool.find(id) ?? pool.tree.find(id)) return { events: [], result: undefined };
+          if (this.#find(scope, id) !== deletion) throw networkNotFound(text, vrf);
+          visibility.requireVrf(scope, deletion.vrf);
+          const events = decideRestoreDeleted(pool, deletion, origin);
+          const state = stateOf(events);
+          const more = [...state.networks].flatMap((network) => {
+            return fitting(state, network, released.slice(0, atOnce), origin);
+          });
+          return { events: [...events, ...more], result: undefined };
+        },
+      );
+    }
+    await this.#complete(scope, id);
+    return visibility.resolveBlock(scope, id);
+  }
+
+  /**
+   * Forgets a deleted network or container, so that nothing can restore it.
+   *
+   * @param before may refuse
+   * @returns false: there is none, or something that exists has this id, name, or CIDR
+   */
+  async purge(scope: Scope, text: string, vrf?: string, before?: (deletion: Deletion) => void): Promise<boolean> {
+    const { transactions, visibility } = this.#options;
+    await transactions.latest();
+    const deletion = visibility.findBlock(scope, text, vrf) ? undefined : this.#find(scope, text, vrf);
+    if (!deletion) return false;
+    before?.(deletion);
+    return transactions.commitAlone(
+      scope,
+      () => deletion.network,
+      (origin) => {
+        if (this.#find(scope, deletion.network) !== deletion) return { events: [], result: false };
+        const { since = deletion.at } = deletion.kept;
+        const kept = { since, until: origin.at, events: [] };
+        return { events: [{ ...deletion, kept, ...origin }], result: true };
+      },
+    );
+  }
+
+  /** Continues a restore that takes several commits, also one that was interrupted: the history says what is missing. */
+  async #complete(scope: Scope, id: string): Promise<void> {
+    const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
+    const missing = await this.#missingIn(id);
+    for (let at = 0; at < missing.length; at += atOnce) {
+      await transactions.commitAlone(
+        scope,
+        () => id,
+        (origin) => {
+          const network = pool.find(id);
+          if (!network) return { events: [], result: undefined };
+          visibility.requireVrf(scope, network.vrf);
+          const state = stateOf([networkAdded(network)]); // so that two of them do not get one address
+          const isMissing = (event: IpReleased) =>
+            event.reason === 'network_removed' || coolingAgain(network, event, origin) !== undefined;
+          const events = [...state.networks].flatMap((each) => {
+            return fitting(state, each, missing.slice(at, at + atOnce).filter(isMissing), origin);
+          });
+          return { events: events.filter((event) => violation(pool, event) === undefined), result: undefined };
+        },
+      );
+    }
+  }
+
+  /** What the deletion of a network has released, and its restoration has not allocated again. */
+  async #missingIn(network: string): Promise<IpReleased[]> {
+    const again = new Set<string>();
+    const types = ['ip_allocated', 'network_added', 'network_removed'];
+    for await (const { id, event } of this.#options.history.search({ network, types })) {
+      if (!isPoolEvent(event)) return [];
+      if (event.type === 'ip_allocated') again.add(keyOf(event));
+      else if (event.type === 'network_removed')
+        return !isDeletion(event)
+          ? []
+          : (await this.#releasedBy(event, id)).filter((released) => !again.has(keyOf(released)));
+      else if (event.type !== 'network_added' || !event.restored) return [];
+    }
+    return [];
+  }
+
+  #visible(scope: Scope, vrf?: string): Deletion[] {
+    const { transactions, visibility } = this.#options;
+    return visibility.deleted(scope, transactions.now(), vrf);
+  }
+
+  #find(scope: Scope, text: string, vrf?: string): Deletion | undefined {
+    const visible = this.#visible(scope, vrf);
+    return (
+      visible.find(({ network }) => network === text) ??
+      visible.findLast(({ cidr, kept }) => cidr === text || kept.events.some((event) => isNamed(event, text)))
+    );
+  }
+
+  /**
+   * What is cooling or sticky since before the deletion of a network, followed by what the deletion has released, each the last
+   * first.
+   *
+   * @param after the record of the deletion; undefined: the newest one
+   */
+  async #releasedBy(deletion: Deletion, after?: string): Promise<IpReleased[]> {
+    const { network, at } = deletion;
+    const now = this.#options.transactions.now();
+    const cooling: IpReleased[] = [];
+    const released: IpReleased[] = [];
+    let isEarlier = false; // it was deleted and restored before
+    const since = Math.min(at - DELETION_MS, now - coolingMs(deletion));
+    const query = { network, since, types: ['ip_released', 'network_added'] };
+    for await (const { event } of this.#options.history.search({ ...query, ...(after !== undefined && { after }) })) {
+      if (!isPoolEvent(event)) break;
+      if (event.type === 'network_added' && event.restored) isEarlier = true;
+      else if (event.type !== 'ip_released') break;
+      else if (event.reason === 'network_removed') {
+        if (!isEarlier) released.push(event);
+      } else if (Math.max(event.cooling_until ?? 0, event.sticky_until ?? 0) > now) cooling.push(event);
+    }
+    return [...cooling, ...released];
+  }
+}
+
+/** An allocation, whenever it was released or allocated again. */
+function keyOf({ ip, at, allocated_at = at }: IpAllocated | IpReleased): string {
+  return `${ip} ${allocated_at}`;
+}
+
+function isNamed(event: PoolEvent, text: string): boolean {
+  return 'name' in event && event.name === text;
+}
+
+function blocksOf({ networks, tree }: Pool): Block[] {
+  return [...networks, ...tree.containers];
+}
+
+/** The longest time for which a released address cools or is sticky; milliseconds. */
+function coolingMs({ kept }: Deletion): number {
+  const settings = kept.events.flatMap((event) =>
+    event.type === 'network_added' ? [event, ...(event.pools ?? [])] : [],
+  );
+  const seconds = settings.flatMap((each) => [
+    each.cooldown_seconds ?? 0,
+    'sticky_seconds' in each ? (each.sticky_seconds ?? 0) : 0,
+  ]);
+  return Math.max(0, ...seconds) * 1000;
+}

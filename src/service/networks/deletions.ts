@@ -1,0 +1,70 @@
+import type { Container } from '../../pool/container.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import type { Containers } from './containers.ts';
+import type { DeletedNetworks } from './deleted-networks.ts';
+import type { Network, Networks } from './networks.ts';
+import type { Precondition } from '../core/precondition.ts';
+import { deletionOf, type Destructions, type Permit, purgeOf } from '../core/destructions.ts';
+import type { Scope } from '../core/scope.ts';
+
+export interface DeletionsOptions {
+  readonly networks: Networks;
+  readonly containers: Containers;
+  readonly deleted: DeletedNetworks;
+  readonly destructions: Destructions;
+}
+
+export interface DeletionRequest {
+  /** An id, a name, or a CIDR. */
+  readonly network: string;
+  readonly vrf?: string | undefined;
+  /** Releases the allocations of a drained network. */
+  readonly force?: boolean | undefined;
+  /** It cannot be restored afterwards. It may also be deleted already. */
+  readonly purge?: boolean | undefined;
+  readonly precondition?: Precondition<Network | Container> | undefined;
+}
+
+/** The use case of deleting a network or a container, with approval where a policy asks for it. */
+export class Deletions {
+  readonly #options: DeletionsOptions;
+
+  constructor(options: DeletionsOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError as {@link Networks.remove}, {@link Containers.remove}, and {@link Destructions.run} */
+  delete(scope: Scope, request: DeletionRequest): Promise<void> {
+    const { networks, containers, deleted, destructions } = this.#options;
+    const { network: text, vrf, force = false, purge = false, precondition } = request;
+    return destructions.run(scope, async (permit) => {
+      const permitPurge = (deletion: Deletion) =>
+        permit(
+          purgeOf(deletion),
+          `Purge the deleted network ${deletion.network} (${deletion.cidr}), so that nothing can restore it`,
+        );
+      // A precondition is one for what exists.
+      if (purge && !precondition && (await deleted.purge(scope, text, vrf, permitPurge))) return;
+      // Within the decision, so that what is permitted is what is deleted.
+      const check: Precondition<Network | Container> = (block) => {
+        const failure = precondition?.(block);
+        if (!failure) permitDeletion(permit, block, request);
+        return failure;
+      };
+      const keepMs = purge ? 0 : undefined;
+      const { kind } = await containers.resolve(scope, text, vrf);
+      if (kind === 'container') await containers.remove(scope, text, vrf, check, keepMs);
+      else await networks.remove(scope, text, force, vrf, check, keepMs);
+    });
+  }
+}
+
+function permitDeletion(permit: Permit, block: Network | Container, { force, purge }: DeletionRequest): void {
+  const { id, cidrText: cidr, settings } = block;
+  const size = block.kind === 'network' ? block.count : 0;
+  if (size > 0 && !(force && settings.drain)) return; // it will be refused, approved or not
+  const action = deletionOf(purge ? 'purge_network' : 'delete_network', block);
+  const contents = size === 0 ? '' : ` and release its ${size === 1 ? 'allocation' : `${size} allocations`}`;
+  const what = `the ${block.kind} ${settings.name ?? id} (${cidr}, VRF ${block.vrf})`;
+  permit(action, `Delete ${what}${contents}${purge ? ', so that nothing can restore it' : ''}`);
+}

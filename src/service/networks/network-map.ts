@@ -1,0 +1,177 @@
+import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
+import { BITS } from '../../net/address.ts';
+import { type Cidr, sizeOf } from '../../net/cidr.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Network } from '../../pool/network.ts';
+
+/** Larger networks are shown only where they are in use. */
+const SHOWN_WHOLE = 2n ** 24n;
+/** Allocations of a cell that decide on its value, evenly spread. */
+const SAMPLES = 4n;
+/** Values that have a letter of their own, from A on. */
+const LETTERS = 8;
+/** Allocations in which the keys of labels are looked for. */
+const LABELLED = 100;
+const A = 'A'.charCodeAt(0);
+
+const HOUR_MS = 60 * 60 * 1000;
+const AGES = [
+  ['up to an hour', HOUR_MS],
+  ['up to a day', 24 * HOUR_MS],
+  ['up to a week', 7 * 24 * HOUR_MS],
+  ['up to a month', 30 * 24 * HOUR_MS],
+  ['up to a year', 365 * 24 * HOUR_MS],
+  ['older', Infinity],
+] as const;
+
+const FIELDS = ['role', 'purpose', 'environment'] as const;
+/** What the letters of a map stand for. `label:team` is for the values of the label `team`. */
+export type MapSubject = 'use' | 'age' | (typeof FIELDS)[number] | `label:${string}`;
+
+export interface MapView {
+  /** Undefined: the whole network, or the part of a large one that is in use. */
+  readonly prefix?: Cidr | undefined;
+  /** How many at most. */
+  readonly cells: number;
+  readonly by?: MapSubject | undefined;
+}
+
+/** A network as cells: blocks of the same size. */
+export interface NetworkMap {
+  readonly prefix: Cidr;
+  /** Prefix length of a cell. */
+  readonly cellLength: number;
+  /** One character for each cell: see docs/api.md. */
+  readonly marks: string;
+  /** What the letters A, B, … stand for. */
+  readonly values: readonly string[];
+}
+
+/**
+ * Draws a network. The cost depends on the number of cells, and hardly on that of allocations.
+ *
+ * @param now milliseconds since 1970
+ */
+export function mapOf(network: Network, view: MapView, now: number): NetworkMap {
+  const { by = 'use', cells } = view;
+  const prefix = view.prefix ?? partInUse(network, cells);
+  const total = BITS[prefix.family];
+  const cellLength = Math.min(total, prefix.prefixLength + Math.floor(Math.log2(cells)));
+  const size = 1n << BigInt(total - cellLength);
+  const start = prefix.base - network.origin;
+  const valueOf = by === 'use' ? undefined : reader(by, now);
+  const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
+  const end = start + sizeOf(prefix);
+  // From one address that is not free to the next: most cells of a large network are free, and need no look.
+  for (let at = nextTaken(network, start); at < end;) {
+    const index = (at - start) / size;
+    const cell = { first: start + index * size, last: start + (index + 1n) * size - 1n };
+    const lowest = network.within(cell);
+    found[Number(index)] =
+      valueOf && lowest ? { value: commonest(network, cell, lowest, valueOf) } : markOf(network, cell, !!lowest);
+    at = nextTaken(network, cell.last + 1n);
+  }
+  const values = by === 'age' ? AGES.map(([name]) => name) : commonValues(found);
+  const marks = found.map((each) => (typeof each === 'string' ? each : letterOf(values, each.value)));
+  return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };
+}
+
+/** The keys of the labels that the first allocations of a network have, sorted: by these, its map can be drawn. */
+export function labelKeysOf(network: Network): string[] {
+  const keys = new Set<string>();
+  const { last } = network.assignable.space;
+  let allocation = network.within(network.assignable.space);
+  for (let count = 0; allocation && count < LABELLED; count++) {
+    for (const key of Object.keys(allocation.attributes.meta?.labels ?? {})) keys.add(key);
+    allocation = allocation.last < last ? network.within({ first: allocation.last + 1n, last }) : undefined;
+  }
+  return [...keys].sort();
+}
+
+type Found = string | { readonly value: string | undefined };
+type ValueOf = (allocation: Allocation) => string | undefined;
+
+/** The first offset from one on that is not free. The set of free ones would read all before it: 2 MB in a /8. */
+function nextTaken(network: Network, from: bigint): bigint {
+  const last = network.free.has(from) ? spanAt(network.assignable.spans, from)?.last : undefined;
+  if (last === undefined) return from;
+  const used = network.within({ first: from, last })?.offset ?? last + 1n;
+  const [cooling] = network.cooldown.from(from);
+  return cooling && cooling.offset < used ? cooling.offset : used;
+}
+
+/** The state of a cell: free, reserved, cooling, or how much of it is in use, from 1 to 9. */
+function markOf(network: Network, { first, last }: Span, isUsed: boolean): string {
+  const free = network.free.share(first, last);
+  if (isUsed && free === 0) return '9';
+  let assignable = 0;
+  for (const span of clipSpans(network.assignable.spans, first, last))
+    assignable += Number(span.last - span.first + 1n);
+  if (!isUsed) {
+    for (const { offset } of network.cooldown.from(first)) {
+      if (offset <= last) return 'c';
+      break;
+    }
+    return assignable > 0 ? '.' : 'x';
+  }
+  return String(1 + Math.floor(8 * Math.max(0, 1 - (free * Number(last - first + 1n)) / assignable)));
+}
+
+/** The value that most of a few allocations of a cell have. @param lowest the first one in it */
+function commonest(network: Network, { first, last }: Span, lowest: Allocation, valueOf: ValueOf): string | undefined {
+  const counts = new Map([[valueOf(lowest), 1]]);
+  let at = lowest.last + 1n;
+  for (let sample = 1n; sample < SAMPLES; sample++) {
+    const from = first + ((last - first + 1n) * sample) / SAMPLES;
+    if (from < at) continue; // the last one reaches beyond
+    const allocation = network.within({ first: from, last });
+    if (!allocation) break;
+    const value = valueOf(allocation);
+    counts.set(value, (counts.get(value) ?? 0) + 1);
+    at = allocation.last + 1n;
+  }
+  const [most] = [...counts].sort(([, a], [, b]) => b - a);
+  return most?.[0];
+}
+
+function reader(by: Exclude<MapSubject, 'use'>, now: number): ValueOf {
+  if (by === 'age') return ({ allocated_at }) => AGES.find(([, limit]) => now - allocated_at <= limit)?.[0];
+  const field = FIELDS.find((name) => name === by);
+  if (field) return ({ attributes }) => attributes.meta?.[field];
+  const key = by.slice('label:'.length);
+  return ({ attributes: { meta: { labels = {} } = {} } }) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
+}
+
+/** The most frequent values, in the order of their frequency. */
+function commonValues(found: readonly Found[]): string[] {
+  const counts = new Map<string, number>();
+  for (const each of found) {
+    if (typeof each === 'string' || each.value === undefined) continue;
+    counts.set(each.value, (counts.get(each.value) ?? 0) + 1);
+  }
+  const sorted = [...counts].sort(([a, one], [b, other]) => other - one || (a < b ? -1 : 1));
+  return sorted.slice(0, LETTERS).map(([value]) => value);
+}
+
+function letterOf(values: readonly string[], value: string | undefined): string {
+  if (value === undefined) return '-';
+  const index = values.indexOf(value);
+  return index < 0 ? '*' : String.fromCharCode(A + index);
+}
+
+/** The smallest part of a large network that has all of its allocations, in steps of a hexadecimal digit. */
+function partInUse(network: Network, cells: number): Cidr {
+  const { cidr, origin, assignable } = network;
+  const { last } = assignable.space;
+  const lowest = sizeOf(cidr) > SHOWN_WHOLE ? network.within(assignable.space) : undefined;
+  if (!lowest) return cidr;
+  const { family } = cidr;
+  const longest = BITS[family] - 4 * Math.ceil(Math.log2(cells) / 4);
+  for (let prefixLength = longest; prefixLength > cidr.prefixLength; prefixLength -= 4) {
+    const host = BigInt(BITS[family] - prefixLength);
+    const part = { family, base: ((origin + lowest.offset) >> host) << host, prefixLength };
+    const behind = part.base + sizeOf(part) - origin;
+    if (behind > last || !network.within({ first: behind, last })) return part;
+  }
+  return cidr;
+}

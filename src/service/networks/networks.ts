@@ -1,0 +1,250 @@
+import type { Range } from '../../net/range.ts';
+import {
+  decideAddNetwork,
+  decideRemoveNetwork,
+  decideUpdateNetwork,
+  type NetworkSpec,
+} from '../../pool/decide/network.ts';
+import { decideUnreserve } from '../../pool/decide/reservation.ts';
+import { PoolError } from '../../errors.ts';
+import { changeMetadata, type Metadata, type MetadataChange, type Route } from '../../pool/metadata.ts';
+import type { Network } from '../../pool/network.ts';
+import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
+
+export { changeMetadata, lifecycleOf, statusOf };
+export type { Metadata, MetadataChange, Route, Network };
+import type { Span } from '../../collections/span.ts';
+import { decideIf, type Precondition } from '../core/precondition.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { stateOf } from '../../pool/snapshot.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { Decision } from '../core/decision.ts';
+import { newId } from '../core/id.ts';
+import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
+import { type NetworkStats, statsOf } from './network-stats.ts';
+
+/** The sidecar's own network. */
+export const DEFAULT_NETWORK_ID = 'default';
+
+export interface NetworksOptions {
+  readonly pool: Pool;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** Of networks that are added without a gateway; undefined: none. */
+  readonly defaultGateway?: 'first' | 'last' | undefined;
+  /** The most allocations that one commit may change. */
+  readonly atOnce?: number | undefined;
+  /** For how long deleted networks can be restored; milliseconds. */
+  readonly keepDeletedMs?: number | undefined;
+}
+
+/** Allocations that one commit releases with their network: about 10 ms of work. */
+const SLICE = 500;
+
+/** The use cases of networks. */
+export class Networks {
+  readonly #pool: Pool;
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #random: () => number;
+  readonly #defaultGateway: 'first' | 'last' | undefined;
+  readonly #atOnce: number;
+  readonly #keepMs: number;
+
+  constructor(options: NetworksOptions) {
+    const { pool, transactions, visibility, random, defaultGateway, atOnce = SLICE, keepDeletedMs = 0 } = options;
+    this.#keepMs = keepDeletedMs;
+    this.#defaultGateway = defaultGateway;
+    this.#atOnce = atOnce;
+    this.#pool = pool;
+    this.#visibility = visibility;
+    this.#transactions = transactions;
+    this.#random = random;
+  }
+
+  /** Networks in the order in which they were added. @param vrf undefined: those of all VRFs */
+  list(scope: Scope, vrf?: string): Promise<Network[]> {
+    this.#transactions.local();
+    return Promise.resolve(this.#visibility.networks(scope, vrf));
+  }
+
+  /**
+   * @param text id, name or CIDR
+   * @param vrf undefined: the only VRF that has such a network; the same for all methods below
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async get(scope: Scope, text: string, vrf?: string): Promise<Network> {
+    await this.#transactions.latest();
+    return this.#visibility.resolveNetwork(scope, text, vrf);
+  }
+
+  /** Adds a network with a new id. @throws PoolError as {@link decideAddNetwork}, and as {@link Visibility.requireVrf} */
+  add(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)): Promise<Network> {
+    return this.#transactions.commitAlone(scope, () => id, this.addition(scope, spec, id));
+  }
+
+  /** The decision of {@link add}, for a commit that does more. */
+  addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
+    const gateway = gatewayOf(spec.gateway, sizeOf(spec.cidr), this.#defaultGateway);
+    return (origin: Origin): Decision<Network> => {
+      this.#visibility.requireVrf(scope, spec.vrf);
+      const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
+      return { events, result: stateOf(events).network(id) };
+    };
+  }
+
+  /**
+   * Changes the settings that are present.
+   *
+   * @throws PoolError as {@link decideUpdateNetwork}, and as the precondition; `forbidden` for a caller that has this network, and
+   *   not the space into which it would grow
+   */
+  update(
+    scope: Scope,
+    text: string,
+    spec: NetworkSpec,
+    vrf?: string,
+    precondition?: Precondition<Network>,
+  ): Promise<Network> {
+    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+      const network = this.#visibility.resolveNetwork(scope, text, vrf);
+      const decide = () => {
+        if (spec.cidr && !contains(network.cidr, spec.cidr)) this.#visibility.requireVrf(scope, network.vrf);
+        return decideUpdateNetwork(this.#pool, network, spec, origin);
+      };
+      return { events: decideIf(precondition?.(network), decide), result: network };
+    });
+  }
+
+  /**
+   * Removes a network. With `force`, the allocations of a drained one are released: together with it, or first, in several
+   * commits, if they are too many for one. A repeated request continues.
+   *
+   * @param keepMs for how long it can be restored
+   * @throws PoolError as {@link decideRemoveNetwork}, and as the precondition
+   */
+  async remove(
+    scope: Scope,
+    text: string,
+    force: boolean,
+    vrf?: string,
+    precondition?: Precondition<Network>,
+    keepMs = this.#keepMs,
+  ): Promise<void> {
+    let isRemoved = false;
+    while (!isRemoved) {
+      isRemoved = await this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+        const network = this.#visibility.resolveNetwork(scope, text, vrf);
+        const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs);
+        const events = decideIf(precondition?.(network), decide);
+        return { events, result: events.at(-1)?.type !== 'ip_released' };
+      });
+    }
+  }
+
+  /** How full a network is. @throws PoolError `network_not_found` */
+  async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkStats> {
+    await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
+    this.#transactions.local();
+    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf));
+  }
+
+  /**
+   * For lists that say how full each network is: releases the expired leases in all of them, and returns what counts one.
+   *
+   * @throws PoolError `forbidden` for a caller that sees the allocations of one host: a count would tell it of the others
+   */
+  async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkStats> {
+    if (scope.host !== undefined) {
+      const text = 'stats counts the allocations of all hosts, and this token sees those of one: leave it out';
+      throw new PoolError('forbidden', text, { field: 'stats' });
+    }
+    const now = this.#transactions.now();
+    const expired = this.#visibility.expiring(scope, vrf).filter((each) => each.leases.hasExpired(now));
+    await Promise.all(expired.map((network) => this.#transactions.settle(network)));
+    return statsOf;
+  }
+
+  /** What is free in a network, as ranges in order. @param limit how many at most */
+  async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {
+    const network = await this.get(scope, text, vrf);
+    const { free } = network;
+    const spans = runsOf(
+      (from) => free.next(from),
+      (from) => free.gap(from),
+      network.assignable.space.first,
+    );
+    return rangesOf(network, spans, limit);
+  }
+
+  /** What is cooling in a network, as {@link freeRanges}. */
+  async coolingRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {
+    const network = await this.get(scope, text, vrf);
+    return rangesOf(network, coolingIn(network), limit);
+  }
+
+  /** Ends expired reservations, and releases expired leases. @throws PoolError `conflict` after all networks were tried */
+  async sweep(scope: Scope): Promise<void> {
+    const conflicts: PoolError[] = [];
+    const goOn = (error: unknown) => {
+      if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
+      conflicts.push(error);
+    };
+    const now = this.#transactions.now();
+    for (const network of this.#visibility.expiring(scope)) {
+      // This runs every second: a promise for each of 100,000 networks would hold up all requests.
+      if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
+      for (const { id, expires_at } of network.reservations.values()) {
+        if (expires_at === undefined || expires_at > now) continue;
+        const ended = this.#transactions.commitAlone(
+          scope,
+          () => network.id,
+          (origin) => {
+            const exists = this.#pool.find(network.id) === network && network.reservations.has(id);
+            return { events: exists ? decideUnreserve(network, id, 'expired', origin) : [], result: undefined };
+          },
+        );
+        await ended.catch(goOn);
+      }
+    }
+    if (conflicts[0]) throw conflicts[0];
+  }
+
+  #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {
+    return () => this.#visibility.resolveNetwork(scope, text, vrf).id;
+  }
+}
+
+/** The gateway of a new network. One or two addresses are a host or a link between routers, and have no default one. */
+export function gatewayOf(
+  requested: NetworkSpec['gateway'],
+  size: bigint,
+  byDefault: 'first' | 'last' | undefined,
+): NetworkSpec['gateway'] {
+  return requested === undefined && size > 2n ? byDefault : requested;
+}
+
+function rangesOf({ origin, cidr: { family } }: Network, spans: Iterable<Span>, limit: number): Range[] {
+  const ranges: Range[] = [];
+  for (const { first, last } of spans) {
+    if (ranges.push({ family, first: origin + first, last: origin + last }) >= limit) break;
+  }
+  return ranges;
+}
+
+function* coolingIn({ cooldown }: Network): Generator<Span> {
+  for (const { offset, last } of cooldown.from(0n)) yield { first: offset, last };
+}
+
+function* runsOf(
+  next: (from: bigint) => bigint | undefined,
+  gap: (from: bigint) => bigint,
+  first: bigint,
+): Generator<Span> {
+  for (let at = next(first); at !== undefined; at = next(gap(at))) yield { first: at, last: gap(at) - 1n };
+}

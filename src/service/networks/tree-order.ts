@@ -1,0 +1,63 @@
+import { FirstFew } from '../../collections/first-few.ts';
+import { capacityOf } from '../../plan/check/finding.ts';
+import { statusOf } from '../../pool/network-status.ts';
+import type { Block } from '../../pool/tree.ts';
+import type { TreeEntry } from './containers.ts';
+
+type Key = string | number | bigint;
+type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'platform' | 'role' | 'owner';
+
+const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
+
+/** What the tree can be sorted by. Containers have no counts, and come before all networks. */
+const KEYS = {
+  cidr: ({ cidr }) => (BigInt(cidr.family) << 128n) + cidr.base,
+  name: ({ settings }) => settings.name ?? '',
+  vrf: ({ vrf }) => vrf,
+  kind: ({ kind }) => kind,
+  status: ({ settings }) => statusOf(settings),
+  account: metadata('account'),
+  environment: metadata('environment'),
+  tier: metadata('tier'),
+  region: metadata('region'),
+  site: metadata('site'),
+  platform: metadata('platform'),
+  role: metadata('role'),
+  owner: metadata('owner'),
+  vlan: ({ settings }) => settings.meta?.vlan ?? 0,
+  created_at: ({ created_at }) => created_at,
+  allocated_ips: (block) => (block.kind === 'network' ? block.allocated : -1),
+  available_ips: (block) => (block.kind === 'network' ? block.available : -1),
+  utilization_percent: (block) => {
+    if (block.kind === 'container') return -1;
+    const { allocated } = block;
+    return allocated === 0n ? 0 : Number(allocated) / Number(capacityOf(block));
+  },
+} as const satisfies Record<string, (block: Block) => Key>;
+
+/** A field, with a `-` before it for descending order. */
+type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
+
+/**
+ * The first entries of the tree in another order; equal ones stay in the order of their addresses. It drops the others as it goes,
+ * so that a first page never needs one long sort of all networks, which would block other requests.
+ *
+ * @param list the tree; it may leave out the networks that fail the test that it gets
+ */
+export async function sortTree(
+  list: (isNeeded: (block: Block) => boolean) => AsyncIterable<TreeEntry[]>,
+  order: Order,
+  count: number,
+): Promise<TreeEntry[]> {
+  const keyOf = KEYS[order.replace('-', '') as keyof typeof KEYS];
+  const sign = order.startsWith('-') ? -1 : 1;
+  const collator = new Intl.Collator('en', { numeric: true });
+  const compare = (a: Key, b: Key) => {
+    if (a === b) return 0;
+    return typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
+  };
+  const first = new FirstFew<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
+  const add = (entry: TreeEntry) => first.add(keyOf(entry.block), entry);
+  for await (const slice of list((block) => first.admits(keyOf(block)))) slice.forEach(add);
+  return first.sorted();
+}

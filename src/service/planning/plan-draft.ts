@@ -1,0 +1,93 @@
+import { formatCidr, parseCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { PoolError } from '../../errors.ts';
+import { draft } from '../../plan/draft.ts';
+import type { Planned } from '../../plan/events.ts';
+import type { PlanStrategy } from '../../plan/place.ts';
+import type { Wanted } from '../../plan/wanted.ts';
+import type { Container } from '../../pool/container.ts';
+import type { Block } from '../../pool/tree.ts';
+import type { CarvingOptions } from '../networks/carving.ts';
+import { newId } from '../core/id.ts';
+import type { Scope } from '../core/scope.ts';
+
+/** What to find places for, and where. */
+export interface PlanSpec {
+  /** That of the container, if it is planned. */
+  readonly name?: string | undefined;
+  /** Id, name, or CIDR of a container. A CIDR that no container has yet is planned, too. Undefined: everything has a CIDR of its own. */
+  readonly container?: string | undefined;
+  /** Undefined: that of the container, or `default`. */
+  readonly vrf?: string | undefined;
+  readonly strategy: PlanStrategy;
+  readonly wanted: readonly Wanted[];
+}
+
+/**
+ * Finds room for what is requested.
+ *
+ * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link draft}; `forbidden` as for an addition
+ */
+export function draftPlan(options: CarvingOptions, scope: Scope, spec: PlanSpec): Planned {
+  const { pool, visibility, random, defaultGateway } = options;
+  const { container, vrf, inside, wanted } = placeOf(options, scope, spec);
+  visibility.requireVrf(scope, vrf);
+  const { strategy } = spec;
+  try {
+    const newOne = () => newId('net', random);
+    const found = draft({ pool, vrf, container, strategy, wanted, newId: newOne, defaultGateway });
+    visibility.requireAccounts(
+      scope,
+      found.blocks.map(({ added }) => ({ ...added, at: 0, actor: scope.actor, request_id: scope.requestId })),
+    );
+    return {
+      ...found,
+      vrf,
+      strategy,
+      ...(container && { container: container.id }),
+      ...(inside !== undefined && { inside }),
+    };
+  } catch (error) {
+    throw visibility.conceal(scope, error);
+  }
+}
+
+/** Where a plan lies, and all that it adds there. */
+interface Place {
+  readonly container: Container | undefined;
+  readonly vrf: string;
+  /** The CIDR that everything lies in. */
+  readonly inside: string | undefined;
+  readonly wanted: readonly Wanted[];
+}
+
+function placeOf(
+  { pool, visibility }: CarvingOptions,
+  scope: Scope,
+  { container: text, vrf, wanted, name }: PlanSpec,
+): Place {
+  if (text === undefined) return { container: undefined, vrf: vrf ?? DEFAULT_VRF, inside: undefined, wanted };
+  const cidr = parseCidr(text);
+  if (!cidr || visibility.findBlock(scope, text, vrf)) {
+    const container = visibility.resolveContainer(scope, text, vrf);
+    return { container, vrf: container.vrf, inside: container.cidrText, wanted };
+  }
+  const ref = formatCidr(cidr);
+  const own = vrf ?? DEFAULT_VRF;
+  visibility.requireVrf(scope, own);
+  const other = pool.tree.within(cidr, own) ?? pool.overlapping(cidr, own);
+  if (other) throw withoutContainer(ref, other);
+  const all = wanted.map((each) => (each.parent === undefined ? { ...each, parent: ref } : each));
+  return {
+    container: pool.tree.parent({ kind: 'container', vrf: own, cidr }),
+    vrf: own,
+    inside: ref,
+    wanted: [{ ref, kind: 'container', name, cidr, settings: {} }, ...all],
+  };
+}
+
+function withoutContainer(cidr: string, { kind, id, cidrText }: Block): PoolError {
+  const remedy = `name the container that has it, or add one (ippool network add ${cidr} --container)`;
+  const text = `container ${cidr} does not exist, and ${kind} ${id} (${cidrText}) has addresses of it: ${remedy}`;
+  return new PoolError('network_overlap', text, { field: 'container', network: id, cidr: cidrText });
+}

@@ -1,0 +1,187 @@
+import { Mutex } from 'async-mutex';
+import { type SavedPlan, MOST_PLANS, type PlanTable } from '../../plan/plan-table.ts';
+import { decideApply } from '../../plan/apply.ts';
+import { PoolError } from '../../errors.ts';
+import { isAnyPlaced, type Placement } from '../../net/placement.ts';
+import type { PlanApplied, Planned } from '../../plan/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { changeMetadata, type MetadataChange } from '../../pool/metadata.ts';
+import type { CarvingOptions } from '../networks/carving.ts';
+import type { Decision } from '../core/decision.ts';
+import { newId } from '../core/id.ts';
+import { type MetadataFilter, metadataMatcherOf } from '../core/network-filter.ts';
+import { draftPlan, type PlanSpec } from './plan-draft.ts';
+import type { RealizationRequest, Realizations, Realized, Terms } from '../cloud/realization/realizations.ts';
+import type { Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+
+export { DIMENSIONS, type Level, repeated, times, type Wanted } from '../../plan/wanted.ts';
+export type { SavedPlan } from '../../plan/plan-table.ts';
+export type { Planned } from '../../plan/events.ts';
+
+export interface PlansOptions extends CarvingOptions {
+  readonly plans: PlanTable;
+  readonly changes: SerialChanges;
+  readonly realizations: Realizations;
+}
+
+/** What the application of a plan says about all of its networks. */
+export interface Application {
+  /** Undefined: as its requirements say. */
+  readonly realize?: boolean | undefined;
+  readonly request?: RealizationRequest;
+  readonly terms?: Terms;
+  /** For those that have none. */
+  readonly meta?: Pick<MetadataChange, 'account' | 'region'>;
+}
+
+/** A plan as requested, with the request itself, so that the plan can be made again. */
+export interface PlanRequest extends PlanSpec {
+  readonly description?: string | undefined;
+  readonly request: object;
+}
+
+/** Plans networks: finds room for them, keeps that as a plan, and adds them later, all or none. */
+export class Plans {
+  readonly #options: PlansOptions;
+  /** Applying a plan bypasses {@link SerialChanges}, and must not overlap with rebasing or discarding it. */
+  readonly #mutex = new Mutex();
+
+  constructor(options: PlansOptions) {
+    this.#options = options;
+  }
+
+  /** Finds room, and changes nothing. @throws PoolError as {@link draftPlan} */
+  async preview(scope: Scope, spec: PlanSpec): Promise<Planned> {
+    await this.#options.transactions.latest();
+    return draftPlan(this.#options, scope, spec);
+  }
+
+  /** Plans that the caller may apply, oldest first. */
+  list(scope: Scope, filter: MetadataFilter & Placement = {}): SavedPlan[] {
+    const visible = [...this.#options.plans.all.values()].filter((plan) => this.#canSee(scope, plan));
+    if (Object.values(filter).every((value) => value === undefined)) return visible;
+    const hasMetadata = metadataMatcherOf(filter);
+    return visible.filter(({ set }) =>
+      set.blocks.some(({ added }) => hasMetadata(added.meta) && isAnyPlaced([added.cidr], filter)),
+    );
+  }
+
+  /** @throws PoolError `plan_not_found` */
+  async get(scope: Scope, id: string): Promise<SavedPlan> {
+    await this.#options.transactions.latest();
+    return this.#require(scope, id);
+  }
+
+  /** Keeps a plan for later. @throws PoolError as {@link preview}; `quota_exceeded` when there are too many that are not applied */
+  async add(scope: Scope, request: PlanRequest): Promise<SavedPlan> {
+    const { plans, random } = this.#options;
+    const id = newId('plan', random);
+    await this.#set(scope, request, id, ({ vrf }) => {
+      const open = plans.ofVrf(vrf).filter((plan) => !plan.applied && this.#canSee(scope, plan));
+      if (open.length < MOST_PLANS) return;
+      const text = `The VRF ${vrf} has ${MOST_PLANS} plans that nobody has applied: discard one first (ippool plan list)`;
+      throw new PoolError('quota_exceeded', text);
+    });
+    return this.#require(scope, id);
+  }
+
+  /** Finds room again, for what is free now. @param read what was requested @throws PoolError `plan_not_found`, `plan_outdated` once it is applied; as {@link preview} */
+  async rebase(scope: Scope, id: string, read: (request: object) => PlanRequest): Promise<SavedPlan> {
+    await this.#options.transactions.latest();
+    const { set } = this.#require(scope, id);
+    const check = () => refuseApplied(this.#require(scope, id));
+    await this.#mutex.runExclusive(() => this.#set(scope, read(set.request), id, check));
+    return this.#require(scope, id);
+  }
+
+  /**
+   * Adds the networks of a plan, all or none, and proposes the subnets of those that are to be realized. A repeated call changes
+   * nothing.
+   *
+   * @throws PoolError `plan_not_found`; as {@link decideApply} and {@link Realizations.add}; `forbidden` as for any other addition
+   */
+  async apply(scope: Scope, id: string, application: Application = {}): Promise<Realized<SavedPlan>> {
+    const { pool, transactions, visibility, realizations } = this.#options;
+    const { terms = {}, meta } = application;
+    const decide = (origin: Origin): Decision<undefined> => {
+      const { set, applied } = this.#require(scope, id);
+      if (applied || set.blocks.length === 0) return { events: [], result: undefined };
+      visibility.requireVrf(scope, set.vrf);
+      const events = decideApply(pool, set, origin).map((event) => withDefaults(event, meta));
+      const applying: PlanApplied = { type: 'plan_applied', plan: id, ...origin };
+      return { events, also: [applying], result: undefined };
+    };
+    await transactions.latest();
+    const realized = await this.#mutex.runExclusive(async () => {
+      const requests = requestsOf(this.#require(scope, id), application);
+      if (requests.size > 0 || terms.isDryRun)
+        return realizations.add(scope, { ...terms, plan: id }, [...requests.values()], decide, (network) =>
+          requests.get(network),
+        );
+      await transactions.commitAlone(scope, () => '', decide);
+      return { isDryRun: false, networks: new Map<string, never>(), proposing: [] };
+    });
+    return { ...realized, result: this.#require(scope, id) };
+  }
+
+  /** What it has added stays. @throws PoolError `plan_not_found` */
+  async discard(scope: Scope, id: string): Promise<void> {
+    await this.#mutex.runExclusive(() =>
+      this.#options.changes.run(scope, (origin) => {
+        this.#require(scope, id);
+        return [{ type: 'plan_discarded', plan: id, ...origin }];
+      }),
+    );
+  }
+
+  async #set(
+    scope: Scope,
+    { request, description, ...spec }: PlanRequest,
+    id: string,
+    check: (found: Planned) => void,
+  ) {
+    const { name } = spec;
+    await this.#options.changes.run(scope, (origin) => {
+      const found = draftPlan(this.#options, scope, spec);
+      check(found);
+      const texts = { ...(name !== undefined && { name }), ...(description !== undefined && { description }) };
+      return [{ type: 'plan_set', plan: id, ...texts, ...found, request, ...origin }];
+    });
+  }
+
+  /** What was planned before a tenant had the VRF belongs to others. */
+  #canSee(scope: Scope, { set: { plan: id, vrf }, created_at: at }: SavedPlan): boolean {
+    return this.#options.visibility.canSee(scope, { id, vrf, at });
+  }
+
+  #require(scope: Scope, id: string): SavedPlan {
+    const found = this.#options.plans.all.get(id);
+    if (found && this.#canSee(scope, found)) return found;
+    const plan = id.slice(0, 64);
+    throw new PoolError('plan_not_found', `There is no plan ${plan}: see ippool plan list`, { plan });
+  }
+}
+
+function refuseApplied({ set: { plan }, applied }: SavedPlan): void {
+  if (!applied) return;
+  throw new PoolError('plan_outdated', `Plan ${plan} is applied already: make another one`, { plan });
+}
+
+/** By the id of their network. What a requirement says comes before what the application says. */
+function requestsOf({ set, applied }: SavedPlan, { realize, request }: Application): Map<string, RealizationRequest> {
+  const blocks = applied || realize === false ? [] : set.blocks;
+  return new Map(
+    blocks.flatMap(({ added, subnet }) => {
+      if (added.type !== 'network_added' || !(subnet ?? realize)) return [];
+      const { provider = request?.provider, parent = request?.parent, zone = request?.zone } = subnet ?? {};
+      return [[added.network, { provider, parent, zone }]];
+    }),
+  );
+}
+
+function withDefaults(event: PoolEvent, defaults: Application['meta']): PoolEvent {
+  if (event.type !== 'network_added') return event;
+  const meta = changeMetadata(changeMetadata(undefined, defaults), event.meta);
+  return meta ? { ...event, meta } : event;
+}

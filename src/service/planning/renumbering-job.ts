@@ -1,0 +1,193 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { PoolError } from '../../errors.ts';
+import { decideNewAddress, findTwin, type Stage, stageOf } from '../../plan/renumbering/addresses.ts';
+import {
+  decideAborted,
+  decideChange,
+  decideMoved,
+  decideUndo,
+  NO_STEP,
+  type Step,
+} from '../../plan/renumbering/decide.ts';
+import type { Renumbering } from '../../plan/renumbering/events.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { AllocationsOptions } from '../allocations/allocations.ts';
+import type { Hold } from '../core/decision.ts';
+import { ALL } from '../core/inflight.ts';
+import type { Quotas } from '../core/quotas.ts';
+import type { Scope } from '../core/scope.ts';
+
+export interface RenumberingOptions extends AllocationsOptions {
+  readonly renumberings: RenumberingTable;
+  readonly tenants: TenantTable;
+  readonly quotas: Quotas;
+}
+
+/** Addresses of one commit. Other changes wait for it, and with two events each, it fits into a record of a cluster. */
+const BATCH = 100;
+/** Addresses that are read between two turns of the event loop. */
+const SLICE = 1000;
+/** How long a renumbering that has not changed is left alone, because each pass reads the whole network; milliseconds. */
+const REST_MS = 10_000;
+const SELF: Scope = { actor: 'ippool', requestId: 'renumbering' };
+
+type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, hold: Hold) => Step;
+
+/** Does the work of renumberings. Each commit is decided on the state alone, so several nodes may run it, and die, at any time. */
+export class RenumberingJob {
+  readonly #options: RenumberingOptions;
+  readonly #restsUntil = new WeakMap<Renumbering, number>();
+  #running: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(options: RenumberingOptions) {
+    this.#options = options;
+  }
+
+  /** Takes each renumbering as far as it can go now. Concurrent calls share one pass. @throws PoolError when the store refuses */
+  run(): Promise<void> {
+    return (this.#running ??= this.#run().finally(() => (this.#running = undefined)));
+  }
+
+  /** Stops after the current commit. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running?.catch(() => undefined); // the caller of run has the error
+  }
+
+  async #run(): Promise<void> {
+    const { renumberings, transactions } = this.#options;
+    for (const renumbering of [...renumberings.all.values()]) {
+      if (transactions.now() < (this.#restsUntil.get(renumbering) ?? 0)) continue;
+      this.#restsUntil.set(renumbering, transactions.now() + REST_MS); // also after a failure, so that the others get a turn
+      await this.#advance(renumbering);
+    }
+  }
+
+  async #advance(renumbering: Renumbering): Promise<void> {
+    const { pool } = this.#options;
+    const source = pool.find(renumbering.source);
+    if (!source) await this.#commit(renumbering, () => NO_STEP);
+    else if (renumbering.status === 'aborting') {
+      await this.#inBatches(renumbering, this.#inStage(renumbering, 'both'), (current, old, origin) =>
+        decideUndo(pool, current, old, origin),
+      );
+      await this.#commit(renumbering, (current, origin) => decideAborted(pool, current, origin));
+    } else if (renumbering.status === 'running') {
+      await this.#allocate(renumbering);
+      await this.#releaseOnDate(renumbering);
+      if (source.count === 0)
+        await this.#commit(renumbering, (current, origin) => decideMoved(pool, current, [], origin));
+    }
+  }
+
+  /** Gives waiting VMs their new addresses, and records why one of them gets none. */
+  async #allocate(renumbering: Renumbering): Promise<void> {
+    const { pool, quotas, random } = this.#options;
+    // Everybody who sees the two networks reads the problem, so it must not count the addresses of others.
+    const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
+    let problem: string | undefined;
+    await this.#inBatches(renumbering, this.#inStage(renumbering, 'waiting'), (current, old, origin, hold) => {
+      const network = pool.network(current.source);
+      const events: PoolEvent[] = [];
+      for (const allocation of old) {
+        try {
+          const target = requireTarget(this.#options, network, pool.find(current.target));
+          const more = decideNewAddress(pool, { network, allocation }, target, random, origin);
+          quotas.charge(reader, [...events, ...more]);
+          hold(more);
+          events.push(...more);
+        } catch (error) {
+          if (!(error instanceof PoolError)) throw error;
+          problem ??= `${allocation.vm_id} gets no new address: ${error.message}`;
+        }
+      }
+      return decideChange(current, {}, origin, events);
+    });
+    if (problem !== renumbering.problem)
+      await this.#commit(renumbering, (current, origin) => decideChange(current, { problem }, origin));
+  }
+
+  async #releaseOnDate(renumbering: Renumbering): Promise<void> {
+    const { pool, transactions } = this.#options;
+    const isTime = ({ release_at = Infinity }: Renumbering) => release_at <= transactions.now();
+    if (!isTime(renumbering)) return;
+    // A VM that got its new address after the date has had no time to use it.
+    const isDue = (old: Allocation) =>
+      (findTwin(pool.find(renumbering.target), old)?.allocated_at ?? Infinity) < (renumbering.release_at ?? 0);
+    await this.#inBatches(renumbering, isDue, (current, old, origin) =>
+      isTime(current) ? decideMoved(pool, current, old, origin) : NO_STEP,
+    );
+  }
+
+  #inStage({ target }: Renumbering, stage: Stage): (old: Allocation) => boolean {
+    return (old) => stageOf(this.#options.pool.find(target), old) === stage;
+  }
+
+  /** Decides about some of the old addresses, until nothing can be done for a whole batch of them. */
+  async #inBatches(
+    renumbering: Renumbering,
+    isSelected: (old: Allocation) => boolean,
+    decide: DecideBatch,
+  ): Promise<void> {
+    const { pool } = this.#options;
+    const source = pool.find(renumbering.source);
+    for await (const slice of source ? slicesOf(source) : []) {
+      for (const found = slice.filter(isSelected); found.length > 0;) {
+        const batch = found.splice(0, BATCH);
+        let old = batch;
+        const { events } = await this.#commit(renumbering, (current, origin, hold) => {
+          old = batch.flatMap((each) => pool.network(current.source).byOwner(each) ?? []).filter(isSelected);
+          return decide(current, old, origin, hold);
+        });
+        if (events.length === 0 && old.length === BATCH) return;
+        await new Promise(setImmediate); // the changes that have waited for this commit go first
+      }
+    }
+  }
+
+  /** Commits a step, unless the renumbering has another status by now. One whose source is deleted is removed instead. */
+  #commit(
+    { source, status, created_at }: Renumbering,
+    decide: (current: Renumbering, origin: Origin, hold: Hold) => Step,
+  ): Promise<Step> {
+    const { pool, renumberings, transactions } = this.#options;
+    const stepOf = (origin: Origin, hold: Hold): Step => {
+      const current = renumberings.all.get(source);
+      if (this.#isClosed || current?.status !== status || current.created_at !== created_at) return NO_STEP;
+      if (pool.find(source)) return decide(current, origin, hold);
+      return { events: [], also: [{ type: 'renumbering_removed', source, ...origin }] };
+    };
+    return transactions.commitAlone(
+      SELF,
+      () => ALL,
+      (origin, hold) => {
+        const step = stepOf(origin, hold);
+        return { ...step, result: step };
+      },
+    );
+  }
+}
+
+/** The allocations of a network from an offset on, in slices between which other requests are served. */
+export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator<Allocation[], void, void> {
+  let slice: Allocation[] = [];
+  for (const allocation of network.allocations(from)) {
+    if (slice.push(allocation) < SLICE) continue;
+    yield slice;
+    slice = [];
+    await new Promise(setImmediate);
+  }
+  yield slice;
+}
+
+/** @throws PoolError `network_not_found`; `invalid_request` for the network of another tenant, who would see the VMs */
+export function requireTarget({ tenants }: RenumberingOptions, source: Network, target: Network | undefined): Network {
+  if (!target) throw new PoolError('network_not_found', 'The new network is deleted: restore it, or abort');
+  if (tenants.nameOf(source) === tenants.nameOf(target)) return target;
+  const text = `to is invalid: ${target.cidrText} must belong to the same tenant as ${source.cidrText}`;
+  throw new PoolError('invalid_request', text, { field: 'to' });
+}

@@ -1,0 +1,203 @@
+import { PoolError } from '../../errors.ts';
+import { findTwin, type Stage, stageOf } from '../../plan/renumbering/addresses.ts';
+import {
+  decideChange,
+  decideMoved,
+  decideStart,
+  NO_STEP,
+  requireRunningOrPaused,
+  refusePast,
+  refuseRenumbering,
+  type Step,
+} from '../../plan/renumbering/decide.ts';
+import { isUnderWay, type RenumberingSet } from '../../plan/renumbering/events.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { foldVm, spellingsOf } from '../../pool/spelling.ts';
+import { notFound } from '../allocations/address-errors.ts';
+import type { NetworkReference } from '../allocations/allocation-request.ts';
+import { ALL } from '../core/inflight.ts';
+import { type RenumberingOptions, requireTarget, slicesOf } from './renumbering-job.ts';
+import type { Scope } from '../core/scope.ts';
+
+interface Found {
+  readonly renumbering: RenumberingSet;
+  readonly source: Network;
+  /** Undefined: it is deleted. */
+  readonly target: Network | undefined;
+}
+
+/** A renumbering, and how many old addresses are in each stage. */
+export interface Progress extends Found {
+  readonly stages: Readonly<Record<Stage, number>>;
+}
+
+interface AddressPair {
+  readonly old: Allocation;
+  readonly stage: Stage;
+  readonly oldIp: string;
+  readonly newIp: string | undefined;
+}
+
+/** Undefined: unchanged. */
+interface Change {
+  readonly status?: 'running' | 'paused' | undefined;
+  /** Milliseconds since 1970; null: never. */
+  readonly release_at?: number | null | undefined;
+}
+
+/**
+ * Starts, shows, and steers renumberings; {@link ./renumbering-job.ts} does their work. Each is named by its old network, and
+ * belongs to those who see both networks. Methods throw `network_not_found`, `ambiguous_vrf`, and `renumbering_not_found`.
+ */
+export class Renumberings {
+  readonly #options: RenumberingOptions;
+
+  constructor(options: RenumberingOptions) {
+    this.#options = options;
+  }
+
+  /** Oldest first. */
+  async list(scope: Scope): Promise<Progress[]> {
+    const all: Progress[] = [];
+    for (const id of [...this.#options.renumberings.all.keys()]) {
+      const found = this.#find(scope, id);
+      if (found) all.push(await progressOf(found));
+    }
+    return all;
+  }
+
+  /** The renumbering of a network. */
+  async get(scope: Scope, where: NetworkReference): Promise<Progress> {
+    await this.#options.transactions.latest();
+    return progressOf(this.#resolve(scope, where));
+  }
+
+  /** The old addresses that are left, each with its new one, in slices. */
+  async addresses(scope: Scope, where: NetworkReference): Promise<AsyncGenerator<AddressPair[]>> {
+    await this.#options.transactions.latest();
+    return pairsOf(this.#resolve(scope, where));
+  }
+
+  /**
+   * Starts to move the VMs of a network into another one of its VRF.
+   *
+   * @param release_at milliseconds since 1970
+   * @throws PoolError as {@link decideStart} and {@link requireTarget}
+   */
+  async start(scope: Scope, where: NetworkReference, to: string, release_at?: number): Promise<Progress> {
+    const { pool, renumberings, visibility } = this.#options;
+    await this.#commit(scope, (origin) => {
+      const source = visibility.resolveNetwork(scope, where.network, where.vrf);
+      const target = requireTarget(this.#options, source, visibility.resolveNetwork(scope, to, source.vrf));
+      return decideStart(pool, renumberings, { source, target, release_at }, origin);
+    });
+    return progressOf(this.#resolve(scope, where));
+  }
+
+  /** Pauses, resumes, or sets the date. @throws PoolError as {@link requireRunningOrPaused} and {@link refusePast} */
+  update(scope: Scope, where: NetworkReference, { status, release_at }: Change): Promise<Progress> {
+    return this.#change(scope, where, ({ renumbering }, origin) => {
+      requireRunningOrPaused(renumbering);
+      refusePast(release_at ?? undefined, origin);
+      const date = release_at === undefined ? {} : { release_at: release_at ?? undefined };
+      return decideChange(renumbering, { ...(status && { status }), ...date }, origin);
+    });
+  }
+
+  /**
+   * Releases the old addresses of VMs that use their new ones, all or none. Safe to repeat.
+   *
+   * @throws PoolError `allocation_not_found`; `renumbering_conflict` for a VM without a new address, and after an abort
+   */
+  confirm(scope: Scope, where: NetworkReference, vmIds: readonly string[]): Promise<Progress> {
+    return this.#change(scope, where, (found, origin) => {
+      const old = [...new Map(vmIds.map((id) => [foldVm(id), id])).values()].flatMap((id) => confirmable(found, id));
+      if (old.length === 0) return NO_STEP;
+      requireRunningOrPaused(found.renumbering);
+      return decideMoved(this.#options.pool, found.renumbering, old, origin);
+    });
+  }
+
+  /** Has the job take back the new addresses of VMs that still have their old ones. @throws PoolError as {@link requireRunningOrPaused} */
+  abort(scope: Scope, where: NetworkReference): Promise<Progress> {
+    return this.#change(scope, where, ({ renumbering }, origin) => {
+      if (renumbering.status === 'aborting' || renumbering.status === 'aborted') return NO_STEP;
+      requireRunningOrPaused(renumbering);
+      return decideChange(renumbering, { status: 'aborting' }, origin);
+    });
+  }
+
+  /** Forgets a renumbering, which ends the forwarding. @throws PoolError `renumbering_conflict` while it is under way */
+  remove(scope: Scope, where: NetworkReference): Promise<void> {
+    return this.#commit(scope, (origin) => {
+      const { renumbering, source } = this.#resolve(scope, where);
+      if (isUnderWay(renumbering)) refuseRenumbering(this.#options.renumberings, [source.id]);
+      return { events: [], also: [{ type: 'renumbering_removed', source: source.id, ...origin }] };
+    });
+  }
+
+  async #change(scope: Scope, where: NetworkReference, decide: (found: Found, origin: Origin) => Step) {
+    await this.#commit(scope, (origin) => decide(this.#resolve(scope, where), origin));
+    return progressOf(this.#resolve(scope, where));
+  }
+
+  async #commit(scope: Scope, decide: (origin: Origin) => Step): Promise<void> {
+    const { transactions } = this.#options;
+    await transactions.latest();
+    await transactions.commitAlone(
+      scope,
+      () => ALL,
+      (origin) => ({ ...decide(origin), result: undefined }),
+    );
+  }
+
+  #find(scope: Scope, id: string): Found | undefined {
+    const { pool, renumberings, visibility } = this.#options;
+    const [renumbering, source] = [renumberings.all.get(id), visibility.find(scope, id)];
+    if (!renumbering || !source) return undefined;
+    const target = pool.find(renumbering.target);
+    const isVisible = visibility.canSee(scope, target ?? { id: renumbering.target, vrf: renumbering.vrf });
+    return isVisible ? { renumbering, source, target } : undefined;
+  }
+
+  #resolve(scope: Scope, { network, vrf }: NetworkReference): Found {
+    const { id } = this.#options.visibility.resolveNetwork(scope, network, vrf);
+    const found = this.#find(scope, id);
+    if (found) return found;
+    const text = `Network ${id} has no renumbering: name the old network of one (ippool renumber list)`;
+    throw new PoolError('renumbering_not_found', text, { network: id });
+  }
+}
+
+/** The old addresses that a confirmation of a VM releases; none if it has moved already. */
+function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
+  const ofVm = (network: Network | undefined) => spellingsOf(vm_id).flatMap((each) => network?.ofVm(each) ?? []);
+  const [old, hasNew] = [ofVm(source), ofVm(target).length > 0];
+  if (old.length === 0 && !hasNew) throw notFound({ network: source.id, vm_id });
+  if (hasNew && !old.some((each) => stageOf(target, each) === 'waiting')) return old;
+  const text = `Nothing was released: ${vm_id} has no new address yet (ippool renumber addresses ${source.id})`;
+  throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id });
+}
+
+async function progressOf(found: Found): Promise<Progress> {
+  const stages = { waiting: 0, both: 0, manual: 0 };
+  for await (const slice of isUnderWay(found.renumbering) ? slicesOf(found.source) : [])
+    for (const old of slice) stages[stageOf(found.target, old)]++;
+  return { ...found, stages };
+}
+
+async function* pairsOf({ renumbering, source, target }: Found): AsyncGenerator<AddressPair[]> {
+  for await (const slice of isUnderWay(renumbering) ? slicesOf(source) : []) {
+    yield slice.map((old) => {
+      const twin = findTwin(target, old);
+      return {
+        old,
+        stage: stageOf(target, old),
+        oldIp: source.ipAt(old.offset),
+        newIp: twin && target?.ipAt(twin.offset),
+      };
+    });
+  }
+}

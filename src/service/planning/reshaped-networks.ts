@@ -1,0 +1,57 @@
+import { lastAddress } from '../../net/cidr.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { networkAdded, stateOf } from '../../pool/snapshot.ts';
+
+/** A network with the number of what lies in it. */
+export interface CountedNetwork {
+  readonly network: Network;
+  readonly allocations: number;
+  readonly reservations: number;
+}
+
+/** Networks, and those that take their place. */
+export interface ReshapedNetworks {
+  /** Empty: there was nothing to change. */
+  readonly before: readonly CountedNetwork[];
+  readonly after: readonly CountedNetwork[];
+}
+
+/** What an event does to a network. It need not be applied, so that a dry run shows the same. @param event undefined: nothing */
+export function reshapedBy(pool: Pool, network: Network, event: PoolEvent | undefined): ReshapedNetworks {
+  const isReshaped = event?.type === 'networks_reshaped';
+  const networks = [network, ...((isReshaped && event.merged) || []).flatMap((id) => pool.find(id) ?? [])];
+  const before = networks.map((each) => ({
+    network: stateOf([networkAdded(each)]).network(each.id), // a copy, because the network changes
+    allocations: each.count,
+    reservations: each.reservations.size,
+  }));
+  if (!isReshaped && event?.type !== 'network_updated') return { before: [], after: before };
+  const { at: updated_at, actor, request_id } = event;
+  const after = (isReshaped ? event.parts : [event]).map(({ gateway, cidr = network.cidrText, ...settings }) => {
+    const { network: id } = settings;
+    const created_at = id === network.id ? network.created_at : updated_at;
+    const vrf = (isReshaped ? event.to_vrf : undefined) ?? network.vrf;
+    const where = { vrf, cidr, ...(typeof gateway === 'string' && { gateway }) };
+    const times = { at: updated_at, created_at, updated_at };
+    const part = stateOf([{ ...settings, ...where, type: 'network_added', actor, request_id, ...times }]).network(id);
+    return { network: part, ...countIn(networks, part) };
+  });
+  return { before, after };
+}
+
+/** What of some networks lies in a block. */
+function countIn(networks: readonly Network[], { cidr }: Pick<Network, 'cidr'>): Omit<CountedNetwork, 'network'> {
+  const counts = { allocations: 0, reservations: 0 };
+  for (const network of networks) {
+    const [first, last] = [cidr.base - network.origin, lastAddress(cidr) - network.origin];
+    for (const { offset } of network.allocations(first)) {
+      if (offset > last) break;
+      counts.allocations++;
+    }
+    for (const each of network.reservations.values())
+      if (each.first >= first && each.last <= last) counts.reservations++;
+  }
+  return counts;
+}

@@ -1,0 +1,168 @@
+import type { TokenTable } from '../../access/token-table.ts';
+import { PoolError } from '../../errors.ts';
+import { BITS } from '../../net/address.ts';
+import { type Cidr, contains } from '../../net/cidr.ts';
+import { refuseForwardedTo, refuseRenumbering } from '../../plan/renumbering/decide.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import { decideMerge, type MergeSpec } from '../../pool/decide/merge.ts';
+import { decideMove } from '../../pool/decide/move.ts';
+import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts';
+import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import { newId, numbersFrom } from '../core/id.ts';
+import { ALL } from '../core/inflight.ts';
+import { decideIf, type Precondition } from '../core/precondition.ts';
+import type { Quotas } from '../core/quotas.ts';
+import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
+import type { RealizationGuard } from '../cloud/realization/guard.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { NetworkPart, NetworksReshaped } from '../../pool/events.ts';
+
+export type { ReshapedNetworks };
+
+export interface ResizeSpec {
+  readonly cidr: Cidr;
+  /** Undefined: as it is. */
+  readonly gateway?: Gateway | null | undefined;
+}
+
+export interface ReshapeOptions {
+  readonly vrf?: string | undefined;
+  /** Decides, and commits nothing. */
+  readonly isDryRun: boolean;
+  readonly precondition?: Precondition<Network> | undefined;
+}
+
+export interface ReshapingOptions {
+  readonly pool: Pool;
+  readonly tokens: TokenTable;
+  readonly quotas: Quotas;
+  readonly guard: RealizationGuard;
+  readonly renumberings: RenumberingTable;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** Of parts without a gateway; undefined: none. */
+  readonly defaultGateway?: 'first' | 'last' | undefined;
+}
+
+/** The use cases that change which addresses networks have, while these are in use. Of a repeated request, `before` is empty. */
+export class Reshaping {
+  readonly #options: ReshapingOptions;
+
+  constructor(options: ReshapingOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Splits a network into smaller ones.
+   *
+   * @param text id, name, or CIDR; the same for all methods below
+   * @throws PoolError as {@link decideSplit}, and as the precondition; `network_not_found`, `ambiguous_vrf`; `forbidden` as for
+   *   networks that are added; `network_in_use` when a token or a tenant is limited to the network
+   */
+  split(scope: Scope, text: string, spec: SplitSpec, options: ReshapeOptions): Promise<ReshapedNetworks> {
+    return this.#reshape(scope, text, options, (network, origin) => {
+      this.#options.visibility.requireVrf(scope, network.vrf);
+      // One or two addresses are a host or a link between routers.
+      const isLink = spec.prefixLength >= BITS[network.cidr.family] - 1;
+      const gateway = spec.gateway === undefined && !isLink ? this.#options.defaultGateway : spec.gateway;
+      return decideSplit(network, { ...spec, gateway }, this.#idsOf(network), origin);
+    });
+  }
+
+  /** Merges a network with its neighbors. @throws PoolError as {@link decideMerge}; otherwise as {@link split} */
+  merge(scope: Scope, text: string, spec: MergeSpec, options: ReshapeOptions): Promise<ReshapedNetworks> {
+    const { pool, visibility } = this.#options;
+    const decide = (network: Network, origin: Origin) => {
+      visibility.requireVrf(scope, network.vrf);
+      return decideMerge(pool, network, spec, origin);
+    };
+    return this.#reshape(scope, text, options, decide, ALL);
+  }
+
+  /**
+   * Moves a network to another VRF.
+   *
+   * @throws PoolError as {@link decideMove}; `forbidden` between the VRFs of two tenants, which would learn of each other;
+   *   `quota_exceeded`; otherwise as {@link split}
+   */
+  move(scope: Scope, text: string, to: string, options: ReshapeOptions): Promise<ReshapedNetworks> {
+    const { pool, quotas, tokens, visibility } = this.#options;
+    const decide = (network: Network, origin: Origin) => {
+      for (const vrf of [network.vrf, to]) visibility.requireVrf(scope, vrf);
+      const [owner, next] = [network.vrf, to].map((vrf) => tokens.tenants.ownerOf(vrf));
+      if (owner !== undefined && next !== undefined && owner !== next) {
+        const error = `vrf ${to} belongs to another tenant than ${network.vrf}: move it to a VRF without a tenant first`;
+        throw new PoolError('forbidden', error, { field: 'vrf' });
+      }
+      const events = decideMove(pool, network, to, origin);
+      if (owner !== next) quotas.refuseMove(scope, network, to);
+      return events;
+    };
+    return this.#reshape(scope, text, options, decide, ALL);
+  }
+
+  /** Lets a network grow or shrink. @throws PoolError as {@link decideUpdateNetwork}; otherwise as {@link split} */
+  resize(scope: Scope, text: string, spec: ResizeSpec, options: ReshapeOptions): Promise<ReshapedNetworks> {
+    return this.#reshape(scope, text, options, (network, origin) => {
+      if (!contains(network.cidr, spec.cidr)) this.#options.visibility.requireVrf(scope, network.vrf);
+      return decideUpdateNetwork(this.#options.pool, network, spec, origin);
+    });
+  }
+
+  /** @param alone what must be idle; undefined: the network */
+  #reshape(
+    scope: Scope,
+    text: string,
+    { vrf, isDryRun, precondition }: ReshapeOptions,
+    decide: (network: Network, origin: Origin) => PoolEvent[],
+    alone?: typeof ALL,
+  ): Promise<ReshapedNetworks> {
+    const { pool, transactions, visibility } = this.#options;
+    const find = () => visibility.resolveNetwork(scope, text, vrf);
+    return transactions.commitAlone(
+      scope,
+      () => alone ?? find().id,
+      (origin) => {
+        const network = find();
+        const events = decideIf(precondition?.(network), () => decide(network, origin));
+        const result = reshapedBy(pool, network, events[0]);
+        if (events[0]?.type === 'networks_reshaped') {
+          const ids = [network.id, ...(events[0].merged ?? [])];
+          this.#refuseLimited(ids);
+          refuseRenumbering(this.#options.renumberings, ids);
+          refuseForwardedTo(this.#options.renumberings, ids);
+        }
+        this.#options.guard.check(scope, events);
+        return { events: isDryRun ? [] : events, result };
+      },
+    );
+  }
+
+  /** Ids of networks that take the place of one: the same ones in a dry run as in the request that follows it. */
+  #idsOf({ id, updated_at }: Network): () => string {
+    const { pool } = this.#options;
+    let count = 0;
+    return () => {
+      for (;;) {
+        const made = newId('net', numbersFrom(`${id} ${updated_at} ${count++}`));
+        if (!pool.find(made) && !pool.tree.find(made)) return made;
+      }
+    };
+  }
+
+  /** Whoever may use only certain networks would lose addresses, or get those of others. */
+  #refuseLimited(ids: readonly string[]): void {
+    const limits = this.#options.tokens.namedNetworks();
+    const limited = ids.find((id) => limits.includes(id));
+    if (limited === undefined) return;
+    const text = `A token or a tenant is limited to network ${limited}, and would get other addresses than it has`;
+    const remedy = 'first give it the whole VRF, or none (ippool token list, ippool tenant list)';
+    throw new PoolError('network_in_use', `${text}: ${remedy}`, { network: limited });
+  }
+}

@@ -1,0 +1,199 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { contains } from '../../net/cidr.ts';
+import { AllocationCheck } from '../../plan/check/allocations.ts';
+import { checkContainers } from '../../plan/check/containers.ts';
+import { type Finding, SEVERITIES, type Severity } from '../../plan/check/finding.ts';
+import { NameHashes } from '../../plan/check/name-hashes.ts';
+import { NameCheck } from '../../plan/check/names.ts';
+import { checkBlock } from '../../plan/check/networks.ts';
+import { checkOverlaps } from '../../plan/check/overlaps.ts';
+import { type Part, Surveys } from '../../plan/check/survey.ts';
+import { RuleSwitches } from '../../plan/check/switches.ts';
+import type { Network } from '../../pool/network.ts';
+import { byPosition } from '../../pool/network-order.ts';
+import type { Block } from '../../pool/tree.ts';
+import { Pace, Turns } from '../core/pace.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** What the settings say about the rules. */
+export interface CheckSettings {
+  readonly switches: RuleSwitches;
+  /** What the names of networks match; undefined: anything. */
+  readonly names: RegExp | undefined;
+}
+
+export interface ChecksOptions {
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+  readonly settings?: CheckSettings | undefined;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+export interface CheckRequest {
+  /** Id, name, or CIDR; undefined: everything. */
+  readonly network?: string | undefined;
+  readonly vrf?: string | undefined;
+  /** The least; undefined: info. */
+  readonly severity?: Severity | undefined;
+}
+
+interface CheckReport {
+  /** The most severe first. */
+  readonly findings: readonly Finding[];
+  /** All of them, also those that are not listed. */
+  readonly counts: Readonly<Record<Severity, number>>;
+  readonly networks: number;
+  readonly allocations: number;
+}
+
+/** Findings of a rule that are listed. */
+const MOST_FINDINGS = 1000;
+/** Steps that it takes to read and check an allocation, and a network. */
+const [READ, BLOCK] = [8, 40] as const;
+
+/** Looks for what an operator should know about networks and allocations, without holding up other requests. */
+export class Checks {
+  readonly #options: ChecksOptions;
+  readonly #settings: CheckSettings;
+  readonly #turns = new Turns();
+  // Made by the first check.
+  #hashes: NameHashes | undefined;
+  #surveys: Surveys | undefined;
+
+  constructor(options: ChecksOptions) {
+    this.#options = options;
+    this.#settings = options.settings ?? { switches: new RuleSwitches(), names: undefined };
+  }
+
+  /**
+   * @param isAbandoned whether nobody waits for the result any more
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async run(
+    scope: Scope,
+    { network, vrf, severity = 'info' }: CheckRequest,
+    isAbandoned = () => false,
+  ): Promise<CheckReport> {
+    const { transactions, visibility, tenants } = this.#options;
+    const pace = new Pace(this.#turns, isAbandoned);
+    await pace.pause();
+    transactions.local();
+    const blocks = network === undefined ? visibility.blocks(scope, vrf) : this.#blocksAt(scope, network, vrf);
+    const networks = blocks.filter((block) => block.kind === 'network');
+    const found = new Findings(this.#settings.switches, severity);
+    const byId = new Map<string, string | undefined>();
+    for (const block of blocks) {
+      const tenant = tenants.nameOf(block);
+      if (tenant !== undefined) byId.set(block.id, tenant);
+    }
+
+    for (const block of blocks) {
+      found.add(checkBlock(block, this.#settings.names, transactions.now()), byId.get(block.id));
+      if (pace.isDue(BLOCK)) await pace.pause();
+    }
+    const groups = new Map<string | undefined, Network[]>();
+    for (const each of networks) {
+      const tenant = byId.get(each.id);
+      const group = groups.get(tenant);
+      if (group) group.push(each);
+      else groups.set(tenant, [each]);
+    }
+    const steps = [checkContainers(blocks.sort(byPosition)), ...[...groups.values()].map(checkOverlaps)];
+    for (const step of steps) {
+      for (const finding of step) {
+        if (finding) found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
+        if (pace.isDue(BLOCK)) await pace.pause();
+      }
+    }
+    const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
+    const allocations = await this.#checkAllocations(networks, view, found, byId, pace);
+    return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
+  }
+
+  /** A network, or a container with everything in it: alone, it would look empty. */
+  #blocksAt(scope: Scope, text: string, vrf: string | undefined): Block[] {
+    const { visibility } = this.#options;
+    const block = visibility.resolveBlock(scope, text, vrf);
+    if (block.kind === 'network') return [block];
+    return visibility.blocks(scope, block.vrf).filter(({ cidr }) => contains(block.cidr, cidr));
+  }
+
+  /** @param view what has selected the networks @returns how many allocations there are */
+  async #checkAllocations(
+    networks: readonly Network[],
+    view: string,
+    found: Findings,
+    tenants: ReadonlyMap<string, string | undefined>,
+    pace: Pace,
+  ): Promise<number> {
+    const { transactions, random } = this.#options;
+    const count = networks.reduce((sum, network) => sum + network.count, 0);
+    const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
+    const surveys = (this.#surveys ??= new Surveys(hashes));
+    const all: Part[] = [];
+    let passing = 0;
+    for (const network of networks) {
+      if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
+      const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
+      const reading = surveys.partsOf(network);
+      let step = reading.next();
+      for (; !step.done; step = reading.next()) if (pace.isDue(stepsOf(step.value))) await pace.pause();
+      for (const part of step.value) all.push(part);
+      if (!surveys.has(network)) passing += step.value.length;
+      found.add(check.findings(step.value, transactions.now()), tenant);
+      for (const finding of check.macs()) {
+        if (finding) found.add([finding], tenant);
+        if (pace.isDue(BLOCK)) await pace.pause();
+      }
+      if (pace.isDue(BLOCK)) await pace.pause();
+    }
+    const names = new NameCheck();
+    for (const step of hashes.repeated(all, view, passing)) {
+      if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
+      if (pace.isDue(stepsOf(step))) await pace.pause();
+    }
+    for (const each of names.findings()) {
+      if (each) found.add([each[0]], tenants.get(each[1].id));
+      if (pace.isDue(READ)) await pace.pause();
+    }
+    return count;
+  }
+}
+
+/** @param step an allocation that was read, or how many were glanced at: each is a step */
+function stepsOf(step: object | number): number {
+  return typeof step === 'number' ? step : READ;
+}
+
+/** Collects the findings of the rules that are on, up to a number of each rule. */
+class Findings {
+  readonly counts = { error: 0, warning: 0, info: 0 };
+  readonly #switches: RuleSwitches;
+  readonly #severities: readonly Severity[];
+  readonly #byRule = new Map<string, Finding[]>();
+
+  constructor(switches: RuleSwitches, least: Severity) {
+    this.#switches = switches;
+    this.#severities = SEVERITIES.slice(0, SEVERITIES.indexOf(least) + 1);
+  }
+
+  add(findings: readonly Finding[], tenant: string | undefined): void {
+    for (const finding of findings) {
+      if (!this.#switches.isOn(finding.rule, tenant)) continue;
+      this.counts[finding.severity]++;
+      const known = this.#byRule.get(finding.rule);
+      if (!this.#severities.includes(finding.severity)) continue;
+      if (!known) this.#byRule.set(finding.rule, [finding]);
+      else if (known.length < MOST_FINDINGS) known.push(finding);
+    }
+  }
+
+  sorted(): Finding[] {
+    const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
+    return [...this.#byRule.values()].flat().sort((a, b) => rank(a) - rank(b));
+  }
+}

@@ -1,0 +1,68 @@
+import { countOf } from '../../net/count.ts';
+import { isPoolEvent } from '../../pool/family.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Delivered } from '../../store/delivered.ts';
+import type { Listener } from '../core/feed.ts';
+
+/** Percent of the addresses that are not reserved or excluded. */
+const LEVELS = [100, 90, 80] as const;
+/** Percentage points below a level before it counts as left, so that a VM that comes and goes adds no lines. */
+const MARGIN = 5;
+
+/** Logs when a network passes a fill level, and when it falls below that level again. */
+export class FillLevels implements Listener {
+  readonly name = 'fill levels';
+  readonly #pool: Pool;
+  readonly #log: { warn(facts: object, message: string): void };
+  /** The level that each network has passed; absent: none. */
+  readonly #passed = new Map<string, number>();
+
+  constructor(pool: Pool, log: { warn(facts: object, message: string): void }) {
+    this.#pool = pool;
+    this.#log = log;
+  }
+
+  /** Logs the networks that have passed a level before the first delivery. */
+  start(): void {
+    for (const network of this.#pool.networks) this.#check(network);
+  }
+
+  receive({ events }: Delivered): void {
+    const ids = new Set<string>();
+    for (const event of events) if (isPoolEvent(event) && 'network' in event) ids.add(event.network);
+    for (const id of ids) {
+      const network = this.#pool.find(id);
+      if (network) this.#check(network);
+      else this.#passed.delete(id);
+    }
+  }
+
+  #check(network: Network): void {
+    const { id, vrf, cidrText: cidr, allocated, cooldown, free } = network;
+    const before = this.#passed.get(id) ?? 0;
+    // Called for every allocation: addresses of pending decisions are expensive to count, and without them the network looks
+    // fuller, never emptier.
+    if (levelAfter(before, percentOf(allocated, allocated + free.count + cooldown.cooling)) === before) return;
+    const total = allocated + network.available + cooldown.cooling;
+    const percent = percentOf(allocated, total);
+    const now = levelAfter(before, percent);
+    if (now === before) return;
+    this.#passed.set(id, now);
+    const level = Math.max(now, before);
+    const change = now > before ? `has reached ${level} %` : `is below ${level} % again`;
+    const facts = { network: id, vrf, cidr, level, percent, allocated: countOf(allocated) };
+    this.#log.warn(facts, `network ${id} (${cidr}) ${change}: ${allocated} of ${total} addresses are allocated`);
+  }
+}
+
+/** With one decimal. */
+function percentOf(part: bigint, total: bigint): number {
+  return total === 0n ? 0 : Number((part * 1000n) / total) / 10;
+}
+
+/** The level that counts as passed, after another was. */
+function levelAfter(before: number, percent: number): number {
+  const now = LEVELS.find((level) => percent >= level) ?? 0;
+  return now < before && percent > before - MARGIN ? before : now;
+}

@@ -1,0 +1,97 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import type { Network } from '../../pool/network.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import { isSelected, type SummaryFilter } from './summaries.ts';
+import type { Usage, UseOfStep } from './usage.ts';
+
+/** A network that is expected to be full within two years. */
+export interface FillingNetwork {
+  readonly network: Network;
+  /** Milliseconds since 1970. */
+  readonly fullAt: number;
+  /** Addresses a day. */
+  readonly growth: number;
+}
+
+/** How the selected networks grow. */
+export interface Growth {
+  /** The ten that fill up first. */
+  readonly networks: readonly FillingNetwork[];
+  /** How many addresses were allocated on each of the last 30 days, today last. `at` is 00:00 UTC; milliseconds since 1970. */
+  readonly days: readonly { readonly at: number; readonly added: number }[];
+}
+
+/** What one reading of the history says about all networks. */
+interface Ranking {
+  readonly filling: FillingNetwork[];
+  /** Only the networks and days with allocations. */
+  readonly recent: Map<Network, readonly UseOfStep[]>;
+}
+
+export interface FillingOptions {
+  readonly usage: Pick<Usage, 'forecasts'>;
+  readonly tenants: TenantTable;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+const MOST = 10;
+const DAYS = 30;
+const DAY_MS = 24 * 60 * 60 * 1000;
+/** A result is reused for this many times as long as it took, so that forecasts take at most 1 % of the time of a large site. */
+const REUSE = 100;
+
+/** Ranks networks by the day on which they will be full. */
+export class Filling {
+  readonly #options: FillingOptions;
+  /** For callers that see all networks. */
+  #shared: Promise<Ranking> | undefined;
+  #sharedUntil = 0;
+
+  constructor(options: FillingOptions) {
+    this.#options = options;
+  }
+
+  /** The networks that fill up first, and what was allocated lately: the history is read once for both. */
+  async growth(scope: Scope, filter: SummaryFilter): Promise<Growth> {
+    const { tenants, now } = this.#options;
+    const { filling, recent } = await (isLimited(scope) ? this.#rank(scope) : this.#rankShared(scope));
+    const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);
+    const first = Math.floor(now() / DAY_MS) - DAYS + 1;
+    const days = Array.from({ length: DAYS }, (_, index) => ({ at: (first + index) * DAY_MS, added: 0 }));
+    for (const [network, steps] of recent) {
+      if (!isWanted(network)) continue;
+      for (const { at, added } of steps) {
+        const day = days[at / DAY_MS - first];
+        if (day) day.added += added;
+      }
+    }
+    return { networks: filling.filter(({ network }) => isWanted(network)).slice(0, MOST), days };
+  }
+
+  #rankShared(scope: Scope): Promise<Ranking> {
+    const { now } = this.#options;
+    const began = now();
+    if (this.#shared && began < this.#sharedUntil) return this.#shared;
+    this.#sharedUntil = Infinity;
+    this.#shared = this.#rank(scope);
+    this.#shared.then(
+      () => (this.#sharedUntil = began + REUSE * (now() - began)),
+      () => (this.#sharedUntil = 0),
+    );
+    return this.#shared;
+  }
+
+  async #rank(scope: Scope): Promise<Ranking> {
+    const found: FillingNetwork[] = [];
+    const recent: Ranking['recent'] = new Map();
+    for await (const { network, capacity, steps, now, forecast } of this.#options.usage.forecasts(scope)) {
+      const busy = steps.slice(-DAYS).filter(({ added }) => added > 0);
+      if (busy.length > 0) recent.set(network, busy);
+      if (!forecast || capacity === 0) continue;
+      const days = forecast.reaches(capacity).expected;
+      if (Number.isFinite(days)) found.push({ network, fullAt: now + days * DAY_MS, growth: forecast.growth });
+    }
+    return { filling: found.sort((a, b) => a.fullAt - b.fullAt), recent };
+  }
+}

@@ -1,0 +1,147 @@
+import { PoolError } from '../../errors.ts';
+import { decideBeginJob } from '../../site/decide-job.ts';
+import type { JobFinished } from '../../site/events.ts';
+import type { Job, Site } from '../../site/site.ts';
+import type { Networks } from '../networks/networks.ts';
+import type { Reports } from './reports.ts';
+import { requireWholeSite, type Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Verification } from './verification.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** The jobs, and DotMac's times for them: cron expressions in UTC. */
+export const DEFAULT_SCHEDULES = {
+  expired_allocations: '0 */4 * * *',
+  expired_reservations: '15 */2 * * *',
+  utilization_report: '0 6 * * *',
+  ip_conflicts: '30 2 * * *',
+} as const;
+export type JobName = keyof typeof DEFAULT_SCHEDULES;
+export const JOB_NAMES = Object.keys(DEFAULT_SCHEDULES) as readonly JobName[];
+
+export interface Schedule {
+  readonly text: string;
+  /** The first time after a time; milliseconds since 1970. */
+  readonly next: (after: number) => number | undefined;
+}
+
+export interface JobStatus {
+  readonly name: JobName;
+  /** Undefined: it runs on request only. */
+  readonly schedule: string | undefined;
+  readonly next: number | undefined;
+  readonly last: Job['finished'];
+}
+
+export interface JobsOptions {
+  readonly site: Site;
+  readonly changes: SerialChanges;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly networks: Networks;
+  readonly reports: Reports;
+  readonly verification: Verification;
+  /** Absent: no job runs by itself. */
+  readonly schedules?: ReadonlyMap<string, Schedule | undefined> | undefined;
+}
+
+type Counts = Readonly<Record<string, number>>;
+
+const SELF: Scope = { actor: 'ippool', requestId: 'job' };
+
+/** Work that is done from time to time, or when somebody asks for it. In a cluster, one node does it. */
+export class Jobs {
+  readonly #options: JobsOptions;
+  /** When each job runs next; milliseconds since 1970. */
+  readonly #due = new Map<JobName, number | undefined>();
+
+  constructor(options: JobsOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `forbidden` for a scope that does not see everything: the counts are those of all */
+  list(scope: Scope): JobStatus[] {
+    requireWholeSite(scope, 'jobs');
+    const { schedules, site, transactions } = this.#options;
+    return JOB_NAMES.map((name) => {
+      const schedule = schedules?.get(name);
+      const next = schedule?.next(transactions.now());
+      return { name, schedule: schedule?.text, next, last: site.jobs.get(name)?.finished };
+    });
+  }
+
+  /** Runs a job now. @throws PoolError `forbidden` as {@link list} */
+  async run(scope: Scope, job: JobName, isDryRun: boolean): Promise<JobFinished> {
+    requireWholeSite(scope, 'jobs');
+    const finish = async (outcome: Pick<JobFinished, 'counts' | 'reason'>) => {
+      const [finished] = await this.#options.changes.run(scope, (origin): JobFinished[] => [
+        { type: 'job_finished', job, ...(isDryRun && { dry_run: true }), ...outcome, ...origin },
+      ]);
+      if (!finished) throw new PoolError('internal', 'A job without an outcome');
+      return finished;
+    };
+    let counts: Counts;
+    try {
+      counts = await this.#work(scope, job, isDryRun);
+    } catch (error) {
+      if (error instanceof PoolError) return finish({ counts: {}, reason: error.message });
+      await finish({ counts: {}, reason: 'internal error' });
+      throw error; // the caller logs it
+    }
+    return finish({ counts });
+  }
+
+  /** Runs the jobs whose time has come since the last call, unless another node does. What nobody was there for is not made up for. */
+  async runDue(): Promise<void> {
+    const { schedules, transactions, changes, site } = this.#options;
+    const now = transactions.now();
+    for (const job of JOB_NAMES) {
+      const due = this.#due.get(job);
+      if (due !== undefined && due > now) continue;
+      const [begun] = due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(site, job, due, at));
+      // Not earlier: if the store fails, the job stays due.
+      this.#due.set(job, schedules?.get(job)?.next(now));
+      if (begun) await this.run(SELF, job, false);
+    }
+  }
+
+  async #work(scope: Scope, job: JobName, isDryRun: boolean): Promise<Counts> {
+    const { networks, reports, verification } = this.#options;
+    switch (job) {
+      case 'expired_allocations':
+      case 'expired_reservations': {
+        const expired = this.#expired(scope)[job];
+        if (!isDryRun && expired > 0) await networks.sweep(scope);
+        return { [job]: expired, total_cleaned: isDryRun ? 0 : expired };
+      }
+      case 'utilization_report': {
+        const rows = await reports.utilization(scope);
+        const sum = (read: (row: (typeof rows)[number]) => bigint | number) =>
+          rows.reduce((total, row) => total + Number(read(row)), 0);
+        return {
+          networks: rows.length,
+          total: sum(({ total }) => total),
+          allocated: sum(({ allocated }) => allocated),
+          available: sum(({ available }) => available),
+          recent_allocations: sum(({ recent }) => recent),
+          expiring_soon: sum(({ expiring }) => expiring),
+        };
+      }
+      case 'ip_conflicts':
+        return (await verification.run(scope)).bySeverity;
+    }
+  }
+
+  /** What has expired and is not released yet. The service does that within a second, if it can store changes. */
+  #expired(scope: Scope): Readonly<Record<'expired_allocations' | 'expired_reservations', number>> {
+    const { transactions, visibility } = this.#options;
+    const now = transactions.now();
+    let [expired_allocations, expired_reservations] = [0, 0];
+    for (const { leases, reservations } of visibility.networks(scope)) {
+      expired_allocations += leases.expired(now, Infinity).length;
+      for (const { expires_at = Infinity } of reservations.values()) if (expires_at <= now) expired_reservations++;
+    }
+    return { expired_allocations, expired_reservations };
+  }
+}

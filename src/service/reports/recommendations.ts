@@ -1,0 +1,125 @@
+import type { TokenTable } from '../../access/token-table.ts';
+import { PoolError } from '../../errors.ts';
+import { subjectOf } from '../../plan/check/finding.ts';
+import { consolidations, furtherNetwork, type Recommendation, recommendationOf } from '../../plan/recommend.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import { type PlanStep, stepsOf } from '../../plan/steps.ts';
+import { formatCidr } from '../../net/cidr.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { DismissedRecommendation } from '../../site/events.ts';
+import type { Site } from '../../site/site.ts';
+import type { Checks } from './checks.ts';
+import { findFree } from '../networks/free-space.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export { type Recommendation };
+
+export interface RecommendationsOptions {
+  readonly pool: Pool;
+  readonly site: Site;
+  readonly tokens: TokenTable;
+  readonly renumberings: RenumberingTable;
+  readonly checks: Checks;
+  readonly changes: SerialChanges;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+}
+
+/** Networks that are compared between two turns of the event loop. */
+const SLICE = 1000;
+
+/** Recommends how to make better use of the addresses. */
+export class Recommendations {
+  readonly #options: RecommendationsOptions;
+
+  constructor(options: RecommendationsOptions) {
+    this.#options = options;
+  }
+
+  /** What nobody has dismissed, the highest score first. @param isAbandoned whether nobody waits for the result any more */
+  async list(scope: Scope, isAbandoned = () => false): Promise<(Recommendation & { plan: PlanStep[] })[]> {
+    const { tokens, renumberings } = this.#options;
+    const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
+    const pinned = new Set([...tokens.namedNetworks(), ...forwarded]);
+    const planned = [];
+    for (const each of await this.#open(scope, isAbandoned)) {
+      if (isAbandoned()) break;
+      planned.push({ ...each, plan: await this.#planOf(scope, each, pinned) });
+    }
+    // For a network that cannot grow, a further one is the advice.
+    const further = new Set(planned.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
+    return planned.filter(
+      ({ kind, plan, objects }) => kind !== 'resize' || plan.length > 0 || !further.has(objects[0]?.id),
+    );
+  }
+
+  async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
+    const { pool, renumberings, transactions, visibility } = this.#options;
+    const [first] = recommendation.objects;
+    // Whether a step is possible depends on the neighbors, so only those who see the whole VRF learn it.
+    if (!first || !visibility.canSee(scope, { id: '', vrf: first.vrf })) return [];
+    if (renumberings.all.has(first.id)) return []; // hooks may still name it
+    await new Promise(setImmediate);
+    const container = pool.tree.find(first.id);
+    if (container) await findFree(pool.tree, container);
+    return stepsOf(pool, recommendation, pinned, {
+      at: transactions.now(),
+      actor: scope.actor,
+      request_id: scope.requestId,
+    });
+  }
+
+  async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
+    const { dismissals } = this.#options.site;
+    const all = await this.#all(scope, isAbandoned);
+    return all.filter(({ id, facts }) => dismissals.get(id)?.facts !== facts).sort((a, b) => b.score - a.score);
+  }
+
+  /**
+   * Silences a recommendation until what it depends on changes.
+   *
+   * @throws PoolError `recommendation_not_found`
+   */
+  async dismiss(scope: Scope, id: string, reason: string): Promise<void> {
+    const found = (await this.#open(scope)).find((each) => each.id === id);
+    if (!found) {
+      const shown = id.slice(0, 128);
+      const text = `There is no recommendation ${shown}: see ippool recommendation list`;
+      throw new PoolError('recommendation_not_found', text, { recommendation: shown });
+    }
+    const { facts } = found;
+    await this.#options.changes.run(scope, (origin): DismissedRecommendation[] => [
+      { type: 'recommendation_dismissed', recommendation: id, reason, facts, ...origin },
+    ]);
+  }
+
+  async #all(scope: Scope, isAbandoned: () => boolean): Promise<Recommendation[]> {
+    const { checks, transactions, visibility } = this.#options;
+    const { findings } = await checks.run(scope, {}, isAbandoned);
+    const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
+    const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
+    const networks = visibility.ordered(scope);
+    let steps = 0;
+    for (const each of consolidations(networks, transactions.now())) {
+      if (each) found.push(each);
+      if (++steps % SLICE === 0) await new Promise(setImmediate);
+    }
+    // What is free in a container depends on networks that a limited scope does not see.
+    if (isLimited(scope)) return found;
+    for (const network of networks) if (nearlyFull.has(network.id)) found.push(...(await this.#further(network)));
+    return found;
+  }
+
+  async #further(network: Network): Promise<Recommendation[]> {
+    const { tree } = this.#options.pool;
+    const container = tree.parent(network);
+    if (!container) return [];
+    await findFree(tree, container);
+    const block = tree.free(container).choose(network.cidr.prefixLength, 'best', () => 0);
+    return block ? [furtherNetwork(network, subjectOf(container), formatCidr(block))] : [];
+  }
+}

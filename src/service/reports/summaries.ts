@@ -1,0 +1,199 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { FirstFew } from '../../collections/first-few.ts';
+import { sizeOf } from '../../net/cidr.ts';
+import type { Container } from '../../pool/container.ts';
+import { hasMetadata } from '../../pool/metadata.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Containers } from '../networks/containers.ts';
+import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
+import type { Scope } from '../core/scope.ts';
+
+/** Selects networks that match all members. */
+export interface SummaryFilter {
+  readonly vrf?: string | undefined;
+  readonly tenant?: string | undefined;
+  readonly account?: string | undefined;
+  /** A key, or a key and a value such as `team=web`. */
+  readonly label?: string | undefined;
+}
+
+/** Networks that have something in common. */
+export interface NetworkGroup {
+  /** Undefined: of those that have no tenant, account, … */
+  readonly name: string | undefined;
+  networks: number;
+  allocated: number;
+}
+
+/** A container, and the networks that are in it and in no smaller one. */
+export interface ContainerUse {
+  readonly container: Container;
+  networks: number;
+  /** How many addresses they have, and how many of those are allocated. */
+  used: number;
+  allocated: number;
+}
+
+interface FamilyUse {
+  readonly family: 4 | 6;
+  networks: number;
+  total: number;
+  allocated: number;
+  available: number;
+  cooling: number;
+  reserved: number;
+}
+
+/** All networks at a glance. */
+export interface Summary {
+  readonly networks: number;
+  readonly addresses: readonly FamilyUse[];
+  readonly levels: readonly { readonly percent: number; readonly networks: number }[];
+  readonly fullest: readonly NetworkStats[];
+  readonly containers: readonly ContainerUse[];
+  readonly expiring: number;
+  readonly missing: number;
+  readonly groups: Readonly<Record<'vrf' | 'tenant' | 'account' | 'label', readonly NetworkGroup[]>>;
+}
+
+/** Percent of the addresses that can be allocated. */
+const LEVELS = [80, 90, 100] as const;
+const MOST_FULL = 10;
+const MOST_CONTAINERS = 10;
+const MOST_GROUPS = 20;
+const MOST_EXPIRING = 1000;
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+export interface SummariesOptions {
+  readonly containers: Pick<Containers, 'tree'>;
+  readonly tenants: TenantTable;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** The use case that tells whether all is well: one pass over the networks, without a look at their allocations. */
+export class Summaries {
+  readonly #options: SummariesOptions;
+
+  constructor(options: SummariesOptions) {
+    this.#options = options;
+  }
+
+  async of(scope: Scope, filter: SummaryFilter): Promise<Summary> {
+    const { containers, tenants, now } = this.#options;
+    const count = new Count(now() + DAY_MS);
+    const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
+    for await (const entries of containers.tree(scope, {})) {
+      for (const { block, parent } of entries) {
+        if (block.kind === 'container') continue;
+        const { vrf, settings } = block;
+        const allocated = Number(block.allocated);
+        const tenant = tenants.nameOf(block);
+        groups.vrf.add(vrf, allocated);
+        groups.tenant.add(tenant, allocated);
+        groups.account.add(settings.meta?.account, allocated);
+        const labels = settings.meta?.labels;
+        if (labels) for (const label of Object.entries(labels)) groups.label.add(label.join('='), allocated);
+        if (isSelected(block, tenant, filter)) count.add(block, parent);
+      }
+    }
+    const { vrf, tenant, account, label } = groups;
+    return {
+      ...count.result(),
+      groups: { vrf: vrf.largest(), tenant: tenant.largest(), account: account.largest(), label: label.largest() },
+    };
+  }
+}
+
+/** Whether a filter selects a network. @param tenant the one that the network belongs to */
+export function isSelected({ vrf, settings }: Network, tenant: string | undefined, filter: SummaryFilter): boolean {
+  if (filter.vrf !== undefined && filter.vrf !== vrf) return false;
+  if (filter.tenant !== undefined && filter.tenant !== tenant) return false;
+  const { account, label } = filter;
+  return (account ?? label) === undefined || hasMetadata(settings.meta, { account, label });
+}
+
+class Groups {
+  readonly #byName = new Map<string | undefined, NetworkGroup>();
+
+  add(name: string | undefined, allocated: number): void {
+    let group = this.#byName.get(name);
+    if (!group) this.#byName.set(name, (group = { name, networks: 0, allocated: 0 }));
+    group.networks++;
+    group.allocated += allocated;
+  }
+
+  largest(): NetworkGroup[] {
+    return largest(this.#byName.values(), ({ allocated }) => allocated, MOST_GROUPS);
+  }
+}
+
+/** Counts the selected networks. */
+class Count {
+  readonly #until: number;
+  readonly #families = new Map<4 | 6, FamilyUse>();
+  readonly #containers = new Map<Container, ContainerUse>();
+  readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
+  /** By their use, which is 1 for a full one. */
+  readonly #fullest = new FirstFew<number, Network>(MOST_FULL, (a, b) => b - a);
+  #expiring = 0;
+  #missing = 0n;
+
+  /** @param until what expires later is not counted; milliseconds since 1970 */
+  constructor(until: number) {
+    this.#until = until;
+  }
+
+  add(network: Network, parent: Container | undefined): void {
+    const { family } = network.cidr;
+    const total = Number(sizeOf(network.cidr));
+    const allocated = Number(network.allocated);
+    const available = Number(network.available);
+    const cooling = Number(network.released?.cooling ?? 0);
+    let all = this.#families.get(family);
+    if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
+    all.networks++;
+    all.total += total;
+    all.allocated += allocated;
+    all.available += available;
+    all.cooling += cooling;
+    all.reserved += Math.max(0, total - allocated - available - cooling);
+    const capacity = allocated + available + cooling;
+    const use = capacity === 0 ? 0 : allocated / capacity;
+    this.#fullest.add(use, network);
+    for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
+    if (parent) this.#addTo(parent, total, allocated);
+    if (allocated === 0) return;
+    if (this.#expiring < MOST_EXPIRING) {
+      this.#expiring += network.leases.countUntil(this.#until, MOST_EXPIRING - this.#expiring);
+    }
+    this.#missing += network.amount.missing;
+  }
+
+  #addTo(container: Container, total: number, allocated: number): void {
+    let use = this.#containers.get(container);
+    if (!use) this.#containers.set(container, (use = { container, networks: 0, used: 0, allocated: 0 }));
+    use.networks++;
+    use.used += total;
+    use.allocated += allocated;
+  }
+
+  result(): Omit<Summary, 'groups'> {
+    const addresses = [...this.#families.values()].sort((a, b) => a.family - b.family);
+    return {
+      networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
+      addresses,
+      levels: this.#levels,
+      fullest: this.#fullest.sorted().map(statsOf),
+      containers: largest(this.#containers.values(), ({ allocated }) => allocated, MOST_CONTAINERS),
+      expiring: this.#expiring,
+      missing: Number(this.#missing),
+    };
+  }
+}
+
+const NOTHING = { total: 0, allocated: 0, available: 0, cooling: 0, reserved: 0 } as const;
+
+function largest<T>(all: Iterable<T>, sizeIn: (one: T) => number, most: number): T[] {
+  return [...all].sort((a, b) => sizeIn(b) - sizeIn(a)).slice(0, most);
+}

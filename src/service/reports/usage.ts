@@ -1,0 +1,219 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { PoolError } from '../../errors.ts';
+import { addUse, type Hours, type Step, stepOf, type UseOfStep, useInSteps } from '../../plan/use-over-time.ts';
+import { type Forecast, forecast } from '../../plan/forecast.ts';
+import type { Metadata } from '../../pool/metadata.ts';
+import type { Network } from '../../pool/network.ts';
+import { hourOf } from '../../pool/use-by-hour.ts';
+import { type Counted, poolsOf, wholeOf } from './counted.ts';
+import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export { LEAST_DAYS } from '../../plan/forecast.ts';
+export type { UseOfStep };
+
+/** Which part of the time, and how finely. Milliseconds since 1970. */
+export interface Period {
+  /** Undefined: 30 days before `to`. */
+  readonly from?: number | undefined;
+  /** Undefined: now. */
+  readonly to?: number | undefined;
+  /** Undefined: hours up to a week, otherwise days. */
+  readonly step?: Step | undefined;
+}
+
+/** The use of one or more networks over time. */
+export interface Use {
+  readonly step: Step;
+  /** How many addresses they can have allocated at once, as of now. */
+  capacity: number;
+  /** Oldest first, as far as the history goes back. */
+  readonly steps: UseOfStep[];
+}
+
+/** The use of the networks that have something in common. */
+export interface GroupOfUse extends Use {
+  /** Undefined: of those that have no tenant, account, … */
+  readonly name: string | undefined;
+  networks: number;
+  /** How many of them were created in a step, by its beginning. */
+  readonly created: Map<number, number>;
+}
+
+export interface NetworkForecast {
+  readonly network: Network;
+  readonly capacity: number;
+  /** Allocated addresses at the end of each day, and now. */
+  readonly levels: readonly number[];
+  /** The same days, with what happened on each. */
+  readonly steps: readonly UseOfStep[];
+  /** Milliseconds since 1970. */
+  readonly now: number;
+  readonly forecast: Forecast | undefined;
+}
+
+const FIELDS = ['account', 'environment', 'region', 'site', 'role'] as const satisfies readonly (keyof Metadata)[];
+/** By what networks are counted together. `label:team` is for the values of the label `team`. */
+export const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', ...FIELDS] as const;
+export type Grouping = (typeof GROUPINGS)[number] | `label:${string}`;
+
+export interface UsageOptions extends HoursOfUseOptions {
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+}
+
+/** 26 weeks. */
+const DAYS_OF_FORECAST = 182;
+const DAY_MS = 24 * 60 * 60 * 1000;
+/** Of one response: about 10 MB of JSON. */
+const MOST_STEPS = 100_000;
+/** Steps that are added up between two turns of the event loop. */
+const SLICE = 10_000;
+
+/** A period in hours since 1970. */
+interface Span extends Hours {
+  readonly step: Step;
+}
+
+/** How the addresses of networks were used over time. */
+export class Usage {
+  readonly #options: UsageOptions;
+  readonly #hours: HoursOfUse;
+
+  constructor(options: UsageOptions) {
+    this.#options = options;
+    this.#hours = new HoursOfUse(options);
+  }
+
+  /** @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` */
+  async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<Use & { network: Network }> {
+    const network = await this.#options.transactions.resolveNetwork(scope, text, vrf);
+    const span = this.#spanOf(period);
+    const [useOf] = await this.#read(scope, wholeOf(network), span);
+    if (!useOf) throw new PoolError('internal', 'A network without its use');
+    const { capacity, steps } = useOf();
+    return { step: span.step, capacity, steps, network };
+  }
+
+  /**
+   * How the use of a network goes on, from its last 26 weeks; without a forecast if it has fewer than {@link LEAST_DAYS}.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async forecast(scope: Scope, text: string, vrf?: string): Promise<NetworkForecast> {
+    const from = this.#options.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
+    const { network, capacity, steps } = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
+    return this.#forecastOf(network, { capacity, steps });
+  }
+
+  /** As {@link forecast}, for all networks, one after the other, between which other requests are served. */
+  async *forecasts(scope: Scope): AsyncGenerator<NetworkForecast, void, void> {
+    const { transactions, visibility } = this.#options;
+    const span = this.#spanOf({ from: transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS, step: 'day' });
+    const networks = visibility.networks(scope);
+    for (const [index, useOf] of (await this.#read(scope, networks.flatMap(wholeOf), span)).entries()) {
+      const network = networks[index];
+      if (network) yield this.#forecastOf(network, useOf());
+      await new Promise(setImmediate);
+    }
+  }
+
+  #forecastOf(network: Network, { capacity, steps }: Pick<Use, 'capacity' | 'steps'>): NetworkForecast {
+    const levels = steps.map(({ allocated }) => allocated);
+    return { network, capacity, levels, steps, now: this.#options.transactions.now(), forecast: forecast(levels) };
+  }
+
+  /**
+   * The use of groups of networks as they belong together now, the one with the most addresses first. Networks that are removed are
+   * not included.
+   *
+   * @throws PoolError `invalid_request` for more steps than a response may have
+   */
+  async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
+    this.#options.transactions.local();
+    const subjects = this.#options.visibility.networks(scope).flatMap(grouping === 'pool' ? poolsOf : wholeOf);
+    const nameOf = this.#nameIn(grouping);
+    const names = subjects.map(({ key, network }) => (grouping === 'pool' ? key : nameOf(network)));
+    const span = this.#spanOf(period);
+    const count = new Set(names).size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
+    if (count > MOST_STEPS) {
+      const text = `from is too early for steps of one ${span.step}: ${count} steps are more than the ${MOST_STEPS} of a response`;
+      throw new PoolError('invalid_request', text, { field: 'from' });
+    }
+    const groups = new Map<string | undefined, GroupOfUse>();
+    let work = 0;
+    for (const [index, useOf] of (await this.#read(scope, subjects, span)).entries()) {
+      const [name, { capacity, steps, createdIn }] = [names[index], useOf()];
+      const group: GroupOfUse = groups.get(name) ?? {
+        name,
+        networks: 0,
+        step: span.step,
+        capacity: 0,
+        steps: [],
+        created: new Map(),
+      };
+      groups.set(name, group);
+      group.networks++;
+      group.capacity += capacity;
+      addUse(group.steps, steps);
+      if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
+      if ((work += steps.length) < SLICE) continue;
+      work = 0;
+      await new Promise(setImmediate);
+    }
+    const sizeOf = ({ steps }: Use) => steps.at(-1)?.allocated ?? 0;
+    return [...groups.values()].sort((a, b) => sizeOf(b) - sizeOf(a));
+  }
+
+  /** Reads the history once, and leaves the calculation for each subject to the caller. */
+  async #read(scope: Scope, subjects: readonly Counted[], span: Span) {
+    const keys = subjects.map(({ key }) => key);
+    const own = this.#options.visibility.within(scope);
+    // With the VRFs, because the first addresses of a network that was split off come with an event of another one.
+    const within = own && { networks: new Map(subjects.map(({ network }) => [network.id, 0])), vrfs: own.vrfs };
+    const read = await this.#hours.read(keys, () => subjects.map(({ present }) => present()), within);
+    const { first: oldest = span.now, changes, state } = read;
+    return subjects.map(({ key, network }, index) => () => {
+      const { capacity = 0, ...present } = state[index] ?? { allocated: 0, cooling: 0 };
+      const since = this.#options.visibility.seesSince(scope, network);
+      // What others allocated in the hour in which a tenant got the network is not counted.
+      const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
+      const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
+      const steps = useInSteps(present, changes.get(key) ?? new Map(), span.step, {
+        ...span,
+        first,
+        countedFrom,
+      });
+      const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
+      return { capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
+    });
+  }
+
+  #spanOf({ from, to, step }: Period): Span {
+    const now = this.#options.transactions.now();
+    const end = Math.min(to ?? now, now);
+    const begin = from ?? end - 30 * DAY_MS;
+    if (begin > end)
+      throw new PoolError('invalid_request', 'from must be before to, and not in the future', { field: 'from' });
+    return {
+      step: step ?? (end - begin > 7 * DAY_MS ? 'day' : 'hour'),
+      first: hourOf(begin),
+      last: hourOf(end),
+      now: hourOf(now),
+    };
+  }
+
+  #nameIn(grouping: Grouping): (network: Network) => string | undefined {
+    const { tenants } = this.#options;
+    if (grouping === 'network') return ({ id }) => id;
+    if (grouping === 'vrf') return ({ vrf }) => vrf;
+    if (grouping === 'tenant') return (network) => tenants.nameOf(network);
+    const field = FIELDS.find((name) => name === grouping);
+    if (field) return ({ settings }) => settings.meta?.[field];
+    const key = grouping.slice('label:'.length);
+    return ({ settings: { meta: { labels = {} } = {} } }) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
+  }
+}

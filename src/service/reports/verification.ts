@@ -1,0 +1,172 @@
+import { DAY_MS, type Subject, subjectOf } from '../../plan/check/finding.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { checkConsistency } from '../../pool/consistency.ts';
+import type { Network } from '../../pool/network.ts';
+import { statusOf } from '../../pool/network-status.ts';
+import { isSameVm } from '../../pool/spelling.ts';
+import type { History } from '../../store/history.ts';
+import { Pace, Turns } from '../core/pace.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** The kinds and severities that DotMac's audit has, and what only a service with a state in memory can find. */
+export const CONFLICT_SEVERITIES = {
+  duplicate_allocation: 'high',
+  replica_mismatch: 'high',
+  history_mismatch: 'high',
+  lost_address: 'medium',
+  allocation_in_inactive_network: 'medium',
+  overdue_lease: 'medium',
+  long_running_reservation: 'low',
+} as const;
+export type ConflictKind = keyof typeof CONFLICT_SEVERITIES;
+
+export interface Conflict {
+  readonly kind: ConflictKind;
+  readonly severity: (typeof CONFLICT_SEVERITIES)[ConflictKind];
+  /** Undefined: the whole service. */
+  readonly object: Subject | undefined;
+  readonly problem: string;
+}
+
+/** Other nodes whose checksum was compared with that of this one. */
+export interface Replicas {
+  readonly same: number;
+  readonly different: number;
+}
+
+export interface Verified {
+  /** At most {@link MOST_CONFLICTS} of each kind. */
+  readonly conflicts: readonly Conflict[];
+  /** How many there are. */
+  readonly count: number;
+  readonly bySeverity: Readonly<Record<Conflict['severity'], number>>;
+  readonly networks: number;
+  readonly allocations: number;
+  /** Allocations that were compared with the history. */
+  readonly compared: number;
+  /** Undefined: a single node, or a caller that sees certain networks only. */
+  readonly replicas: Replicas | undefined;
+}
+
+export interface VerificationOptions {
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  readonly history: History;
+  readonly replicas?: (() => Replicas) | undefined;
+}
+
+const MOST_CONFLICTS = 100;
+/** Allocations of a network that are compared with the history, which takes up to 20 ms each before a journal is compacted. */
+const SAMPLES = 10;
+/** Of all networks. */
+const MOST_SAMPLES = 100;
+/** A lease that has expired is released within a second, or as soon as changes can be stored. */
+const OVERDUE_MS = 60_000;
+const STEP = 8;
+
+/** Compares what a running service knows in several ways, in slices between which requests are served. */
+export class Verification {
+  readonly #options: VerificationOptions;
+  readonly #turns = new Turns();
+
+  constructor(options: VerificationOptions) {
+    this.#options = options;
+  }
+
+  /** @param isAbandoned whether nobody waits for the result any more */
+  async run(scope: Scope, isAbandoned = () => false): Promise<Verified> {
+    const { transactions, visibility } = this.#options;
+    const pace = new Pace(this.#turns, isAbandoned);
+    await pace.pause();
+    transactions.local();
+    const networks = visibility.networks(scope);
+    const found = new Map<ConflictKind, Conflict[]>();
+    const bySeverity = { high: 0, medium: 0, low: 0 };
+    const add = (kind: ConflictKind, object: Subject | undefined, problem: string) => {
+      bySeverity[CONFLICT_SEVERITIES[kind]]++;
+      const known = found.get(kind) ?? [];
+      found.set(kind, known);
+      if (known.length < MOST_CONFLICTS)
+        known.push({
+          kind,
+          severity: CONFLICT_SEVERITIES[kind],
+          object,
+          problem: `${object?.at ?? 'This node'} ${problem}`,
+        });
+    };
+    let allocations = 0;
+    let compared = 0;
+    for (const network of networks) {
+      allocations += network.count;
+      this.#checkNetwork(network, add);
+      for (const each of checkConsistency(network)) {
+        if (each)
+          add(each.kind === 'lost' ? 'lost_address' : 'duplicate_allocation', spanOf(network, each), each.problem);
+        if (pace.isDue(STEP)) await pace.pause();
+      }
+      if (compared < MOST_SAMPLES) compared += await this.#compare(network, add, pace);
+    }
+    const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
+    if (replicas && replicas.different > 0)
+      add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
+    const conflicts = [...found.values()].flat();
+    const count = bySeverity.high + bySeverity.medium + bySeverity.low;
+    return { conflicts, count, bySeverity, networks: networks.length, allocations, compared, replicas };
+  }
+
+  #checkNetwork(network: Network, add: Add): void {
+    const now = this.#options.transactions.now();
+    const status = statusOf(network.settings);
+    if (status !== 'active' && network.count > 0)
+      add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
+    const { next = Infinity } = network.leases;
+    if (next < now - OVERDUE_MS)
+      add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
+    for (const { id, first, last, expires_at, created_at } of network.reservations.values()) {
+      if (expires_at !== undefined || now - created_at < DAY_MS) continue;
+      const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;
+      add('long_running_reservation', object, 'has been reserved for more than a day, without an end');
+    }
+  }
+
+  /** Compares some allocations with the last that the history has about their addresses. @returns how many */
+  async #compare(network: Network, add: Add, pace: Pace): Promise<number> {
+    const every = Math.max(1, Math.floor(network.count / SAMPLES));
+    let [place, compared] = [0, 0];
+    for (const allocation of network.allocations()) {
+      if (place++ % every === 0 && compared < SAMPLES) {
+        compared++;
+        const problem = await this.#contradiction(network, allocation);
+        if (problem !== undefined)
+          add('history_mismatch', spanOf(network, { first: allocation.offset, last: allocation.last }), problem);
+      }
+      if (pace.isDue(STEP)) await pace.pause();
+    }
+    return compared;
+  }
+
+  async #contradiction(network: Network, { offset, allocated_at, vm_id }: Allocation): Promise<string | undefined> {
+    const types = ['ip_allocated', 'ip_released', 'ip_adopted'];
+    const { id } = network; // the history then skips the records of other networks
+    for await (const { event } of this.#options.history.search({ ip: network.ipAt(offset), network: id, types })) {
+      const now = network.byOffset(offset);
+      const isSame = now?.allocated_at === allocated_at && isSameVm(now.vm_id, vm_id);
+      // What came before the network in its present form may be about another one.
+      if (!isSame || (event.at ?? 0) <= Math.max(network.updated_at, allocated_at - 1)) return undefined;
+      if (event.type === 'ip_released') return `is allocated to ${vm_id}, but was released according to the history`;
+      return isSameVm(event.vm_id ?? '', vm_id)
+        ? undefined
+        : `is allocated to ${vm_id}, but to ${event.vm_id ?? ''} in the history`;
+    }
+    return undefined; // it is older than the history
+  }
+}
+
+type Add = (kind: ConflictKind, object: Subject | undefined, problem: string) => void;
+
+function spanOf(network: Network, { first, last }: { readonly first: bigint; readonly last: bigint }): Subject {
+  const at = first === last ? network.ipAt(first) : `${network.ipAt(first)}-${network.ipAt(last)}`;
+  return { kind: 'network', id: network.id, vrf: network.vrf, at };
+}

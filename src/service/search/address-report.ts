@@ -1,0 +1,92 @@
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Amount } from '../../pool/amount.ts';
+import type { Network } from '../../pool/network.ts';
+import { statusOf } from '../../pool/network-status.ts';
+import type { Reservation } from '../../pool/reservation.ts';
+
+/** What an address is now. */
+export interface AddressReport {
+  readonly network: Network;
+  readonly ip: string;
+  readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
+  /** Why nobody can get it; undefined: a VM can. */
+  readonly reason: string | undefined;
+  /** Who has it. */
+  readonly allocation: Allocation | undefined;
+  /** Who will get it. */
+  readonly reservation: Reservation | undefined;
+  /** Free addresses, if this one is not: those behind it first. */
+  readonly alternatives: readonly string[];
+}
+
+const ALTERNATIVES = 5;
+
+/** @param offset of an address of the network */
+export function reportAddress(network: Network, offset: bigint): AddressReport {
+  const now = stateAt(network, offset);
+  const reason =
+    now.reason ??
+    (network.settings.drain ? `the network is ${statusOf(network.settings)}: it gives no new addresses` : undefined);
+  return {
+    network,
+    ip: network.ipAt(offset),
+    allocation: undefined,
+    reservation: undefined,
+    ...now,
+    reason,
+    alternatives: reason === undefined || network.settings.drain ? [] : alternativesTo(network, offset),
+  };
+}
+
+type State = Pick<AddressReport, 'state' | 'reason'> & Partial<Pick<AddressReport, 'allocation' | 'reservation'>>;
+
+function stateAt(network: Network, offset: bigint): State {
+  const allocation = network.byOffset(offset);
+  if (allocation) {
+    const by = allocation.vm_id === '' ? 'an owner without a VM' : allocation.vm_id;
+    return { state: 'allocated', reason: `it is allocated to ${by}`, allocation };
+  }
+  if (network.freeSpace.isOnHold({ first: offset, last: offset }))
+    return { state: 'allocated', reason: 'it is being allocated at this moment' };
+  const cooling = network.cooldown.at(offset);
+  if (cooling) {
+    const until = new Date(cooling.cooling_until).toISOString();
+    return {
+      state: 'cooling',
+      reason: `it was released, and only ${cooling.vm_id || 'its last owner'} gets it before ${until}`,
+    };
+  }
+  const unassignable = network.assignable.unassignableAt(offset);
+  if (unassignable === undefined) return { state: 'free', reason: undefined };
+  if (typeof unassignable !== 'object') return { state: 'excluded', reason: REASONS[unassignable] };
+  return { state: 'reserved', reason: `it is reserved: ${unassignable.reason}`, reservation: unassignable };
+}
+
+const REASONS = {
+  'network address': 'it is the network address',
+  'broadcast address': 'it is the broadcast address',
+  gateway: 'it is the gateway',
+  'outside the ranges': 'it is outside the ranges of the network',
+  excluded: 'the network excludes it',
+  announced: 'it is a router or DNS server of the network: only a VM that names it gets it',
+} as const;
+
+function alternativesTo(network: Network, offset: bigint): string[] {
+  const { free, assignable, pools, settings, amount } = network;
+  const found: string[] = [];
+  if (isFull(settings, amount)) return found;
+  for (const start of [offset, assignable.space.first]) {
+    for (let at = free.next(start); at !== undefined && found.length < ALTERNATIVES; at = free.next(at + 1n)) {
+      if (start !== offset && at > offset) break; // already found from there on
+      const pool = pools?.at(at);
+      if (pool && isFull(pool.settings, pool.amount)) at = pool.last;
+      else found.push(network.ipAt(at));
+    }
+  }
+  return found;
+}
+
+/** Whether a network or a pool in it has reached its quota. */
+function isFull({ max_addresses }: { readonly max_addresses?: number }, { addresses }: Readonly<Amount>): boolean {
+  return max_addresses !== undefined && addresses >= max_addresses;
+}

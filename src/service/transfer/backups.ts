@@ -1,0 +1,46 @@
+import { PoolError } from '../../errors.ts';
+import { backupLines } from '../../store/backup/write.ts';
+import type { Families } from '../../store/families.ts';
+import type { History } from '../../store/history.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+
+export interface BackupsOptions {
+  readonly families: Pick<Families, 'snapshot'>;
+  readonly history: Pick<History, 'after'>;
+  /** That of the last delivery that was applied. */
+  readonly position: () => string;
+  readonly transactions: Transactions;
+}
+
+/** Backs up everything, also what an export leaves out: tokens, tenants, and the history. */
+export class Backups {
+  readonly #options: BackupsOptions;
+
+  constructor(options: BackupsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Everything as of this moment, in lines that are made as they are read; see store/backup/format.ts. Changes continue
+   * meanwhile, and are not in it.
+   *
+   * @param application version of this ippool
+   * @throws PoolError `forbidden` for a scope that sees less than everything; `store_unavailable`
+   */
+  async backup(scope: Scope, application: string, withHistory: boolean): Promise<AsyncIterable<string>> {
+    if (isLimited(scope)) {
+      const text = `${scope.actor} cannot back up: a backup contains the networks and tokens of all tenants`;
+      throw new PoolError('forbidden', text);
+    }
+    const { families, history, position, transactions } = this.#options;
+    await transactions.latest();
+    return backupLines({
+      application,
+      created: new Date(transactions.now()).toISOString(),
+      position: position(), // in the same turn as the state
+      snapshot: families.snapshot(),
+      history: withHistory ? history.after() : undefined,
+    });
+  }
+}

@@ -1,0 +1,42 @@
+import type { Families } from '../../store/families.ts';
+import { exportText } from './export-text.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export interface ExportsOptions {
+  readonly families: Pick<Families, 'export'>;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+}
+
+/** Exports the complete state, from which an import restores it. */
+export class Exports {
+  readonly #families: Pick<Families, 'export'>;
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+
+  constructor({ families, transactions, visibility }: ExportsOptions) {
+    this.#families = families;
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+  }
+
+  /**
+   * The state of this moment in pieces of text, which are made as they are read; see {@link exportText}.
+   *
+   * @param network only this one, by its id, name, or CIDR; undefined: all that the scope may see
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `store_unavailable`
+   */
+  async export(scope: Scope, network?: string, vrf?: string): Promise<Iterable<string>> {
+    await this.#transactions.latest();
+    const only = network === undefined ? undefined : this.#visibility.resolveNetwork(scope, network, vrf).id;
+    for (const each of this.#visibility.networks(scope, vrf)) await this.#transactions.settle(each);
+    const now = this.#transactions.now();
+    const ids = new Set(this.#visibility.blocks(scope, vrf).map(({ id }) => id));
+    for (const { network: id } of this.#visibility.deleted(scope, now, vrf)) ids.add(id);
+    const includes = (id: string) => (only === undefined ? ids.has(id) : id === only);
+    const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
+    return exportText(this.#families.export({ now, includes, isPartial }));
+  }
+}

@@ -1,0 +1,35 @@
+import type { Cidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { type ContainerSpec, decideAddContainer } from '../../pool/decide/container.ts';
+import type { ContainerEvent, Origin } from '../../pool/events.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export interface ImportContainerOptions {
+  readonly scope: Scope;
+  readonly origin: Origin;
+  readonly pool: Pool;
+  readonly visibility: Visibility;
+}
+
+/**
+ * Adds a container of an import, unless there is one with its CIDR already.
+ *
+ * @param fresh the networks and containers of earlier rows; the container is added to them
+ * @throws PoolError as {@link decideAddContainer}; `forbidden` for a caller that sees certain networks only
+ */
+export function importContainer(
+  { scope, origin, pool, visibility }: ImportContainerOptions,
+  fresh: Pool,
+  id: string,
+  spec: ContainerSpec & { readonly cidr: Cidr },
+): ContainerEvent[] {
+  visibility.requireVrf(scope, spec.vrf);
+  const { vrf = DEFAULT_VRF, cidr } = spec;
+  if (pool.tree.at(cidr, vrf)) return [];
+  decideAddContainer(fresh, id, spec, origin);
+  const events = decideAddContainer(pool, id, spec, origin);
+  for (const event of events) fresh.apply(event);
+  return events;
+}

@@ -1,0 +1,198 @@
+import { type Cidr, formatCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { type Allocation, ownerKey } from '../../pool/allocation.ts';
+import { decideAdopt } from '../../pool/decide/adopt.ts';
+import { type AllocationSpec, decideAllocate, withoutOwnLength } from '../../pool/decide/allocate.ts';
+import { decideAddNetwork, type NetworkSpec } from '../../pool/decide/network.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import { PoolError } from '../../errors.ts';
+import type { NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { Pool } from '../../pool/pool.ts';
+import { storedOwner } from '../../pool/spelling.ts';
+import { strategyIn } from '../../pool/network-pools.ts';
+import { strategyNamed } from '../../pool/strategy.ts';
+import type { Hold } from '../core/decision.ts';
+import { newId } from '../core/id.ts';
+import { importContainer } from './import-container.ts';
+import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
+import { ownerSubject, type Subject } from '../core/inflight.ts';
+import type { Scope } from '../core/scope.ts';
+import { onlyNetwork } from '../core/only-network.ts';
+import { Visibility } from '../core/visibility.ts';
+
+/** A network to import; it gets a new id. */
+export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'network' | 'container' | undefined };
+
+/** An allocation to import; without a network it belongs to the one that contains its address. */
+export interface AllocationRow extends AllocationSpec {
+  readonly network: string | undefined;
+  /** Undefined: the only VRF that has such a network. */
+  readonly vrf?: string | undefined;
+}
+
+/** A row of an import, with its place there. */
+export type ImportRow =
+  | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkRow> }
+  | { readonly list: 'allocations'; readonly index: number; readonly row: Row<AllocationRow> };
+
+export interface ImportDraftOptions {
+  readonly scope: Scope;
+  readonly origin: Origin;
+  /** Keeps addresses of existing networks from the later rows. */
+  readonly hold: Hold;
+  readonly pool: Pool;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+/**
+ * The part of an import that is decided so far. New networks are decided on a separate pool, and addresses of existing
+ * networks are kept from later rows, so that a dry run is the same without the commit.
+ */
+export class ImportDraft {
+  readonly removed: readonly PoolEvent[] = [];
+  readonly events: PoolEvent[] = [];
+  readonly #options: ImportDraftOptions;
+  /** The new networks and their allocations. */
+  readonly #fresh = new Pool();
+  readonly #freshVisibility = new Visibility(this.#fresh);
+  /** The scope without its limits: every new network is the caller's own. */
+  readonly #freshScope: Scope;
+  /** Owners, and addresses without an owner, of the rows so far. */
+  readonly subjects = new Set<Subject>();
+  readonly #report = new ImportReport();
+
+  constructor(options: ImportDraftOptions) {
+    this.#options = options;
+    this.#freshScope = { ...options.scope, networks: undefined, tenant: undefined };
+  }
+
+  get summary(): ImportSummary {
+    return this.#report.summary;
+  }
+
+  get size(): number {
+    return this.events.length;
+  }
+
+  add(row: ImportRow): void {
+    if (row.list === 'networks') this.#report.row(row, this.#options, (spec) => this.#addNetwork(spec));
+    else this.#report.row(row, this.#options, (spec) => this.#allocate(spec));
+  }
+
+  #addNetwork(spec: NetworkRow): Outcome {
+    const { pool, visibility, scope, origin, random } = this.#options;
+    if (spec.kind === 'container') {
+      const events = importContainer(this.#options, this.#fresh, newId('net', random), spec);
+      this.events.push(...events);
+      return events.length === 0 ? 'unchanged' : 'new';
+    }
+    // The settings of an existing network stay as they are.
+    if (visibility.named(scope, formatCidr(spec.cidr), spec.vrf ?? DEFAULT_VRF).length > 0) return 'unchanged';
+    visibility.requireVrf(scope, spec.vrf);
+    const id = newId('net', random);
+    decideAddNetwork(this.#fresh, id, spec, origin); // against the rows so far
+    const events = decideAddNetwork(pool, id, spec, origin);
+    // Its allocations are older than its status.
+    for (const event of events) this.#fresh.apply(event.type === 'network_added' ? activated(event) : event);
+    this.events.push(...events);
+    return 'new';
+  }
+
+  #allocate(row: AllocationRow): Outcome {
+    const { origin, random } = this.#options;
+    if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
+    const { pool, network } = this.#networkOf(row);
+    const owner = storedOwner(network, row.owner);
+    const isNew = network.byOwner(owner) === undefined;
+    // A lease that exists stays as it is.
+    const spec = withoutOwnLength(network, { ...row, owner, ...(isNew ? {} : { expires_at: undefined }) });
+    const existing = isNew ? anonymousAt(network, spec) : undefined;
+    // Also the allocation that a VM adopts: only one can.
+    const owners = existing ? [spec.owner, existing] : [spec.owner];
+    const subjects = owners.flatMap((owner) => ownerSubject(network, owner, existing?.offset) ?? []);
+    if (subjects.some((subject) => this.subjects.has(subject))) throw twice(network, spec, existing);
+    const attributes = { ...spec.attributes, mac: macIn(spec) };
+    const events = this.#decide(spec, () => {
+      if (!existing) {
+        return decideAllocate(pool, network, spec, strategyNamed(strategyIn(network, spec.pool), random), origin);
+      }
+      return ownerKey(spec.owner) === undefined
+        ? decideUpdate(network, existing, attributes, origin)
+        : decideAdopt(network, existing, { owner: spec.owner, attributes, force: false }, origin);
+    });
+    for (const event of events) {
+      const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
+      const made = ownerSubject(network, spec.owner, offset);
+      if (made !== undefined) this.subjects.add(made);
+    }
+    for (const subject of subjects) this.subjects.add(subject);
+    if (pool === this.#fresh) for (const event of events) pool.apply(event);
+    else this.#options.hold(events);
+    this.events.push(...events);
+    if (events.length === 0) return 'unchanged';
+    return events.some(({ type }) => type === 'ip_allocated') ? 'new' : 'changed';
+  }
+
+  #decide({ ip, attributes }: AllocationRow, decide: () => PoolEvent[]): PoolEvent[] {
+    try {
+      return decide();
+    } catch (error) {
+      // No other transaction runs at the same time, so an earlier row has the address, or the MAC.
+      if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
+      const { details } = error;
+      if (details.field === 'mac') {
+        throw new PoolError(
+          'mac_taken',
+          `mac ${attributes.mac ?? ''} is that of another VM in an earlier row`,
+          details,
+        );
+      }
+      throw new PoolError('address_taken', `ip ${ip ?? ''} is taken by an earlier row`, details);
+    }
+  }
+
+  #networkOf({ network: text, vrf, ip = '' }: AllocationRow): { pool: Pool; network: Network } {
+    const { pool, visibility, scope } = this.#options;
+    const find = (all: Visibility, by: Scope) =>
+      text === undefined ? all.containing(by, ip, vrf) : all.named(by, text, vrf);
+    const fresh = find(this.#freshVisibility, this.#freshScope);
+    const network = onlyNetwork([...fresh, ...find(visibility, scope)], text ?? ip);
+    if (network) return { pool: fresh.includes(network) ? this.#fresh : pool, network };
+    if (text !== undefined) {
+      const error = `No network here or in the import has the id, name or CIDR ${text}: add it first`;
+      throw new PoolError('network_not_found', error, { field: 'network', network: text });
+    }
+    throw new PoolError('network_not_found', `ip ${ip.slice(0, 64)} is in no network: add one first`, { field: 'ip' });
+  }
+}
+
+function activated(event: NetworkAdded): NetworkAdded {
+  const { drain, status, ...rest } = event;
+  return rest;
+}
+
+/** The allocation without an owner at exactly the address and size of a row without an owner. */
+function anonymousAt(network: Network, { ip, count = 1, prefixLength }: AllocationRow): Allocation | undefined {
+  const offset = ip === undefined ? undefined : network.offsetOf(ip);
+  const found = offset === undefined ? undefined : network.byOffset(offset);
+  if (found?.offset !== offset || found?.vm_id !== '' || found.attributes.prefix_length !== prefixLength)
+    return undefined;
+  return prefixLength !== undefined || found.size === BigInt(count) ? found : undefined;
+}
+
+/** The MAC of a row; undefined leaves the MAC as it is, which is right for one to be generated. */
+function macIn({ attributes: { mac } }: AllocationRow): string | null | undefined {
+  return mac === 'auto' ? undefined : mac;
+}
+
+function twice(network: Network, { owner }: AllocationRow, existing: Allocation | undefined): PoolError {
+  if (existing) {
+    const ip = network.ipAt(existing.offset);
+    return new PoolError('address_taken', `ip ${ip} is taken by an earlier row`, { field: 'ip', ip });
+  }
+  const text = `vm_id ${owner.vm_id} occurs in an earlier row with the same nic in network ${network.id}`;
+  return new PoolError('invalid_request', text, { field: 'vm_id' });
+}

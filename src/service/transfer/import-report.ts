@@ -1,0 +1,90 @@
+import { PoolError } from '../../errors.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type ImportList = 'networks' | 'reservations' | 'allocations' | 'released';
+
+/** A row, or why it cannot be read. */
+export type Row<T> = T | PoolError;
+
+export interface Refused {
+  readonly list: ImportList;
+  /** Index in the list, from 0. */
+  readonly index: number;
+  readonly error: PoolError;
+}
+
+export interface LeftOut {
+  readonly list: ImportList;
+  readonly index: number;
+  /** Continues "left out: …". */
+  readonly reason: string;
+}
+
+export interface ImportSummary {
+  /** How many of each list are new or changed. */
+  readonly networks: number;
+  readonly reservations: number;
+  readonly allocations: number;
+  readonly released: number;
+  /** How many of these existed already. */
+  readonly changed: number;
+  /** How many existed already, and stay as they are. */
+  readonly unchanged: number;
+  readonly leftOut: readonly LeftOut[];
+  /** If there are any, nothing is changed. */
+  readonly refused: readonly Refused[];
+}
+
+export type Outcome = 'new' | 'changed' | 'unchanged' | { readonly leftOut: string };
+
+/** What becomes of each row of an import. */
+export class ImportReport {
+  readonly #counts = { networks: 0, reservations: 0, allocations: 0, released: 0 };
+  readonly #leftOut: LeftOut[] = [];
+  readonly #refused: Refused[] = [];
+  #changed = 0;
+  #unchanged = 0;
+
+  get hasRefused(): boolean {
+    return this.#refused.length > 0;
+  }
+
+  get summary(): ImportSummary {
+    const none = { networks: 0, reservations: 0, allocations: 0, released: 0, changed: 0 };
+    return {
+      ...(this.hasRefused ? none : { ...this.#counts, changed: this.#changed }),
+      unchanged: this.#unchanged,
+      leftOut: this.#leftOut,
+      refused: this.#refused,
+    };
+  }
+
+  /** Decides a row, and records the outcome or the error. */
+  row<T>(
+    { list, index, row }: { readonly list: ImportList; readonly index: number; readonly row: Row<T> },
+    { scope, visibility }: { readonly scope: Scope; readonly visibility: Visibility },
+    decide: (row: T) => Outcome,
+  ): void {
+    let outcome: Outcome;
+    try {
+      if (row instanceof PoolError) throw row;
+      outcome = decide(row);
+    } catch (caught) {
+      const error = visibility.conceal(scope, caught);
+      if (!(error instanceof PoolError)) throw error;
+      this.#refused.push({ list, index, error });
+      return;
+    }
+    if (typeof outcome === 'object') {
+      this.#leftOut.push({ list, index, reason: outcome.leftOut });
+      return;
+    }
+    if (outcome === 'unchanged') {
+      this.#unchanged++;
+      return;
+    }
+    this.#counts[list]++;
+    if (outcome === 'changed') this.#changed++;
+  }
+}

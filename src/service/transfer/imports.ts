@@ -1,0 +1,161 @@
+import { PoolError } from '../../errors.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Pool } from '../../pool/pool.ts';
+import type { Decision, Hold } from '../core/decision.ts';
+import { ImportDraft, type ImportRow } from './import-draft.ts';
+import type { ImportSummary } from './import-report.ts';
+import { ALL, type Exclusive, type Subject } from '../core/inflight.ts';
+import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { Destructions } from '../core/destructions.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { AllocationRow, ImportRow, NetworkRow } from './import-draft.ts';
+export type { ImportSummary, Row } from './import-report.ts';
+export type { RestoreRow } from './restore-draft.ts';
+
+export interface ImportsOptions {
+  readonly pool: Pool;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** The ids of the networks that have subnets. */
+  readonly realized: Pick<ReadonlySet<string>, 'has'>;
+  readonly destructions: Pick<Destructions, 'needsApproval'>;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** Changes that one commit makes at most; undefined: the store sets no limit. */
+  readonly atOnce?: number | undefined;
+}
+
+/** The part of an import that is decided so far. */
+interface Draft<R> {
+  /** The number of events. */
+  readonly size: number;
+  /** These are committed before the events. */
+  readonly removed: readonly PoolEvent[];
+  readonly events: readonly PoolEvent[];
+  readonly summary: ImportSummary;
+  /** The owners of the rows so far, if allocations for others may be made between two slices; undefined: they may not. */
+  readonly subjects?: ReadonlySet<Subject>;
+  add(row: R): void;
+}
+
+export interface ImportResult extends ImportSummary {
+  /** Allocations with a MAC that the import has made or changed. */
+  readonly withMac: readonly LocatedAllocation[];
+}
+
+/** Rows that are decided between two turns of the event loop: a few milliseconds of work. */
+const SLICE = 200;
+
+interface Run<R> {
+  readonly scope: Scope;
+  readonly draftOf: (origin: Origin, hold: Hold) => Draft<R>;
+  /** Of all commits so far. */
+  readonly withMac: LocatedAllocation[];
+}
+
+/**
+ * Imports what other programs and other services export. Every row is decided before the first change, and nothing changes if
+ * one of them is refused.
+ *
+ * A single node commits all rows or none. A cluster commits few changes at once, so it continues part by part. After an error
+ * in between, the same import continues: what is there already stays as it is.
+ */
+export class Imports {
+  readonly #options: ImportsOptions;
+
+  constructor(options: ImportsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Adds networks, and allocates addresses, as requests do.
+   *
+   * @param dryRun says what would happen, and changes nothing
+   * @throws PoolError `storage_full`, `store_unavailable`, `import_refused` after a part of a cluster's import
+   */
+  import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<ImportResult> {
+    const draftOf = (origin: Origin, hold: Hold) => new ImportDraft({ ...this.#options, scope, origin, hold });
+    return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
+  }
+
+  /** Restores the records of an export as they were. @throws PoolError as {@link import} */
+  restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<ImportResult> {
+    const ids = new Map<string, string>();
+    const draftOf = (origin: Origin, hold: Hold) => new RestoreDraft({ ...this.#options, scope, origin, hold, ids });
+    return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
+  }
+
+  async #run<R>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
+    const rows = await read(all);
+    const { atOnce } = this.#options;
+    const isWhole = atOnce === undefined;
+    const { summary, removed } = await this.#commit(run, async (draft, access) => {
+      for (const [index, row] of rows.entries()) {
+        draft.add(row);
+        if (index % SLICE !== SLICE - 1) continue;
+        await (draft.subjects ? access.share(draft.subjects) : new Promise(setImmediate));
+      }
+      if (draft.subjects) access.open(draft.subjects);
+      const { summary, removed } = draft;
+      const isCommitted = !dryRun && isWhole && summary.refused.length === 0;
+      return { events: isCommitted ? [...removed, ...draft.events] : [], result: { summary, removed } };
+    });
+    if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
+    for (const event of removed) await this.#commit(run, () => ({ events: [event], result: undefined }));
+    for (let next = 0; next < rows.length;) {
+      const first = next;
+      try {
+        next = await this.#commit(run, (draft) => {
+          let end = first;
+          for (; end < rows.length && draft.size < atOnce; end++) draft.add(rows[end] as R);
+          const [refused] = draft.summary.refused;
+          if (refused) throw new PoolError('import_refused', refused.error.message, refused.error.details);
+          return { events: draft.events, result: end };
+        });
+      } catch (error) {
+        throw interrupted(error, first, rows.length);
+      }
+    }
+    return { ...summary, withMac: run.withMac };
+  }
+
+  async #commit<R, T>(
+    { scope, draftOf, withMac }: Run<R>,
+    decide: (draft: Draft<R>, access: Exclusive) => Decision<T> | Promise<Decision<T>>,
+  ): Promise<T> {
+    const all = () => ALL;
+    let events: readonly PoolEvent[] = [];
+    const result = await this.#options.transactions.commitAlone(scope, all, async (origin, hold, access) => {
+      const decision = await decide(draftOf(origin, hold), access);
+      events = decision.events;
+      return decision;
+    });
+    for (const event of events) withMac.push(...this.#allocationsWithMac(event));
+    return result;
+  }
+
+  #allocationsWithMac(event: PoolEvent): LocatedAllocation[] {
+    if (!('ip' in event && 'mac' in event)) return [];
+    const network = this.#options.pool.find(event.network);
+    const allocation = network?.byOffset(network.offsetOf(event.ip) ?? -1n);
+    return network && allocation ? [{ network, allocation }] : [];
+  }
+}
+
+/** Reads rows in slices, because each is checked when it is read. */
+async function read<R>(all: Iterable<R>): Promise<R[]> {
+  const rows: R[] = [];
+  for (const row of all) if (rows.push(row) % SLICE === 0) await new Promise(setImmediate);
+  return rows;
+}
+
+/** The error of a part, with how far the import has come. */
+function interrupted(error: unknown, imported: number, of: number): unknown {
+  if (!(error instanceof PoolError) || imported === 0) return error;
+  const text = `${imported} of ${of} rows are imported: repeat the import, which continues there. ${error.message}`;
+  return new PoolError(error.code, text, { ...error.details, imported }, error);
+}

@@ -1,0 +1,168 @@
+import {
+  type AllocationToRestore,
+  type NetworkToRestore,
+  type ReleasedToRestore,
+  type ReservationToRestore,
+  restoreAllocation,
+  restoreReleased,
+  restoreReservation,
+} from '../../pool/decide/restore.ts';
+import { PoolError } from '../../errors.ts';
+import { ownerKey } from '../../pool/allocation.ts';
+import type { IpAllocated, Owner, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Hold } from '../core/decision.ts';
+import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
+import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
+
+/** A record with the id of its network in the export. */
+export type InExport<T> = T & { readonly network: string };
+
+/** A record of an export, with its place there. */
+export type RestoreRow =
+  | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkToRestore> }
+  | { readonly list: 'reservations'; readonly index: number; readonly row: Row<InExport<ReservationToRestore>> }
+  | { readonly list: 'allocations'; readonly index: number; readonly row: Row<InExport<AllocationToRestore>> }
+  | { readonly list: 'released'; readonly index: number; readonly row: Row<InExport<ReleasedToRestore>> };
+
+export interface RestoreDraftOptions extends RestoreNetworksOptions {
+  /** Keeps addresses of existing networks from the later rows. */
+  readonly hold: Hold;
+}
+
+/** The part of a restore that is decided so far. */
+export class RestoreDraft {
+  readonly #options: RestoreDraftOptions;
+  readonly #networks: RestoreNetworks;
+  readonly #report = new ImportReport();
+  readonly #removed: PoolEvent[] = [];
+  readonly #events: PoolEvent[] = [];
+  /** Owners and reservations in existing networks, of the rows so far. */
+  readonly #subjects = new Set<string>();
+  /** The latest allocation of each new network: round robin continues behind it. */
+  readonly #latest = new Map<Network, { readonly place: number; readonly at: number }>();
+
+  constructor(options: RestoreDraftOptions) {
+    this.#options = options;
+    this.#networks = new RestoreNetworks(options);
+  }
+
+  get summary(): ImportSummary {
+    return this.#report.summary;
+  }
+
+  get size(): number {
+    return this.#events.length;
+  }
+
+  /** Removes the unused networks that others replace. */
+  get removed(): readonly PoolEvent[] {
+    return this.#removed;
+  }
+
+  /** Everything else, to be committed after that. */
+  get events(): readonly PoolEvent[] {
+    const events = [...this.#events];
+    for (const { place } of this.#latest.values()) {
+      const { requested: _, ...chosen } = events[place] as IpAllocated;
+      events[place] = chosen;
+    }
+    return events;
+  }
+
+  add(row: RestoreRow): void {
+    switch (row.list) {
+      case 'networks':
+        this.#report.row(row, this.#options, (spec) => this.#network(spec));
+        return;
+      case 'reservations':
+        this.#report.row(row, this.#options, (spec) => this.#reservation(spec));
+        return;
+      case 'allocations':
+        this.#report.row(row, this.#options, (spec) => this.#allocation(spec));
+        return;
+      case 'released':
+        this.#report.row(row, this.#options, (spec) => this.#released(spec));
+    }
+  }
+
+  #network(spec: NetworkToRestore): Outcome {
+    const { outcome, removed, added } = this.#networks.add(spec);
+    this.#removed.push(...removed);
+    if (added) this.#events.push(added);
+    return outcome;
+  }
+
+  #reservation(spec: InExport<ReservationToRestore>): Outcome {
+    const { origin } = this.#options;
+    if (spec.expires_at !== undefined && spec.expires_at <= origin.at) return { leftOut: 'it has expired' };
+    const { network, isNew } = this.#networks.find(spec.network);
+    const event = restoreReservation(network, spec, origin);
+    if (event && !isNew) this.#refuseSecond(`${network.id}\0\0${spec.id}`, 'id', spec.id);
+    return this.#take(event, isNew);
+  }
+
+  #allocation(spec: InExport<AllocationToRestore>): Outcome {
+    const { origin } = this.#options;
+    if (spec.expires_at !== undefined && spec.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
+    const { network, isNew } = this.#networks.find(spec.network);
+    const event = restoreAllocation(network, spec, origin);
+    if (event) this.#networks.refuseSameId(event);
+    if (event && isNew) {
+      const latest = this.#latest.get(network);
+      if (!latest || latest.at <= spec.allocated_at) {
+        this.#latest.set(network, { place: this.#events.length, at: spec.allocated_at });
+      }
+    } else if (event) this.#refuseTwice(network, event);
+    return this.#take(event, isNew);
+  }
+
+  #released(spec: InExport<ReleasedToRestore>): Outcome {
+    const { origin } = this.#options;
+    const { network, isNew } = this.#networks.find(spec.network);
+    const isOver = Math.max(spec.cooling_until ?? 0, spec.sticky_until ?? 0) <= origin.at;
+    const subject = subjectOf(network, spec);
+    // An earlier row says something newer of the owner, or of the address.
+    const isKnown = !spec.superseded && subject !== undefined && this.#subjects.has(subject);
+    const event = isOver || isKnown ? undefined : restoreReleased(network, spec, origin);
+    const isTaken = event?.cooling_until !== undefined && !isNew && isOnHold(network, event);
+    return this.#take(isTaken ? undefined : event, isNew);
+  }
+
+  #take(event: PoolEvent | undefined, isNew: boolean): Outcome {
+    if (!event) return 'unchanged';
+    if (isNew) this.#networks.apply(event);
+    else this.#options.hold([event]);
+    this.#events.push(event);
+    return 'new';
+  }
+
+  /** Rows of an existing network are not applied to it before the commit. */
+  #refuseTwice(network: Network, event: IpAllocated): void {
+    if (isOnHold(network, event)) {
+      const text = `ip ${event.ip} is in an earlier row`;
+      throw new PoolError('address_taken', text, { field: 'ip', ip: event.ip });
+    }
+    const subject = subjectOf(network, event);
+    if (subject !== undefined) this.#refuseSecond(subject, 'vm_id', event.vm_id);
+    if (event.id !== undefined) this.#refuseSecond(`\0${event.id}`, 'id', event.id);
+  }
+
+  #refuseSecond(subject: string, field: string, text: string): void {
+    if (this.#subjects.has(subject)) {
+      throw new PoolError('invalid_request', `${field} ${text} is in an earlier row of the same network`, { field });
+    }
+    this.#subjects.add(subject);
+  }
+}
+
+/** An owner in exactly its spelling: an earlier version may have stored a UUID in each case as an owner of its own. */
+function subjectOf(network: Network, owner: Owner): string | undefined {
+  const key = ownerKey(owner);
+  return key === undefined ? undefined : `${network.id}\0${key}`;
+}
+
+function isOnHold(network: Network, { ip, end_ip = ip }: { readonly ip: string; readonly end_ip?: string }): boolean {
+  const [first, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];
+  return first !== undefined && last !== undefined && network.freeSpace.isOnHold({ first, last });
+}

@@ -1,0 +1,230 @@
+import { formatAddress, parseAddress } from '../../net/address.ts';
+import { formatCidr, overlaps, parseCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { PoolError } from '../../errors.ts';
+import { refuseContainers } from '../../pool/decide/container.ts';
+import { decideAddNetwork, decideRemoveNetwork } from '../../pool/decide/network.ts';
+import { type NetworkToRestore, restoreNetwork } from '../../pool/decide/restore.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import { findSameId } from '../../pool/allocation-id.ts';
+import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
+import { violation } from '../../pool/invariants.ts';
+import type { Network } from '../../pool/network.ts';
+import { Pool } from '../../pool/pool.ts';
+import { settingsOf } from '../../pool/network-settings.ts';
+import { importContainer } from './import-container.ts';
+import { importDeleted } from './import-deleted.ts';
+import { newId } from '../core/id.ts';
+import type { Outcome } from './import-report.ts';
+import { deletionOf, type Destructions, purgeOf } from '../core/destructions.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export interface RestoreNetworksOptions {
+  readonly scope: Scope;
+  readonly origin: Origin;
+  readonly pool: Pool;
+  readonly visibility: Visibility;
+  /** The ids of the networks that have subnets, and so are in use. */
+  readonly realized: Pick<ReadonlySet<string>, 'has'>;
+  readonly destructions: Pick<Destructions, 'needsApproval'>;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** The networks here by their ids in the export; filled by {@link RestoreNetworks.add}. */
+  readonly ids: Map<string, string>;
+}
+
+/** What becomes of a network of an export, with its events. */
+export interface RestoredNetwork {
+  readonly outcome: Outcome;
+  /** Networks that make room: nothing was ever allocated in them. */
+  readonly removed: readonly PoolEvent[];
+  readonly added: NetworkAdded | ContainerEvent | Deletion | undefined;
+}
+
+const UNCHANGED: RestoredNetwork = { outcome: 'unchanged', removed: [], added: undefined };
+
+/**
+ * The networks of an import, as they are and as they will be. New ones are in a pool of their own, so that later rows build on
+ * them before anything is committed.
+ *
+ *     in the export     here                               then
+ *     default, 10/8     nothing                            it is added with its id
+ *     default, 10/8     default, 172.16/16, never used     it replaces that one: a new server has made it at its start
+ *     default, 10/8     net-7, 10/8, in use                its allocations are added to net-7, whose settings stay
+ *     default, 10/8     default, 172.16/16, in use         refused
+ */
+export class RestoreNetworks {
+  readonly #options: RestoreNetworksOptions;
+  readonly #added = new Pool();
+  /** New ids by those in the export. */
+  readonly #renamed = new Map<string, string>();
+  /** Networks here that stay as they are, for earlier rows. */
+  readonly #kept = new Set<Network>();
+  /** Networks here that earlier rows replace. */
+  readonly #removed = new Set<Network>();
+
+  constructor(options: RestoreNetworksOptions) {
+    this.#options = options;
+  }
+
+  /** The network of an id in the export, and whether it is new. @throws PoolError `network_not_found` */
+  find(idInExport: string): { readonly network: Network; readonly isNew: boolean } {
+    const { ids, pool } = this.#options;
+    const id = ids.get(idInExport) ?? '';
+    const added = this.#added.find(id);
+    const network = added ?? pool.find(id);
+    if (network && !this.#removed.has(network)) return { network, isNew: added !== undefined };
+    const error = `network ${idInExport} is not in the list of networks of this import: add it there`;
+    throw new PoolError('network_not_found', error, { field: 'network', network: idInExport });
+  }
+
+  /** @throws PoolError `address_taken` when another allocation has the id of a new one */
+  refuseSameId(event: IpAllocated): void {
+    const { pool, scope, visibility } = this.#options;
+    const existing = findSameId(pool, event);
+    const other = existing ?? findSameId(this.#added, event);
+    if (!other) return;
+    const isHidden = existing !== undefined && !visibility.canSee(scope, existing.network);
+    const ip = isHidden ? undefined : other.network.ipAt(other.allocation.offset);
+    const text = `id ${event.id ?? ''} is that of ${ip ?? 'another allocation'}`;
+    throw new PoolError('address_taken', text, { field: 'id', ip });
+  }
+
+  /** Applies an event to a new network. */
+  apply(event: PoolEvent): void {
+    this.#added.apply(event);
+  }
+
+  /** @throws PoolError `invalid_request`, `forbidden`, `network_exists`, `network_overlap` */
+  add(row: NetworkToRestore): RestoredNetwork {
+    const { scope, origin, pool, visibility, ids } = this.#options;
+    const given = canonical(row);
+    if (given.kept_until !== undefined)
+      return this.#addDeleted({ ...given, kept_until: given.kept_until, id: this.#idOf(row.id) });
+    if (given.kind === 'container') return this.#addContainer({ ...given, id: this.#idOf(row.id) });
+    const [twin] = visibility.named(scope, given.cidr, given.vrf).filter((each) => !this.#removed.has(each));
+    const spec = { ...given, id: this.#idOf(row.id, twin) };
+    if (twin && (!this.#isUnused(twin) || isEqual(twin, spec))) {
+      ids.set(row.id, twin.id);
+      this.#kept.add(twin);
+      if (hasSameSettings(twin, spec)) return UNCHANGED;
+      return { ...UNCHANGED, outcome: { leftOut: `network ${twin.id} is in use, so its settings stay as they are` } };
+    }
+    visibility.requireVrf(scope, spec.vrf); // first: a refusal would say that a network of somebody else exists
+    const found = pool.find(spec.id);
+    const namesake = found && this.#removed.has(found) ? undefined : found;
+    if (namesake && !(this.#isUnused(namesake) && !this.#kept.has(namesake) && visibility.canSee(scope, namesake))) {
+      const text = `There is a network ${spec.id} already, with ${namesake.cidrText} in VRF ${namesake.vrf}: import into another service`;
+      throw new PoolError('network_exists', text, { field: 'id', network: spec.id });
+    }
+    const replaced = [...new Set([twin, namesake])].flatMap((each) => (each && !this.#kept.has(each) ? [each] : []));
+    this.#refuseMisfit(spec, [...replaced, ...this.#removed]);
+    this.#refusePurge(spec.id, replaced);
+    // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
+    const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
+    const { id, vrf, name } = spec;
+    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, special: true }, origin);
+    const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
+    const problem = violation(this.#added, added);
+    if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });
+    const removed = replaced.flatMap((each) => decideRemoveNetwork(each, false, origin));
+    for (const each of replaced) this.#removed.add(each);
+    this.#added.apply(added);
+    ids.set(row.id, spec.id);
+    return { outcome: removed.length > 0 ? 'changed' : 'new', removed, added };
+  }
+
+  #isUnused({ id, count, reservations, cooldown }: Network): boolean {
+    return count === 0 && reservations.size === 0 && cooldown.isEmpty && !this.#options.realized.has(id);
+  }
+
+  /**
+   * The id of a network of the import. Those of a tenant get new ones: if one were refused, that would say that somebody else has
+   * it, or has a network with that name.
+   */
+  #idOf(idInExport: string, twin?: Network): string {
+    const { scope, random } = this.#options;
+    if (scope.tenant === undefined) return idInExport;
+    const id = this.#renamed.get(idInExport) ?? twin?.id ?? newId('net', random);
+    this.#renamed.set(idInExport, id);
+    return id;
+  }
+
+  #addDeleted(spec: NetworkToRestore & { readonly kept_until: number }): RestoredNetwork {
+    if (spec.kept_until <= this.#options.origin.at)
+      return { ...UNCHANGED, outcome: { leftOut: 'it was deleted too long ago to be restored' } };
+    const added = importDeleted(this.#options, spec);
+    return added ? { outcome: 'new', removed: [], added } : UNCHANGED;
+  }
+
+  #addContainer({ id, created_at, updated_at, ...spec }: NetworkToRestore): RestoredNetwork {
+    const cidr = parseCidr(spec.cidr);
+    const [event] = cidr ? importContainer(this.#options, this.#added, id, { ...spec, cidr }) : [];
+    if (event?.type !== 'container_added') return UNCHANGED;
+    this.#refusePurge(id, []);
+    const added = { ...event, created_at, ...(updated_at === created_at ? {} : { updated_at }) };
+    return { outcome: 'new', removed: [], added };
+  }
+
+  /** Nothing can restore a network that is replaced, nor a deleted one whose id is taken. */
+  #refusePurge(id: string, replaced: readonly Network[]): void {
+    const { pool, origin, destructions } = this.#options;
+    const deleted = pool.deleted.find(id, origin.at);
+    const purges = replaced.map((each) => deletionOf('purge_network', each)).concat(deleted ? purgeOf(deleted) : []);
+    const network = purges.find((each) => destructions.needsApproval(each))?.subject;
+    if (network === undefined) return;
+    const text = `This would purge network ${network}, which needs approval: do that first (ippool network delete ${network} --purge)`;
+    throw new PoolError('forbidden', text, { field: 'id', network });
+  }
+
+  #refuseMisfit({ id, cidr: text, vrf, name }: NetworkToRestore, replaced: readonly Network[]): void {
+    const cidr = parseCidr(text);
+    if (cidr) refuseContainers(this.#options.pool, { id, vrf, name, cidr });
+    for (const other of [...this.#options.pool.networks, ...this.#added.networks]) {
+      if (replaced.includes(other) || other.settings.name !== id) continue;
+      const error = `id ${id} is the name of network ${other.id} already: rename that one first`;
+      throw new PoolError('network_exists', error, { field: 'id', network: other.id });
+    }
+    for (const other of this.#options.pool.networks) {
+      if (replaced.includes(other)) continue;
+      const details = { network: other.id, cidr: other.cidrText };
+      if (cidr && other.vrf === vrf && overlaps(other.cidr, cidr)) {
+        const error = `cidr ${text} overlaps ${other.cidrText} of network ${other.id}: delete that one first`;
+        throw new PoolError('network_overlap', error, { field: 'cidr', ...details });
+      }
+      if (name !== undefined && (other.id === name || (other.vrf === vrf && other.settings.name === name))) {
+        const error = `name ${name} is that of network ${other.id} already: rename that one first`;
+        throw new PoolError('network_exists', error, { field: 'name', ...details });
+      }
+    }
+  }
+}
+
+/** With addresses in their one spelling. @throws PoolError `invalid_request` */
+function canonical(row: NetworkToRestore): NetworkToRestore {
+  const cidr = parseCidr(row.cidr);
+  const gateway = row.gateway === undefined ? undefined : parseAddress(row.gateway);
+  if (!cidr) throw invalid('cidr', row.cidr, 'a network such as 10.1.0.0/16');
+  if (row.gateway !== undefined && !gateway) throw invalid('gateway', row.gateway, 'an address such as 10.1.0.1');
+  return {
+    ...row,
+    cidr: formatCidr(cidr),
+    gateway: gateway && formatAddress(gateway.family, gateway.value),
+  };
+}
+
+function isEqual(network: Network, spec: NetworkToRestore): boolean {
+  const { id, created_at, updated_at } = network;
+  const isSame = id === spec.id && created_at === spec.created_at && updated_at === spec.updated_at;
+  return isSame && hasSameSettings(network, spec);
+}
+
+function hasSameSettings({ gatewayText, settings }: Network, spec: NetworkToRestore): boolean {
+  const { flags: _, ...own } = settingsOf(settings);
+  return gatewayText === spec.gateway && JSON.stringify(own) === JSON.stringify(settingsOf(spec));
+}
+
+function invalid(field: string, text: string, rule: string): PoolError {
+  return new PoolError('invalid_request', `${field} ${text.slice(0, 64)} is invalid: it must be ${rule}`, { field });
+}

@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { FORGET_MS } from '../../../../src/drift/observed/reading.ts';
+import { FakeSite, type Faults } from '../../../../src/provider/fake/site.ts';
+import { PROGRESS_MS } from '../../../../src/service/cloud/discovery/recorder.ts';
+import { NOW } from '../../../support/app.ts';
+import { SCOPE } from '../../../support/service.ts';
+import { AMS, fakeSite, FRA, RecordingStore, startLab, subnet } from './lab.ts';
+
+const ALL = 'n s1 s2 s3 s4 s5';
+
+describe('a sync', () => {
+  it('records what is new, different, and gone, and counts it', async () => {
+    const { sync, ids, fake } = await startLab();
+    const { status, counts } = await sync();
+    assert.deepEqual([status, ids()], ['succeeded', ALL]);
+    assert.deepEqual(counts, { listings: 8, listed: 8, created: 6, updated: 0, stale: 0, reclaimed: 0 });
+    fake.put(AMS, subnet(1, { name: 'web' }), subnet(6));
+    fake.remove(AMS, 'subnet', 's2');
+    assert.deepEqual((await sync()).counts, { ...counts, created: 1, updated: 1, stale: 1 });
+    assert.equal(ids(), 'n s1 (s2) s3 s4 s5 s6');
+  });
+
+  it('writes next to nothing for 1,000 unchanged locations, and yet has seen them', async () => {
+    const fake = new FakeSite(
+      () => NOW,
+      () => [subnet(1)],
+    );
+    const regions = Array.from({ length: 20 }, (_, at) => `region-${at}`);
+    fake.accounts = Array.from({ length: 50 }, (_, at) => ({ key: `aws:${at}`, regions }));
+    const { sync, store, pass, observed, typesSince } = await startLab({ fake, capabilities: ['subnets'] });
+    await sync();
+    pass(60_000);
+    const before = store.commits.length;
+    await sync();
+    assert.deepEqual(new Set(typesSince(before)), new Set(['sync_recorded', 'listings_completed']));
+    assert.ok(JSON.stringify(store.commits.slice(before)).length < 2500);
+    const times = [...observed.all()].map((each) => observed.lastSeen(each));
+    assert.deepEqual(times, Array(1000).fill(NOW + 60_000));
+  });
+
+  it('divides a large listing into commits of bounded size', async () => {
+    const { sync, store, fake } = await startLab();
+    fake.pageSize = 1000;
+    fake.put(AMS, ...Array.from({ length: 1000 }, (_, n) => subnet(n, { name: 'x'.repeat(1000) })));
+    assert.equal((await sync()).counts.created, 1002);
+    assert.ok(store.commits.every((events) => JSON.stringify(events).length < 70_000));
+  });
+
+  /** Fails so many requests for the second page of subnets. */
+  const cutOff = (count: number): Faults => ({
+    intercept: ({ after }) => (after && count-- > 0 ? 'transient' : undefined),
+  });
+  const harmless: Record<string, Faults> = {
+    throttled: { throttleEvery: 4 },
+    'cut off for longer than its attempts last': cutOff(4),
+    'given ragged pages': { hasRaggedPages: true },
+    'refused for its clock': { skewMs: 3_600_000 },
+  };
+  for (const [name, faults] of Object.entries(harmless)) {
+    it(`ends in the same state when it is ${name}`, async () => {
+      const { sync, ids, fake } = await startLab();
+      fake.faults = faults;
+      assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
+    });
+  }
+
+  const harmful: readonly (readonly [string, Faults, status: string, failure: string])[] = [
+    ['a page fails', cutOff(Infinity), 'partial', 'transient'],
+    ['a host is down', { unreadable: ['s3'] }, 'partial', 'partial'],
+    [
+      'a region is gone',
+      { intercept: ({ account }) => (account === AMS.account ? 'gone' : undefined) },
+      'partial',
+      'gone',
+    ],
+    ['every listing is denied', { intercept: ({ account }) => (account ? 'denied' : undefined) }, 'failed', 'denied'],
+    ['the accounts are denied', { intercept: () => 'denied' }, 'failed', 'denied'],
+  ];
+  for (const [name, faults, status, failure] of harmful) {
+    it(`drops nothing if ${name}`, async () => {
+      const { sync, ids, fake, observed, pass } = await startLab();
+      await sync();
+      pass(1000);
+      fake.remove(AMS, 'subnet', 's4');
+      fake.faults = faults;
+      const ended = await sync();
+      assert.deepEqual([ended.status, ended.problems?.[0]?.failure, ids()], [status, failure, ALL]);
+      assert.equal(observed.listedAt('lab', AMS, 'subnet'), NOW);
+    });
+  }
+
+  it('succeeds with samples, and drops nothing that they lack', async () => {
+    const { sync, ids, fake } = await startLab();
+    await sync();
+    fake.remove(AMS, 'subnet', 's3');
+    fake.faults.isSample = true;
+    assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
+  });
+
+  for (const away of ['aws:0', 'region-0']) {
+    it(`soon gives up on ${away} if that is away, and reads the rest`, async () => {
+      const { sync, fake } = await startLab({ capabilities: ['subnets'] });
+      const names = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at}`);
+      const [accounts, regions] = away === 'aws:0' ? [2, 100] : [100, 2];
+      fake.accounts = names('aws:', accounts).map((key) => ({ key, regions: names('region-', regions) }));
+      const tried = new Set<string>();
+      fake.faults.intercept = ({ account, region }) =>
+        account === away || region === away ? (tried.add(`${account} ${region}`), 'transient') : undefined;
+      const { status, counts } = await sync();
+      assert.deepEqual([status, counts.listed], ['partial', 100]);
+      assert.ok(tried.size < 50, String(tried.size));
+    });
+  }
+
+  it('takes scattered failures for no outage', async () => {
+    const { sync, fake } = await startLab({ capabilities: ['subnets'] });
+    fake.accounts = Array.from({ length: 800 }, (_, at) => ({ key: `aws:${at}`, regions: [''] }));
+    fake.faults.intercept = ({ account }) => (account?.endsWith('7') ? 'transient' : undefined);
+    const { counts, problems } = await sync();
+    assert.deepEqual([counts.listed, problems?.length], [720, 20]);
+  });
+
+  it('shows no message that nobody has classified', async () => {
+    const { sync, fake, log } = await startLab();
+    fake.faults.intercept = ({ account }) => (account ? Promise.reject(new Error('password')) : undefined);
+    const ended = await sync();
+    assert.deepEqual([ended.status, log.length], ['failed', 1]);
+    assert.doesNotMatch(JSON.stringify(ended), /password/);
+  });
+
+  it('catches up with a site that is eventually consistent, and waits for a half-created subnet', async () => {
+    const { sync, ids, fake } = await startLab();
+    fake.put(AMS, subnet(6, { cidrs: [] }));
+    fake.faults.lag = 1;
+    fake.put(AMS, subnet(6));
+    assert.deepEqual([(await sync()).status, ids()], ['succeeded', ALL]);
+    assert.deepEqual([(await sync()).status, ids()], ['succeeded', `${ALL} s6`]);
+  });
+
+  it('lets the resources of an account that is gone become stale, and forgets them after a month', async () => {
+    const { sync, ids, fake, pass, observed } = await startLab();
+    await sync();
+    fake.accounts = fake.accounts.filter(({ key }) => key !== FRA.account);
+    await sync();
+    assert.equal(ids(), 'n s1 s2 s3 s4 (s5)');
+    pass(FORGET_MS);
+    await sync();
+    assert.deepEqual([ids(), observed.sources.get('lab')?.listings.size], ['n s1 s2 s3 s4', 4]);
+  });
+
+  it('adds the accounts that it finds, and keeps what is known of others', async () => {
+    const { sync, accounts } = await startLab();
+    await accounts.set(SCOPE, { key: AMS.account, name: 'Amsterdam' });
+    await sync();
+    assert.deepEqual(
+      accounts.list(SCOPE).map(({ account, name, regions }) => [account, name, regions]),
+      [
+        [AMS.account, 'Amsterdam', undefined],
+        [FRA.account, undefined, ['west']],
+      ],
+    );
+  });
+});
+
+describe('a sync whose process is killed', () => {
+  /** A second sync, of a changed site, that is so slow that it records a checkpoint behind every page. */
+  async function slowSync() {
+    const lab = await startLab();
+    await lab.sync();
+    const before = lab.store.commits.length;
+    lab.fake.put(AMS, subnet(3, { name: 'web' }), subnet(6), subnet(7));
+    lab.fake.remove(AMS, 'subnet', 's2');
+    lab.fake.faults.intercept = () => {
+      lab.pass(PROGRESS_MS);
+      return undefined;
+    };
+    const { counts } = await lab.sync();
+    const requests: string[] = [];
+    lab.fake.faults.intercept = ({ operation, account, after }) =>
+      void requests.push(`${operation} ${account} ${after}`);
+    return { ...lab, before, counts, requests };
+  }
+
+  it('ends in the same state, with the same counts, after whichever commit', async () => {
+    const { store, fake, before, ids, counts, requests } = await slowSync();
+    let continued = 0;
+    for (let cut = before + 1; cut < store.commits.length; cut++) {
+      requests.length = 0;
+      const next = await startLab({ fake, store: new RecordingStore(store.commits.slice(0, cut)) });
+      const ended = await next.settled();
+      assert.deepEqual([ended.sync, ended.status, ended.counts, next.ids()], [2, 'succeeded', counts, ids()], `${cut}`);
+      const pages = requests.filter((each) => each.startsWith(`ListSubnets ${AMS.account}`));
+      if (pages.length > 0 && !pages[0]?.endsWith('undefined')) continued++;
+    }
+    assert.ok(continued > 0, 'no listing was continued behind a checkpoint');
+    assert.equal(requests.length, 1, 'at the end, only the accounts are read again');
+  });
+
+  it('begins a listing again whose checkpoint has expired', async () => {
+    const { store, fake, ids } = await slowSync();
+    const cut = store.commits.findIndex((events) => events.some(({ type }) => type === 'listing_advanced'));
+    fake.faults = { skewMs: 2 * 3_600_000 };
+    const next = await startLab({ fake, store: new RecordingStore(store.commits.slice(0, cut + 1)) });
+    assert.deepEqual([(await next.settled()).status, next.ids()], ['succeeded', ids()]);
+  });
+
+  it('records its checkpoint if it is stopped in time', async () => {
+    const fake = fakeSite();
+    const { sync, syncs, observed } = await startLab({ fake });
+    fake.faults.intercept = ({ after }) => void (after && syncs.close());
+    assert.equal((await sync()).status, 'running');
+    const [progress] = observed.sources.get('lab')?.progress.values() ?? [];
+    assert.deepEqual(progress?.ids, new Set(['s1', 's2']));
+  });
+});

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { GiveWay } from '../../../../src/service/cloud/discovery/give-way.ts';
+import { SCOPE } from '../../../support/service.ts';
+import { FRA, startLab, subnet } from './lab.ts';
+
+/** A lab whose sync has begun, and gets no response to its first listing. */
+async function hanging() {
+  const lab = await startLab();
+  await new Promise<void>((resolve) => {
+    lab.fake.faults.intercept = ({ account }) => (account ? (resolve(), new Promise(() => undefined)) : undefined);
+    void lab.providers.sync(SCOPE, 'lab');
+  });
+  lab.fake.faults = {};
+  return lab;
+}
+
+describe('the syncs of a node', () => {
+  it('begin at once, and then after each interval', async () => {
+    const { settled, pass } = await startLab({ request: { interval_seconds: 60 } });
+    const numbers = [];
+    for (const ms of [0, 59_999, 1, 600_000, 0]) {
+      pass(ms);
+      numbers.push((await settled()).sync);
+    }
+    assert.deepEqual(numbers, [1, 1, 2, 3, 3]);
+  });
+
+  it('wait for its turn', async () => {
+    const { syncs, sync, settled, fake } = await startLab();
+    let isTurn = false;
+    syncs.start({ isTurn: () => isTurn, log: console });
+    assert.deepEqual([(await sync()).status, fake.requests], ['running', 0]);
+    isTurn = true;
+    assert.equal((await settled()).status, 'succeeded');
+  });
+
+  it('read only the account of a notice, without putting off the next full sync', async (t) => {
+    const lab = await startLab({ capabilities: ['subnets', 'events'], request: { interval_seconds: 60 } });
+    t.after(() => lab.syncs.close());
+    await lab.fake.changes(AbortSignal.abort());
+    await lab.settled();
+    lab.fake.put(FRA, subnet(6));
+    await turn();
+    assert.equal((await lab.settled()).sync, 1, 'not right after another sync');
+    lab.pass(30_000);
+    assert.deepEqual([(await lab.settled()).accounts, lab.ids()], [[FRA.account], 's1 s2 s3 s4 s5 s6']);
+    lab.pass(29_000);
+    assert.equal((await lab.settled()).sync, 2);
+    lab.pass(1000);
+    assert.deepEqual([(await lab.settled()).sync, lab.last().accounts], [3, undefined]);
+  });
+
+  it('are not begun twice, and can be cancelled', async () => {
+    const { providers, settled, sync } = await hanging();
+    assert.equal((await providers.sync(SCOPE, 'lab')).sync, 1);
+    await providers.cancel(SCOPE, 'lab');
+    assert.equal((await settled()).status, 'cancelled');
+    assert.equal((await sync()).status, 'succeeded');
+  });
+
+  it('end when their provider is changed or removed', async () => {
+    const changed = await hanging();
+    await changed.post('/providers', { name: 'lab', type: 'fake', interval_seconds: 0, settings: { url: 'other' } });
+    assert.equal((await changed.settled()).status, 'cancelled');
+    const removed = await hanging();
+    await removed.providers.remove(SCOPE, 'lab');
+    await removed.syncs.idle();
+    assert.deepEqual([removed.ids(), removed.log], ['', []]);
+  });
+
+  it('continue when the store is back', async () => {
+    const { store, sync, settled, pass, ids, fake } = await startLab();
+    store.capacity = store.commits.length + 2;
+    assert.equal((await sync()).status, 'running');
+    store.capacity = Infinity;
+    const { requests } = fake;
+    assert.deepEqual([(await settled()).status, fake.requests], ['running', requests], 'not at once');
+    pass(10_000);
+    assert.deepEqual([(await settled()).status, ids()], ['succeeded', 'n s1 s2 s3 s4 s5']);
+  });
+
+  it('rest for as long as addresses are allocated', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    let allocations = 0;
+    const giveWay = new GiveWay(() => allocations);
+    const { signal } = new AbortController();
+    await giveWay.before(1000, signal);
+    const state = { hasRested: false };
+    allocations++;
+    void giveWay.before(1000, signal).then(() => (state.hasRested = true));
+    for (const more of [1, 1, 0]) {
+      await turn();
+      assert.equal(state.hasRested, false);
+      allocations += more;
+      t.mock.timers.tick(50);
+    }
+    await turn();
+    assert.equal(state.hasRested, true);
+  });
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Event } from '../../../../src/api/events.ts';
+import { address, NORTH, startDriftSite, subnet } from './site.ts';
+
+async function start() {
+  const site = await startDriftSite();
+  const look = (isTurn = true) => site.announcer.run(() => isTurn);
+  return {
+    ...site,
+    look,
+    settle: () => look().then(() => look()),
+    announced: async () => {
+      const { body } = await site.get<Event[]>('/events?type=drift_found,drift_resolved&limit=1000');
+      return body.map(({ type, data }) => `${type} ${String(data.subject)}`);
+    },
+  };
+}
+
+describe('the announcement of drift', () => {
+  it('is made once, when a sync has ended, and withdrawn once', async () => {
+    const site = await start();
+    await site.see([subnet('a', '10.0.1.0/24'), subnet('note', '172.16.0.0/24')]);
+    await site.look();
+    await site.see([address('172.16.0.9')]);
+    await site.look();
+    assert.deepEqual(await site.announced(), []);
+    await site.look();
+    const found = ['drift_found 172.16.0.9', 'drift_found 10.0.1.0/24'];
+    assert.deepEqual(await site.announced(), found);
+    await site.apply('import', '?kind=unmanaged');
+    for (let syncs = 0; syncs < 2; syncs++) await site.see([]).then(site.settle);
+    assert.deepEqual(await site.announced(), [...found, 'drift_resolved 10.0.1.0/24']);
+    const { body } = await site.get<{ details: string }[]>('/audit?action=drift_found&limit=1');
+    assert.match(
+      body[0]?.details ?? '',
+      /^Found drift: The subnet a \(10.0.1.0\/24\) is not in the plan \(drift-\w+\)$/,
+    );
+  });
+
+  it('is not made of what is ignored, nor by a node whose turn it is not, which only counts', async () => {
+    const site = await start();
+    await site.see([subnet('a', '10.0.1.0/24')]);
+    assert.equal(await site.drifts.countLast(), undefined);
+    await site.look(false).then(() => site.look(false));
+    assert.equal((await site.drifts.countLast())?.by_kind.unmanaged, 1);
+    const [{ id } = assert.fail()] = await site.list();
+    await site.post(`/drift/items/${id}/ignore`, { reason: 'known', until: '2027-01-01' });
+    await site.see([]).then(site.settle);
+    assert.deepEqual(await site.announced(), []);
+  });
+
+  it('is made up for by a node whose turn comes after the sync', async () => {
+    const site = await start();
+    await site.see([subnet('a', '10.0.1.0/24')]);
+    for (const isTurn of [false, false, true]) await site.look(isTurn);
+    assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
+  });
+
+  it('does not wait for ever while syncs follow each other', async () => {
+    const site = await start();
+    for (let minutes = 0; minutes <= 5; minutes++) {
+      await site.see([subnet('a', '10.0.1.0/24')], NORTH);
+      await site.look();
+      site.pass(60_000);
+    }
+    assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
+  });
+});

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Drift, DriftSummary, Mapping } from '../../../../src/api/drift.ts';
+import type { Summary } from '../../../../src/api/summary.ts';
+import { assertError } from '../../../support/error-response.ts';
+import { address, keyOf, NORTH, startDriftSite, subnet, vpc } from './site.ts';
+
+async function start() {
+  const site = await startDriftSite();
+  await site.see([subnet('b', '10.0.10.0/24'), subnet('a', '10.0.9.0/24'), vpc('10.0.0.0/16')]);
+  const lan = { provider: 'arp', account: 'onprem:arp', region: '' };
+  await site.see([subnet('lan', '172.16.0.0/24'), address('172.16.0.9')], lan);
+  return site;
+}
+
+const ALL = [
+  'in_use_but_free 172.16.0.9',
+  'unmanaged 10.0.0.0/16',
+  'unmanaged 10.0.9.0/24',
+  'unmanaged 10.0.10.0/24',
+  'unlinked 172.16.0.0/24',
+];
+
+describe('the list of drift', () => {
+  it('has the most severe first, then the order of addresses, and filters', async () => {
+    const site = await start();
+    assert.deepEqual(await site.lines(), ALL);
+    await site.patch('/networks/default', { labels: { team: 'web' } });
+    for (const [query, count] of Object.entries({
+      'severity=critical,info': 2,
+      'kind=unmanaged': 3,
+      'provider=arp': 2,
+      'account=aws:1&region=north': 3,
+      'region=south': 0,
+      'region=south,north': 3,
+      'within=10.0.8.0/22': 2,
+      'containing=10.0.9.1': 2,
+      'label=team%3Dweb': 2,
+      'platform=kvm': 0,
+      'vrf=blue': 0,
+      'network=default': 2,
+    }))
+      assert.equal((await site.list(`?${query}`)).length, count, query);
+    assertError(await site.get('/drift?kind=odd'), 400, 'invalid_request', 'kind');
+  });
+
+  it('continues behind a page, also when that drift has ended', async () => {
+    const site = await start();
+    const first = await site.get<Drift[]>('/drift?limit=2');
+    await site.remedy({ remedy: 'import', ids: [first.body[1]?.id], dry_run: false });
+    assert.deepEqual(await site.lines(), ALL.toSpliced(1, 1));
+    const next = /<\/api\/v1\/drift(.*)>/.exec(first.get('Link') ?? '')?.[1];
+    assert.deepEqual(await site.lines(next), ALL.slice(2, 4));
+  });
+
+  it('is computed once for callers that come together, and again only after a change', async () => {
+    const site = await start();
+    const all = site.observed.all.bind(site.observed);
+    let passes = 0;
+    site.observed.all = () => (passes++, all());
+    await site.list();
+    const once = passes;
+    await site.list();
+    assert.equal(passes, once);
+    await site.give({ network: 'default', vm_id: 'a', ip: '172.16.0.9' });
+    for (const lines of await Promise.all([site.lines(), site.lines(), site.lines()]))
+      assert.deepEqual(lines, ALL.slice(1));
+    assert.equal(passes, 2 * once);
+  });
+
+  it('lacks what is ignored, until that ends, and so do counts and remedies', async () => {
+    const site = await start();
+    const [{ id } = assert.fail()] = await site.list();
+    const ignore = (until: string) => site.post<Drift>(`/drift/items/${id}/ignore`, { reason: 'a printer', until });
+    assertError(await ignore('2020-01-01'), 400, 'invalid_request', 'until');
+    assert.deepEqual((await ignore('2026-01-03')).body.ignored, {
+      reason: 'a printer',
+      until: '2026-01-03T00:00:00.000Z',
+      by: 'anonymous',
+    });
+    assert.deepEqual([await site.lines(), await site.lines('?status=ignored')], [ALL.slice(1), ALL.slice(0, 1)]);
+    const { total, ignored, by_severity } = (await site.get<DriftSummary>('/drift/summary')).body;
+    assert.deepEqual([total, ignored, by_severity], [4, 1, { critical: 0, warning: 3, info: 1 }]);
+    assert.equal((await site.apply('decline')).applied, 0);
+    site.pass(86_400_000);
+    assert.deepEqual(await site.lines(), ALL);
+    await ignore('2027-01-01');
+    await site.remove(`/drift/items/${id}/ignore`).expect(204);
+    assert.deepEqual(await site.lines(), ALL);
+  });
+});
+
+describe('the summary of the site', () => {
+  it('counts the open critical drift of the last comparison, and starts none', async () => {
+    const site = await start();
+    const count = async (query = '') => (await site.get<Summary>(`/summary${query}`)).body.critical_drift;
+    assert.equal(await count(), 0);
+    const [{ id } = assert.fail()] = await site.list();
+    assert.deepEqual([await count(), await count('?account=aws:1'), await count('?vrf=blue')], [1, 0, 0]);
+    await site.post(`/drift/items/${id}/ignore`, { reason: 'a printer', until: '2027-01-01' });
+    assert.equal(await count(), 0);
+  });
+});
+
+describe('mappings and rules', () => {
+  it('choose the VRF of a network until it is linked', async () => {
+    const site = await startDriftSite();
+    await site.see([vpc('10.0.0.0/16')]);
+    const map = (vrf: string | null) => site.post<Mapping>('/drift/vrfs', { observation: keyOf(vpc('')), vrf });
+    const mapped = ({ vrf, mapped_by }: Mapping) => `${vrf} ${mapped_by}`;
+    assert.equal((await site.post('/drift/rules', { name: 'apart', to_vrf: '{account}.{region}' })).status, 200);
+    assert.equal(mapped((await map('blue')).body), 'blue hand');
+    assert.equal(mapped((await map(null)).body), 'aws-1.north rule');
+    await site.apply('import');
+    await site.remove('/drift/rules/apart').expect(204);
+    assert.deepEqual((await site.get<Mapping[]>('/drift/vrfs')).body.map(mapped), ['aws-1.north link']);
+    assertError(await map('blue'), 400, 'invalid_request', 'vrf');
+  });
+
+  it('refuse a rule that could have no effect', async () => {
+    const site = await startDriftSite();
+    const rules = [
+      ['severity', { provider: NORTH.provider }],
+      ['kind', { kind: 'moved', to_vrf: 'a' }],
+      ['kind', { kind: 'moved', unseen_days: 3 }],
+      ['to_vrf', { to_vrf: '{vpc}' }],
+    ] as const;
+    for (const [field, rule] of rules)
+      assertError(await site.post('/drift/rules', { name: 'a', ...rule }), 400, 'invalid_request', field);
+  });
+});

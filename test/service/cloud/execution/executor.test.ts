@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { endOf } from '../../../../src/drift/proposals/proposal.ts';
+import { LAB } from '../../../provider/fake/writable.ts';
+import { SCOPE } from '../../../support/service.ts';
+import { gate, MINUTE, startLab } from './lab.ts';
+
+const SPEC = { provider: 'test', provider_type: 'test', settings: {} };
+
+describe('the executor', () => {
+  it('does nothing on a node whose turn it is not', async () => {
+    const { life, creation, propose, workFor, fake } = await startLab();
+    life.isTurn = false;
+    await propose(creation());
+    await workFor(MINUTE);
+    assert.equal(fake.requests, 0);
+  });
+
+  it('is not held up by a slow provider', async () => {
+    const { fake, creation, propose, executor, life, status } = await startLab();
+    const [slow, ended] = [gate(), gate()];
+    fake.control.faults.fate = ({ cidr }) => (cidr === '10.0.1.0/24' ? slow.pass() : undefined);
+    life.at = (point) => point === 'after proposal_ended' && void ended.pass();
+    const ids = [await propose(creation(1)), await propose(creation(2, { provider: 'other' }))];
+    executor.look();
+    await Promise.all([slow.reached, ended.reached]);
+    assert.deepEqual(ids.map(status), ['running', 'done']);
+    slow.open();
+    await executor.idle();
+  });
+
+  it('changes one subnet in order, and others meanwhile', async () => {
+    const { doom, created, creation, propose, work, workFor, status, waiting, log } = await startLab();
+    const target = await created();
+    doom({ AddTags: ['lost_request', undefined] });
+    const first = await propose({ kind: 'tag_subnet', ...target, tags: { a: 'b' } });
+    const second = await propose({
+      kind: 'add_range',
+      ...target,
+      provider: 'other',
+      cidr: '10.0.9.0/24',
+      name: 'pods',
+    });
+    const third = await propose(creation(2));
+    await work();
+    assert.deepEqual([first, second, third].map(status), ['running', 'approved', 'done']);
+    assert.match(waiting(second), new RegExp(first));
+    await workFor(15 * MINUTE);
+    assert.equal(log(), 'CreateSubnet (AddTags) CreateSubnet AddTags AddRange');
+  });
+
+  it('withdraws a proposal whose network is gone, without a call', async () => {
+    const { creation, execute, log } = await startLab();
+    const { status, reason } = await execute(creation(1, { block: 'net-gone' }));
+    assert.deepEqual([status, reason, log()], ['withdrawn', 'The network net-gone is deleted', '']);
+  });
+
+  it('lets a proposal expire that has only been throttled', async () => {
+    const { doom, world, creation, propose, work, status, log } = await startLab();
+    doom({ CreateSubnet: ['throttled', undefined] });
+    const id = await propose(creation());
+    await work();
+    world.now += 8 * 24 * 60 * MINUTE;
+    await work();
+    assert.deepEqual([status(id), log()], ['expired', '(CreateSubnet)']);
+  });
+
+  it('ends the proposals of a provider that is removed or changed', async () => {
+    const { doom, providers, creation, propose, work, workFor, get, log } = await startLab();
+    doom({ CreateSubnet: ['lost_request', undefined] });
+    const running = await propose(creation(1));
+    await work();
+    const approved = await propose(creation(2, { provider: 'other' }));
+    await providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } });
+    await providers.remove(SCOPE, 'other');
+    await workFor(MINUTE);
+    assert.deepEqual(
+      [running, approved].map((id) => `${endOf(get(id))?.status}: ${endOf(get(id))?.reason}`),
+      [
+        'half_done: The provider test has other settings than when this was proposed',
+        'failed: The provider other has been removed',
+      ],
+    );
+    assert.equal(log(), '(CreateSubnet)');
+  });
+
+  it('sends nothing if the provider is changed while it is being read', async () => {
+    const { fake, providers, creation, execute, log } = await startLab();
+    fake.faults.intercept = () =>
+      providers.set(SCOPE, { ...SPEC, settings: { url: 'elsewhere' } }).then(() => undefined);
+    assert.deepEqual([(await execute(creation())).status, log()], ['failed', '']);
+  });
+
+  it('waits while a provider cannot be read, and says so', async () => {
+    const { fake, creation, propose, workFor, finish, waiting } = await startLab();
+    fake.faults.intercept = () => 'transient';
+    const id = await propose(creation());
+    await workFor(40 * MINUTE);
+    assert.equal(waiting(id), 'The provider cannot be read: GetSubnet is transient');
+    fake.faults = {};
+    assert.equal((await finish(id))?.status, 'done');
+  });
+
+  it('fails if it may not read, and is half done if it may not read back', async () => {
+    const { fake, creation, execute } = await startLab();
+    fake.faults.intercept = () => (fake.control.calls.length > 0 ? 'denied' : undefined);
+    assert.deepEqual(
+      [(await execute(creation(1))).status, (await execute(creation(2))).status],
+      ['half_done', 'failed'],
+    );
+  });
+
+  it('has the account synced after a change', async (t) => {
+    const { providers, syncs, observed, world, created } = await startLab();
+    t.after(() => syncs.close());
+    const sync = async () => {
+      world.now += MINUTE;
+      await syncs.look();
+      await syncs.idle();
+      return observed.sources.get('test')?.syncs.at(-1);
+    };
+    await providers.set(SCOPE, { ...SPEC, interval_seconds: 86_400 });
+    await sync();
+    await created();
+    const { accounts, counts } = (await sync()) ?? {};
+    assert.deepEqual([accounts, counts?.created], [[LAB.account], 1]);
+  });
+
+  it('records the outcome of a call that is under way when it is closed, and begins no other', async () => {
+    const { fake, creation, propose, executor, outcomes } = await startLab();
+    const slow = gate();
+    fake.control.faults.fate = slow.pass;
+    const id = await propose(creation(1, { tags: { a: 'b' } }));
+    executor.look();
+    await slow.reached;
+    const closed = executor.close();
+    slow.open();
+    await closed;
+    assert.deepEqual(outcomes(id), ['ok']);
+  });
+});

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MARK_TAG, type ProviderAction } from '../../../../src/drift/action.ts';
+import type { ObservedSubnet } from '../../../../src/drift/resource.ts';
+import { LAB } from '../../../provider/fake/writable.ts';
+import { SCOPE } from '../../../support/service.ts';
+import { startLab } from './lab.ts';
+
+const [CIDR, RANGE] = ['10.0.1.0/24', '10.0.2.0/24'];
+const PLAIN: ObservedSubnet = { kind: 'subnet', id: 's', network: 'vpc', cidrs: [CIDR, RANGE] };
+const OURS = { ...PLAIN, tags: { [MARK_TAG]: 'ours' } };
+const THEIRS = { ...PLAIN, tags: { [MARK_TAG]: 'theirs' } };
+const UNMARKED = { provider: 'test', ...LAB, cidr: CIDR, subnet: 's' };
+const ON = { ...UNMARKED, mark: 'ours' };
+const DELETE = { kind: 'delete_subnet', ...ON } as const;
+const REMOVE = { kind: 'remove_range', ...ON, cidr: RANGE } as const;
+const CREATE = {
+  kind: 'create_subnet',
+  provider: 'test',
+  ...LAB,
+  parent: 'vpc',
+  cidr: CIDR,
+  name: 'n',
+  mark: 'ours',
+} as const;
+
+async function attempt(action: ProviderAction, subnet: ObservedSubnet, ip?: string, may_delete?: readonly string[]) {
+  const { fake, changes, execute, log } = await startLab();
+  fake.put(LAB, subnet);
+  if (ip) fake.put(LAB, { kind: 'address', id: 'a', ip, source: 'interface', subnet: 's' });
+  if (may_delete) await changes.run(SCOPE, (origin) => [{ type: 'policy_set', name: 'old', may_delete, ...origin }]);
+  return [(await execute(action)).status, log()];
+}
+
+describe('the safety of the executor', () => {
+  const refused: Readonly<Record<string, Parameters<typeof attempt>>> = {
+    'a deletion of a subnet without a mark': [DELETE, PLAIN],
+    'a deletion without a mark of a subnet without one': [{ kind: 'delete_subnet', ...UNMARKED }, PLAIN],
+    'a deletion of the subnet of another installation': [DELETE, THEIRS],
+    'a deletion of a subnet with another CIDR': [DELETE, { ...OURS, cidrs: [RANGE] }],
+    'the same, even if a policy names it': [DELETE, { ...OURS, cidrs: [RANGE] }, undefined, ['s']],
+    'a deletion of a subnet that is in use': [DELETE, OURS, '10.0.1.9'],
+    'a deletion of a subnet other than the one that a policy names': [DELETE, PLAIN, undefined, ['t']],
+    'a removal of a range of a subnet without a mark': [REMOVE, PLAIN],
+    'a removal of a range that is in use': [REMOVE, OURS, '10.0.2.9'],
+    'a creation whose CIDR somebody else has': [{ ...CREATE, tags: { a: 'b' } }, PLAIN],
+    'a creation whose CIDR another installation has': [CREATE, THEIRS],
+    'a creation whose mark somebody has copied to another subnet': [CREATE, { ...OURS, cidrs: [RANGE] }],
+    'the same, with its CIDR in another VPC': [CREATE, { ...OURS, network: 'other' }],
+    'a tag for a subnet that has lost its mark': [{ kind: 'tag_subnet', ...ON, tags: { a: 'b' } }, THEIRS],
+    'a tag for a subnet that is gone': [{ kind: 'tag_subnet', ...ON, subnet: 't', tags: { a: 'b' } }, OURS],
+  };
+  for (const [name, row] of Object.entries(refused)) {
+    it(`sends nothing for ${name}`, async () => assert.deepEqual(await attempt(...row), ['failed', '']));
+  }
+
+  it('deletes what is ours and empty, and what a policy names', async () => {
+    assert.deepEqual(await attempt(DELETE, OURS), ['done', 'DeleteSubnet']);
+    assert.deepEqual(await attempt(REMOVE, OURS, '10.0.1.9'), ['done', 'RemoveRange']);
+    assert.deepEqual(await attempt(DELETE, PLAIN, undefined, ['s']), ['done', 'DeleteSubnet']);
+    assert.deepEqual(await attempt(DELETE, OURS, '10.0.1.9', ['s']), ['failed', '(DeleteSubnet)']);
+  });
+
+  it('does not take a subnet for its own that gets a copy of the mark during a creation', async () => {
+    const { fake, doom, propose, work, finish } = await startLab();
+    doom({ CreateSubnet: ['lost_request'] });
+    const id = await propose(CREATE);
+    await work();
+    fake.put(LAB, { ...OURS, cidrs: [RANGE] });
+    const end = await finish(id);
+    assert.deepEqual([end?.status, end?.subnet], ['half_done', undefined]);
+  });
+
+  it('lets a proposal be withdrawn while none of its calls can have had an effect', async () => {
+    const { doom, propose, work, reviews, status, log } = await startLab();
+    doom({ CreateSubnet: ['throttled', 'lost_request'] });
+    const throttled = await propose(CREATE);
+    await work();
+    await reviews.withdraw(SCOPE, throttled);
+    const unknown = await propose(CREATE);
+    await work();
+    await assert.rejects(reviews.withdraw(SCOPE, unknown), { code: 'proposal_conflict' });
+    assert.deepEqual([status(throttled), log()], ['withdrawn', '(CreateSubnet) (CreateSubnet)']);
+  });
+
+  it('repeats no throttled call once a policy asks for more approvals', async () => {
+    const { doom, propose, work, policies, finish, log } = await startLab();
+    doom({ CreateSubnet: ['throttled', undefined] });
+    const id = await propose(CREATE);
+    await work();
+    await policies.set(SCOPE, { name: 'all', approvals: 'two' });
+    assert.deepEqual([(await finish(id))?.status, log()], ['withdrawn', '(CreateSubnet)']);
+  });
+
+  it('checks again before each attempt', async () => {
+    const { fake, doom, propose, work, finish, log } = await startLab();
+    fake.put(LAB, OURS);
+    doom({ DeleteSubnet: ['throttled', undefined] });
+    const id = await propose(DELETE);
+    await work();
+    fake.put(LAB, PLAIN);
+    assert.deepEqual([(await finish(id))?.status, log()], ['failed', '(DeleteSubnet)']);
+  });
+
+  it('never sets the mark, even if such a proposal has been recorded', async () => {
+    const { fake, changes, proposals, finish, log } = await startLab();
+    fake.put(LAB, PLAIN);
+    const action = { kind: 'tag_subnet', ...UNMARKED, tags: { a: 'b' } } as const;
+    const { made } = (await proposals.propose(SCOPE, { action }, true)).proposal;
+    await changes.run(SCOPE, () => [{ ...made, action: { ...action, tags: { [MARK_TAG]: 'ours' } } }]);
+    assert.deepEqual([(await finish(made.proposal))?.status, log()], ['failed', '']);
+  });
+});
+
+describe('an action that fails half way', () => {
+  const tagged = { ...CREATE, tags: { a: 'b' } };
+
+  it('is undone if it is a creation, wherever its node is killed', async () => {
+    for (let killAt = 0, isKilled = true; isKilled; killAt++) {
+      const { doom, life, propose, finish, start, fake, subnets } = await startLab();
+      doom({ AddTags: ['denied'] });
+      const id = await propose(tagged);
+      let count = 0;
+      life.at = () => (life.isKilled = count++ === killAt);
+      const end = (await finish(id)) ?? (await (await start()).finish(id));
+      const effects = fake.control.calls.filter(({ effect }) => effect).map(({ operation }) => operation);
+      assert.deepEqual([end?.status, effects, subnets()], ['failed', ['CreateSubnet', 'DeleteSubnet'], []]);
+      assert.match(end?.reason ?? '', /AddTags is denied.*was deleted again/);
+      ({ isKilled } = life);
+    }
+  });
+
+  it('is half done, and names its subnet, if that cannot be deleted', async () => {
+    const { doom, execute, subnets } = await startLab();
+    doom({ AddTags: ['denied'], DeleteSubnet: ['denied'] });
+    const { status, subnet } = await execute(tagged);
+    assert.deepEqual([status, subnet], ['half_done', subnets()[0]?.id ?? 'missing']);
+  });
+
+  it('is not undone if its subnet is in use by then, whatever a policy says', async () => {
+    const { fake, site, changes, execute, subnets, log } = await startLab();
+    const may_delete = ['subnet-request-1'];
+    await changes.run(SCOPE, (origin) => [{ type: 'policy_set', name: 'old', may_delete, ...origin }]);
+    fake.control.faults.fate = async () => {
+      for (const subnet of subnets()) await site.occupy?.(subnet);
+      return subnets().length > 0 ? 'denied' : undefined;
+    };
+    assert.deepEqual([(await execute(tagged)).status, log()], ['half_done', 'CreateSubnet (AddTags)']);
+  });
+
+  it('is half done if it is no creation', async () => {
+    const { fake, doom, execute, log } = await startLab();
+    fake.put(LAB, { ...PLAIN, tags: { old: '' } });
+    doom({ RemoveTags: ['denied'] });
+    const { status } = await execute({ kind: 'tag_subnet', ...UNMARKED, tags: { a: 'b' }, untags: ['old'] });
+    assert.deepEqual([status, log()], ['half_done', 'AddTags (RemoveTags)']);
+  });
+});

@@ -1,0 +1,237 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Network } from '../../../../src/api/networks.ts';
+import type { SavedPlan } from '../../../../src/api/plans.ts';
+import { MARK_TAG } from '../../../../src/drift/action.ts';
+import { anonymous } from '../../../../src/http/access.ts';
+import type { Scope } from '../../../../src/service/core/scope.ts';
+import { LAB, REALIZE, refused, startLab } from './site.ts';
+
+const WEB = { cidr: '10.0.1.0/24', name: 'web', labels: { team: 'shop' } };
+/** As AWS. */
+const reservedIn = () => ({ gateway: '10.0.1.1', reserved: [0, 1, 2, 3, 255].map((last) => `10.0.1.${last}`) });
+
+describe('a network that is realized', () => {
+  it('is a dry run with the confirmation, unless the request says otherwise', async () => {
+    const lab = await startLab();
+    await lab.require('one');
+    const before = lab.store.commits.length;
+    const { status, body } = await lab.post<Network>('/networks', { ...WEB, realize: true, provider: 'lab' });
+    assert.deepEqual([status, body.dry_run, body.status, body.realization?.proposal], [200, true, 'reserved', null]);
+    const { description, calls = [], required } = body.realization?.confirmation ?? {};
+    assert.match(description ?? '', /^Create the subnet web \(10.0.1.0\/24\) of vpc in onprem:lab north/);
+    assert.deepEqual([calls.map(({ operation }) => operation), required], [['CreateSubnet', 'AddTags'], 1]);
+    assert.equal(lab.store.commits.length, before);
+  });
+
+  it('is reserved, without the addresses of the provider, in the commit that proposes it for its caller', async () => {
+    const identify: typeof anonymous = (request, id) => ({ ...anonymous(request, id), person: 'ada' });
+    const lab = await startLab({ writer: () => ({ reservedIn }), identify });
+    const { status, gateway, excluded, account, region } = await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
+    assert.deepEqual(
+      { status, gateway, excluded, account, region },
+      { status: 'reserved', gateway: '10.0.1.1', excluded: ['10.0.1.2-10.0.1.3'], ...LAB },
+    );
+    assert.deepEqual(
+      lab.store.commits.at(-1)?.map(({ type }) => type),
+      ['network_added', 'proposal_made', 'realization_set'],
+    );
+    assert.deepEqual([...lab.proposalTable.open.values()][0]?.made.people, ['ada']);
+    await refused(lab.post('/allocations', { network_id: 'web', vm_id: 'vm' }), 'network_draining');
+    await lab.settle();
+    assert.equal((await lab.stats('web')).available_ips, 256 - 5);
+  });
+
+  it('becomes active and linked, and is no drift at any time', async () => {
+    const lab = await startLab();
+    await lab.add(WEB.cidr, { ...WEB, ...REALIZE });
+    assert.deepEqual(await lab.lines(), []);
+    lab.fake.faults.lag = 2;
+    await lab.settle();
+    const { status, realization } = await lab.show('web');
+    const [subnet] = lab.subnets();
+    assert.deepEqual([status, realization?.state, realization?.subnet], ['active', 'realized', subnet?.id]);
+    assert.equal(
+      lab.proposalTable.realizations.findMark({ provider: 'lab', ...LAB, subnet: subnet?.id ?? '' }),
+      subnet?.tags?.[MARK_TAG],
+    );
+    for (let syncs = 0; syncs < 4; syncs++) {
+      assert.deepEqual(await lab.lines(), [], `after ${syncs} syncs`);
+      await lab.sync();
+    }
+    assert.equal((await lab.give({ network_id: 'web', vm_id: 'vm' })).ip, '10.0.1.2');
+  });
+
+  it('is no drift when a sync sees its subnet first, even in another VRF', async () => {
+    const lab = await startLab({ writer: () => ({ isParentless: true }) });
+    await lab.add('10.9.0.0/24', { name: 'web', vrf: 'blue', ...REALIZE });
+    await lab.execute();
+    await lab.sync();
+    assert.deepEqual([lab.subnets().length, (await lab.show('web')).status, await lab.lines()], [1, 'reserved', []]);
+  });
+
+  it('is missing if no listing ever has its subnet', async () => {
+    const lab = await startLab();
+    lab.fake.faults.lag = 1;
+    const { realization } = await lab.realized(WEB.cidr, 'web');
+    lab.fake.faults.lag = 0;
+    lab.fake.remove(LAB, 'subnet', realization?.subnet ?? '');
+    await lab.sync();
+    assert.deepEqual(await lab.lines(), ['missing 10.0.1.0/24']);
+  });
+
+  for (const status of ['rejected', 'expired'] as const) {
+    it(`keeps its prefix and says why if its proposal is ${status}, and can be tried again`, async () => {
+      const lab = await startLab();
+      await lab.require('one');
+      const added = await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
+      assert.equal((await lab.update('web', REALIZE)).realization?.proposal, added.realization?.proposal);
+      await lab.end(added.realization?.proposal, status, 'not now');
+      await lab.settle();
+      const failed = await lab.show('web');
+      assert.deepEqual(
+        [failed.status, failed.realization?.state, failed.realization?.problem],
+        ['reserved', 'creation_failed', `${status}: not now`],
+      );
+      await refused(lab.patch('/networks/web', { status: 'active' }), 'network_realized', /--realize/);
+      await lab.approve((await lab.update('web', { realize: true, dry_run: false })).realization?.proposal);
+      await lab.settle();
+      assert.deepEqual([(await lab.show('web')).status, lab.calls()], ['active', ['CreateSubnet 10.0.1.0/24']]);
+    });
+  }
+
+  it('continues what is half done, instead of creating it again', async () => {
+    const lab = await startLab();
+    lab.fake.control.faults.fate = ({ operation }) => (operation === 'CreateSubnet' ? undefined : 'denied');
+    const { realization } = await lab.realized(WEB.cidr, 'web', WEB);
+    assert.match(realization?.problem ?? '', /^half done: AddTags/);
+    await refused(lab.remove('/networks/web'), 'network_realized');
+    await lab.sync();
+    lab.fake.control.faults = {};
+    await lab.update('web', REALIZE);
+    await lab.settle();
+    assert.deepEqual(await lab.lines(), [], 'although the last sync has seen it without its tags');
+    assert.deepEqual(
+      [(await lab.show('web')).status, lab.calls()],
+      ['active', ['CreateSubnet 10.0.1.0/24', 'AddTags 10.0.1.0/24']],
+    );
+  });
+
+  it('may exist already, but must not have allocated an address of the provider', async () => {
+    const lab = await startLab({ writer: () => ({ reservedIn }) });
+    await lab.add(WEB.cidr, { name: 'web' });
+    const { id } = await lab.give({ network_id: 'web', vm_id: 'vm', ip: '10.0.1.3' });
+    await refused(lab.patch('/networks/web', REALIZE), 'network_in_use', /reserves 10.0.1.3/);
+    await lab.ok(lab.post(`/allocations/${id}/release`));
+    const dry = await lab.update('web', { realize: true, provider: 'lab', name: 'shop' });
+    assert.deepEqual([dry.name, dry.status, (await lab.show('web')).status], ['shop', 'reserved', 'active']);
+    await lab.update('web', { ...REALIZE, name: 'shop' });
+    await lab.settle();
+    assert.deepEqual([lab.subnets().map(({ name }) => name), (await lab.show('shop')).status], [['shop'], 'active']);
+  });
+
+  it('keeps a status that an operator chooses meanwhile', async () => {
+    const lab = await startLab();
+    await lab.add(WEB.cidr, { name: 'web', ...REALIZE });
+    await lab.update('web', { status: 'blocked' });
+    await lab.settle();
+    const { status, realization } = await lab.show('web');
+    assert.deepEqual([status, realization?.state], ['blocked', 'realized']);
+  });
+
+  it('can be carved, several in one commit, and only once', async () => {
+    const lab = await startLab();
+    const carve = (more: object) =>
+      lab.post<Network[]>('/networks/10.0.0.0%2F16/children', {
+        prefix_length: 24,
+        count: 2,
+        name: 'web',
+        ...REALIZE,
+        ...more,
+      });
+    const before = lab.store.commits.length;
+    assert.deepEqual(
+      (await carve({ dry_run: true })).body.map(({ dry_run }) => dry_run),
+      [true, true],
+    );
+    assert.deepEqual(
+      [(await carve({})).status, (await carve({})).status, lab.store.commits.length],
+      [201, 200, before + 1],
+    );
+    await lab.settle();
+    assert.deepEqual(lab.calls(), ['CreateSubnet 10.0.0.0/24', 'CreateSubnet 10.0.1.0/24']);
+  });
+
+  it('can come from a plan, by its requirement or by the application, all in one commit', async () => {
+    const lab = await startLab();
+    const save = (...requirements: object[]) =>
+      lab.ok(lab.post<SavedPlan>('/plans?save=true', { container: '10.0.0.0/16', requirements }));
+    const first = await save(
+      { name: 'web', prefix_length: 24, realize: true, provider: 'lab' },
+      { name: 'db', prefix_length: 25 },
+    );
+    const dry = await lab.ok(lab.post<SavedPlan>(`/plans/${first.id}/apply`));
+    assert.deepEqual(
+      [dry.dry_run, dry.status, dry.blocks.map(({ realization }) => realization?.state)],
+      [true, 'open', ['creating', undefined]],
+    );
+    await lab.ok(lab.post(`/plans/${first.id}/apply`, { dry_run: false }));
+    assert.deepEqual(
+      lab.store.commits.at(-1)?.map(({ type }) => type),
+      ['network_added', 'network_added', 'plan_applied', 'proposal_made', 'realization_set'],
+    );
+    const second = await save({ name: 'app', prefix_length: 24, count: 2 });
+    await refused(
+      lab.post(`/plans/${second.id}/apply`, { ...REALIZE, account: 'aws:1' }),
+      'invalid_request',
+      /^account/,
+    );
+    await lab.ok(lab.post(`/plans/${second.id}/apply`, REALIZE));
+    assert.deepEqual(
+      [...lab.proposalTable.open.values()].map(({ made }) => made.plan),
+      [first.id, second.id, second.id],
+    );
+    await lab.settle();
+    assert.deepEqual(
+      lab
+        .subnets()
+        .map(({ name }) => name)
+        .sort(),
+      ['app-1', 'app-2', 'web'],
+    );
+  });
+
+  it('shows nothing of that to a tenant, who can neither cause nor end it', async () => {
+    let limit: Partial<Scope> = {};
+    const lab = await startLab({ identify: (request, id) => ({ ...anonymous(request, id), ...limit }) });
+    const { id } = await lab.realized(WEB.cidr, 'web');
+    const tag = (await lab.get('/networks/web')).get('ETag');
+    limit = { networks: new Set([id]) };
+    for (const path of ['/networks/web', '/networks', '/networks?tree=true'])
+      assert.doesNotMatch((await lab.get(path)).text, /realization|subnet/, path);
+    assert.equal((await lab.get('/networks/web')).get('ETag'), tag);
+    for (const realize of [true, false]) await refused(lab.patch('/networks/web', { realize }), 'forbidden');
+    await refused(lab.post('/networks/web/decommission'), 'forbidden');
+    await refused(lab.remove('/networks/web'), 'network_realized', /^(?!.*(lab|subnet|prop-))/);
+  });
+
+  it('refuses what would have no effect', async () => {
+    const lab = await startLab();
+    for (const more of [
+      { realise: true },
+      { dry_run: true },
+      { dry_run: true, realize: false },
+      { ...REALIZE, kind: 'container' },
+    ])
+      await refused(lab.post('/networks', { ...WEB, ...more }), 'invalid_request');
+    await refused(lab.patch('/networks/default', REALIZE), 'invalid_request', /default/);
+    await refused(lab.patch('/networks/default', { provider: 'lab' }), 'invalid_request', /only with "realize"/);
+  });
+
+  it('ignores the members of a subnet without realize, where clients of other products may send them', async () => {
+    const lab = await startLab();
+    const response = await lab.post('/networks', { ...WEB, provider: 'Amazon Web Services', zone: 3, zones: ['a'] });
+    assert.equal(response.status, 201, response.text);
+    assert.match(response.get('Warning') ?? '', /ignored: provider, zone, zones/);
+  });
+});

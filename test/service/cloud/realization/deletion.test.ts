@@ -1,0 +1,230 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { RemedyReport } from '../../../../src/api/drift.ts';
+import type { Network } from '../../../../src/api/networks.ts';
+import { FORGET_MS } from '../../../../src/drift/observed/reading.ts';
+import { NOW } from '../../../support/app.ts';
+import { LAB, type Lab, REALIZE, refused, startLab } from './site.ts';
+
+const CIDR = '10.0.1.0/24';
+const isGone = async (lab: Lab, name = 'web') => (await lab.get(`/networks/${name}`)).status === 404;
+
+async function start() {
+  const lab = await startLab();
+  const { id, realization } = await lab.realized(CIDR, 'web');
+  await lab.sync();
+  return { ...lab, id, subnet: realization?.subnet ?? '' };
+}
+
+describe('the deletion of a realized network', () => {
+  it('stops its addresses, deletes the subnet, and only then frees the prefix', async () => {
+    const lab = await start();
+    await lab.require('one');
+    const dry = await lab.ok(lab.post<Network>('/networks/web/decommission'));
+    assert.deepEqual(
+      [dry.dry_run, dry.realization?.confirmation?.calls[0]?.operation, (await lab.show('web')).status],
+      [true, 'DeleteSubnet', 'active'],
+    );
+    const { status, realization } = await lab.decommission('web');
+    assert.deepEqual([status, realization?.state], ['deprecated', 'deleting']);
+    assert.equal((await lab.decommission('web')).realization?.proposal, realization?.proposal);
+    await refused(lab.post('/networks', { cidr: CIDR }), 'network_overlap');
+    await refused(lab.remove('/networks/web?purge=true'), 'network_realized', /when the proposal prop-\w+ is done/);
+    await lab.approve(realization?.proposal);
+    await lab.settle();
+    assert.deepEqual([lab.subnets(), await isGone(lab), await lab.lines()], [[], true, []]);
+    assert.deepEqual([lab.proposalTable.realizations.all.size, lab.proposalTable.realizations.marks.size], [0, 0]);
+    const restored = await lab.ok(lab.post<Network>('/networks/web/restore'));
+    assert.deepEqual([restored.status, restored.realization, await lab.lines()], ['deprecated', undefined, []]);
+    await lab.require('none');
+    await lab.update('web', REALIZE);
+    await lab.settle();
+    assert.deepEqual([(await lab.show('web')).status, lab.subnets().length], ['active', 1]);
+  });
+
+  it('ends when the network is restored, and is refused for allocations', async () => {
+    const lab = await start();
+    await lab.decommission('web');
+    const { status, realization } = await lab.ok(lab.post<Network>('/networks/web/restore'));
+    assert.deepEqual([status, realization?.state, lab.proposalTable.open.size], ['active', 'realized', 0]);
+    await lab.give({ network_id: 'web', vm_id: 'vm' });
+    await refused(lab.post('/networks/web/decommission'), 'network_in_use');
+  });
+
+  it('cannot be ended once its call is on its way', async () => {
+    const lab = await start();
+    await lab.decommission('web');
+    const refusals: Promise<void>[] = [];
+    lab.fake.control.faults.fate = async () => {
+      refusals.push(refused(lab.post('/networks/web/restore'), 'network_realized', /wait/));
+      refusals.push(refused(lab.patch('/networks/web', { realize: false }), 'network_realized', /wait/));
+      await Promise.allSettled(refusals);
+      return undefined;
+    };
+    await lab.settle();
+    assert.deepEqual([(await Promise.all(refusals)).length, await isGone(lab)], [2, true]);
+  });
+
+  it('keeps the prefix and says why if the subnet is in use', async () => {
+    const lab = await start();
+    lab.fake.put(LAB, { kind: 'address', id: 'a', ip: '10.0.1.9', source: 'interface', subnet: lab.subnet });
+    await lab.decommission('web');
+    await lab.settle();
+    const { status, realization } = await lab.show('web');
+    assert.deepEqual([status, realization?.state], ['deprecated', 'deletion_failed']);
+    assert.match(realization?.problem ?? '', /1 address/);
+    lab.fake.remove(LAB, 'address', 'a');
+    await lab.decommission('web');
+    await lab.settle();
+    assert.ok(await isGone(lab));
+  });
+
+  it('needs no proposal if there is no subnet yet, and withdraws the one for that', async () => {
+    const lab = await startLab();
+    await lab.add(CIDR, { name: 'web', ...REALIZE });
+    await refused(lab.remove('/networks/web'), 'network_realized', /decommission/);
+    await lab.decommission('web');
+    await lab.settle();
+    assert.deepEqual([await isGone(lab), lab.calls(), lab.proposalTable.realizations.all.size], [true, [], 0]);
+  });
+
+  it('is an ordinary one if somebody else has deleted the subnet, whose mark is forgotten in the end', async () => {
+    const lab = await start();
+    lab.fake.remove(LAB, 'subnet', lab.subnet);
+    await lab.sync();
+    assert.equal(
+      (await lab.ok(lab.post<RemedyReport>('/drift/remedies', { remedy: 'correct', dry_run: false }))).applied,
+      1,
+    );
+    const { all, marks } = lab.proposalTable.realizations;
+    assert.deepEqual([await isGone(lab), all.size, marks.size], [true, 0, 1]);
+    lab.pass(FORGET_MS + 1);
+    await lab.sync();
+    lab.proposalTable.all.clear();
+    await lab.follower.run();
+    assert.equal(marks.size, 0);
+  });
+
+  it('keeps the prefix while a listing may still lack the new subnet', async () => {
+    const lab = await startLab();
+    await lab.realized(CIDR, 'web');
+    const [subnet = assert.fail()] = lab.subnets();
+    lab.fake.remove(LAB, 'subnet', subnet.id);
+    await lab.sync();
+    lab.fake.put(LAB, subnet);
+    await refused(lab.remove('/networks/web'), 'network_realized');
+    await lab.decommission('web');
+    await lab.settle();
+    assert.deepEqual([lab.subnets(), await isGone(lab)], [[], true]);
+  });
+
+  it('does not repeat a lost call once the network has allocations again', async () => {
+    const lab = await start();
+    await lab.decommission('web');
+    lab.fake.control.faults.fate = () => 'lost_request';
+    await lab.execute();
+    lab.fake.control.faults.fate = () => undefined;
+    const exported = await lab.ok(lab.get<object>('/export'));
+    const allocations = [{ network: lab.id, ip: '10.0.1.9', vm_id: 'vm', allocated_at: new Date(NOW).toISOString() }];
+    await lab.ok(lab.post('/import', { ...exported, allocations }));
+    await lab.settle();
+    assert.deepEqual([lab.subnets().length, (await lab.show('web')).realization?.state], [1, 'deletion_failed']);
+  });
+
+  it('takes the ranges of a subnet first', async () => {
+    const lab = await start();
+    const pods = await lab.realized('10.0.8.0/22', 'pods', {
+      range_of: 'web',
+      provider: undefined,
+      labels: { for: 'pods' },
+    });
+    assert.deepEqual(
+      [pods.status, pods.realization?.range_of, pods.realization?.subnet],
+      ['active', lab.id, lab.subnet],
+    );
+    assert.deepEqual(await lab.lines(), []);
+    await lab.sync();
+    assert.deepEqual(await lab.lines(), []);
+    await refused(lab.post('/networks/web/decommission'), 'network_realized', new RegExp(pods.id));
+    for (const name of ['pods', 'web']) {
+      await lab.decommission(name);
+      await lab.settle();
+      assert.deepEqual([await isGone(lab, name), await lab.lines()], [true, []]);
+    }
+    assert.deepEqual(lab.calls().slice(1), ['AddRange 10.0.8.0/22', 'RemoveRange 10.0.8.0/22', `DeleteSubnet ${CIDR}`]);
+  });
+});
+
+describe('a realized network', () => {
+  it('refuses what its subnet cannot follow, also in a dry run', async () => {
+    const lab = await start();
+    await lab.add('10.0.0.0/24', { name: 'neighbor', gateway: 'first', ...LAB });
+    const before = lab.store.commits.length;
+    for (const query of ['', '?force=true', '?purge=true'])
+      await refused(lab.remove(`/networks/web${query}`), 'network_realized');
+    for (const body of [{ cidr: '10.0.1.0/25' }, { account: 'aws:1' }, { region: null }, { gateway: 'last' }]) {
+      await refused(lab.patch('/networks/web', body), 'network_realized');
+      await refused(lab.patch('/networks/web', { ...body, ...REALIZE }), 'network_realized');
+    }
+    const reshapes = {
+      'web/split': { prefix_length: 25, gateway: 'first' },
+      'web/resize': { cidr: '10.0.1.0/25' },
+      'web/move': { vrf: 'blue' },
+      'neighbor/merge': { prefix_length: 23 },
+    };
+    for (const [path, body] of Object.entries(reshapes))
+      for (const dry_run of [true, false])
+        await refused(lab.post(`/networks/${path}`, { ...body, dry_run }), 'network_realized', /--no-realize/);
+    assert.equal(lab.store.commits.length, before);
+  });
+
+  it('stays when its container is deleted, and when an import has another network with its CIDR', async () => {
+    const [lab, other] = [await start(), await startLab()];
+    await other.add(CIDR, { name: 'other' });
+    await lab.ok(lab.post('/import', await other.ok(other.get<object>('/export'))));
+    assert.equal((await lab.remove('/networks/10.0.0.0%2F16')).status, 204);
+    assert.equal((await lab.show('web')).realization?.state, 'realized');
+  });
+
+  it('follows a subnet that somebody has enlarged', async () => {
+    const lab = await start();
+    lab.fake.put(LAB, { ...(lab.subnets()[0] ?? assert.fail()), cidrs: ['10.0.0.0/23'] });
+    await lab.sync();
+    await lab.ok(lab.post('/drift/remedies', { remedy: 'correct', dry_run: false }));
+    assert.deepEqual([(await lab.show('web')).cidr, await lab.lines()], ['10.0.0.0/23', []]);
+  });
+
+  it('keeps its subnet through a renumbering, and is decommissioned after that', async () => {
+    const lab = await start();
+    await lab.realized('10.0.2.0/24', 'new');
+    await lab.give({ network_id: 'web', vm_id: 'vm' });
+    await lab.ok(lab.post('/networks/web/renumbering', { to: 'new' }));
+    await refused(lab.post('/networks/new/decommission'), 'renumbering_conflict');
+    assert.equal((await lab.show('web')).realization?.state, 'realized');
+  });
+
+  it('lets go of its subnet without deleting it, and can take it again', async () => {
+    const lab = await start();
+    assert.equal((await lab.update('web', { realize: false })).realization, undefined);
+    assert.equal((await lab.update('web', REALIZE)).realization?.state, 'realized');
+    await lab.update('web', { realize: false });
+    assert.equal((await lab.remove('/networks/web')).status, 204);
+    await lab.settle();
+    assert.deepEqual([lab.calls(), await lab.lines()], [[`CreateSubnet ${CIDR}`], [`unmanaged ${CIDR}`]]);
+  });
+
+  it('does not take its subnet again with addresses that the subnet cannot give', async () => {
+    const lab = await start();
+    await lab.update('web', { realize: false });
+    await refused(lab.patch('/networks/web', { ...REALIZE, cidr: '10.0.0.0/23' }), 'network_realized', /CIDR/);
+    await refused(lab.patch('/networks/web', { ...REALIZE, gateway: 'last' }), 'network_realized', /10.0.1.1/);
+  });
+
+  it('does not take a subnet that somebody else has created', async () => {
+    const lab = await startLab();
+    lab.fake.put(LAB, { kind: 'subnet', id: 'theirs', name: 'web', network: 'vpc', cidrs: [CIDR] });
+    await lab.sync();
+    await lab.ok(lab.post('/drift/remedies', { remedy: 'import', dry_run: false }));
+    await refused(lab.patch('/networks/web', REALIZE), 'invalid_request', /has not created/);
+  });
+});

@@ -1,0 +1,224 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { PoolError } from '../../../src/errors.ts';
+import { Cluster, type ClusterOptions } from '../../../src/service/cluster/cluster.ts';
+import type { LiveNode, Member } from '../../../src/store/membership.ts';
+import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.ts';
+
+const SCOPE = { actor: 'test', requestId: 'r' };
+const DOWN = { state: undefined };
+
+function cluster(members: FakeMembership, { ownsMembers = false, ...more }: Partial<ClusterOptions> = {}): Cluster {
+  return new Cluster({ membership: members, node: '1', name: undefined, ownsMembers, ...UNPROBED, ...more });
+}
+
+describe('cluster.status', () => {
+  it('takes the leader from the newest term', async () => {
+    const old = member('1');
+    const late = { ...old, state: { ...old.state!, leader: 'a3', term: 1 } };
+    const found = await cluster(new FakeMembership([late, member('2'), member('3')])).status(SCOPE);
+    assert.equal(found.leader?.id, 'a1');
+    assert.equal(found.own?.id, 'a1');
+    assert.equal(found.cluster, 'cafe');
+  });
+
+  it('reports no leader if no member follows one', async () => {
+    const lost = member('1');
+    const alone = { ...lost, state: { ...lost.state!, leader: undefined } };
+    assert.equal((await cluster(new FakeMembership([alone])).status(SCOPE)).leader, undefined);
+  });
+});
+
+describe('a probe', () => {
+  const silent = (...ids: string[]) => ({
+    probe: {
+      member: (address: string) => Promise.resolve(!ids.some((id) => address === member(id).address)),
+      node: ({ node }: LiveNode) => Promise.resolve(!ids.includes(node)),
+    },
+  });
+
+  it('takes precedence over what the store still says of a killed node', async () => {
+    const members = new FakeMembership([member('10'), member('2'), member('1')]);
+    members.nodes = () => Promise.resolve(['10', '2', '1'].map(live));
+    const found = await cluster(members, silent('10')).status(SCOPE);
+    assert.deepEqual(
+      found.members.map(({ node, responds, state }) => [node, responds, state !== undefined]),
+      [
+        ['1', true, true],
+        ['2', true, true],
+        ['10', false, false],
+      ],
+    );
+    assert.deepEqual(
+      found.nodes?.map(({ node }) => node),
+      ['1', '2'],
+    );
+  });
+
+  it('shows that a killed leader leads no longer, and protects the quorum at once', async () => {
+    const members = new FakeMembership([member('1'), member('2'), member('3')]);
+    const service = cluster(members, { ...silent('1'), node: '2' });
+    assert.equal((await service.status(SCOPE)).leader, undefined);
+    await assert.rejects(service.remove(SCOPE, '3'), { code: 'quorum_at_risk' });
+    assert.deepEqual(members.calls, []);
+  });
+
+  const live = (node: string): LiveNode => ({ node, url: 'http://a', version: '1', clock: 7, process: '' });
+});
+
+describe('a change of the members that etcd refuses', () => {
+  /** etcd refuses a number of attempts to add a node. */
+  const refusing = (times: number, ...more: Member[]) => {
+    const members = new FakeMembership([member('1'), ...more]);
+    const add = members.add.bind(members);
+    let attempts = 0;
+    members.add = (node, address) =>
+      ++attempts <= times ? Promise.reject(new PoolError('quorum_at_risk', 'unhealthy')) : add(node, address);
+    return { members, attempts: () => attempts };
+  };
+
+  it('is repeated while all members respond', async () => {
+    const { members } = refusing(1);
+    await cluster(members, { settleMs: 60_000 }).add(SCOPE, '2', '10.0.0.2:5001');
+    assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001']);
+  });
+
+  it('is refused at once when one does not respond, and otherwise in the end', async () => {
+    const down = refusing(9, member('2', DOWN));
+    await assert.rejects(cluster(down.members, { settleMs: 60_000 }).add(SCOPE, '3', 'a:1'), {
+      code: 'quorum_at_risk',
+    });
+    assert.equal(down.attempts(), 1);
+    await assert.rejects(cluster(refusing(9).members, { settleMs: 1 }).add(SCOPE, '3', 'a:1'), {
+      code: 'quorum_at_risk',
+    });
+  });
+});
+
+describe('cluster.remove', () => {
+  const table = [
+    { what: 'one of three', up: [1, 2, 3], down: [], leaving: '3', code: undefined },
+    { what: 'the one of three that is down', up: [1, 2], down: [3], leaving: '3', code: undefined },
+    { what: 'one of three while another is down', up: [1, 2], down: [3], leaving: '2', code: 'quorum_at_risk' },
+    { what: 'one of two', up: [1, 2], down: [], leaving: '2', code: undefined },
+    { what: 'the only one', up: [1], down: [], leaving: '1', code: 'quorum_at_risk' },
+    { what: 'one of five while two are down', up: [1, 2, 3], down: [4, 5], leaving: '1', code: 'quorum_at_risk' },
+    { what: 'one of five while one is down', up: [1, 2, 3, 4], down: [5], leaving: '1', code: undefined },
+    { what: 'one that is not there', up: [1, 2, 3], down: [], leaving: '9', code: 'node_not_found' },
+  ] as const;
+  for (const { what, up, down, leaving, code } of table) {
+    it(`${code === undefined ? 'removes' : 'refuses'} ${what}`, async () => {
+      const members = new FakeMembership([
+        ...up.map((id) => member(String(id))),
+        ...down.map((id) => member(String(id), DOWN)),
+      ]);
+      const removed = cluster(members).remove(SCOPE, leaving);
+      if (code === undefined) {
+        await removed;
+        assert.deepEqual(members.calls, [`remove a${leaving}`, `fence ${leaving}`]);
+      } else {
+        await assert.rejects(removed, { code });
+        assert.ok(!members.calls.some((requested) => requested.startsWith('remove')));
+        if (code === 'quorum_at_risk') assert.deepEqual(members.calls, []);
+      }
+    });
+  }
+
+  it('also finds a member by its id and its address, and fences off its node', async () => {
+    for (const named of ['a3', '10.0.0.3:5001']) {
+      const members = new FakeMembership([member('1'), member('2'), member('3')]);
+      await cluster(members).remove(SCOPE, named);
+      assert.deepEqual(members.calls, ['remove a3', 'fence 3']);
+    }
+  });
+
+  it('removes a learner even if members are down, because it has no vote', async () => {
+    const members = new FakeMembership([member('1'), member('2', { isLearner: true, ...DOWN })]);
+    await cluster(members).remove(SCOPE, '2');
+    assert.deepEqual(members.calls, ['remove a2', 'fence 2']);
+  });
+
+  it('fences off a node that has no member', async () => {
+    const members = new FakeMembership([member('1')]);
+    members.fences.add('host-a');
+    await cluster(members).remove(SCOPE, 'host-a');
+    assert.deepEqual(members.calls, ['fence host-a']);
+  });
+
+  it('keeps the fence of a node if etcd does not remove its member', async () => {
+    const members = three();
+    members.remove = () => Promise.reject(new PoolError('quorum_at_risk', 'unhealthy cluster'));
+    await assert.rejects(cluster(members).remove(SCOPE, '3'), { code: 'quorum_at_risk' });
+    assert.deepEqual([...members.fences], ['3']);
+    assert.deepEqual(members.calls, []);
+  });
+
+  it('is completed by a second call if it was interrupted after removing the member', async () => {
+    for (const named of ['3', 'a3', '10.0.0.3:5001']) {
+      const members = three();
+      const fenceOff = members.fenceOff.bind(members);
+      members.fenceOff = () => Promise.reject(AWAY);
+      await assert.rejects(cluster(members).remove(SCOPE, named), AWAY);
+      assert.deepEqual([...members.fences], ['3']);
+      members.fenceOff = fenceOff;
+      await cluster(members).remove(SCOPE, '3');
+      assert.deepEqual([...members.fences], []);
+      await assert.rejects(cluster(members).remove(SCOPE, '3'), { code: 'node_not_found' });
+    }
+  });
+
+  it('is completed by a second call if the outcome of the first is unknown', async () => {
+    for (const hasCounted of [true, false]) {
+      const members = three();
+      const remove = members.remove.bind(members);
+      members.remove = async (id) => {
+        if (hasCounted) await remove(id);
+        throw AWAY;
+      };
+      await assert.rejects(cluster(members).remove(SCOPE, '3'), AWAY);
+      assert.deepEqual([...members.fences], ['3']);
+      members.remove = remove;
+      await cluster(members).remove(SCOPE, '3');
+      assert.deepEqual([members.members.map(({ node }) => node), [...members.fences]], [['1', '2'], []]);
+    }
+  });
+
+  const AWAY = new PoolError('store_unavailable', 'no answer');
+
+  /** Three members that are up. The node of the third has written something. */
+  function three(): FakeMembership {
+    const members = new FakeMembership([member('1'), member('2'), member('3')]);
+    members.fences.add('3');
+    return members;
+  }
+});
+
+describe('cluster.add', () => {
+  it('refuses an existing node or address', async () => {
+    const members = new FakeMembership([member('1')]);
+    await assert.rejects(cluster(members).add(SCOPE, '1', 'x:1'), { code: 'node_exists' });
+    await assert.rejects(cluster(members).add(SCOPE, '2', '10.0.0.1:5001'), { code: 'node_exists' });
+    assert.deepEqual(members.calls, []);
+  });
+
+  it('promotes a learner when it has caught up, and only once', async () => {
+    const members = new FakeMembership([member('1')]);
+    const service = cluster(members);
+    await service.tend();
+    await service.add(SCOPE, '2', '10.0.0.2:5001');
+    await service.tend();
+    await service.tend();
+    members.ready.add('a2');
+    await service.tend();
+    await service.tend();
+    assert.deepEqual(members.calls, ['add 2 10.0.0.2:5001', 'promote a2', 'promote a2', 'promote a2']);
+  });
+
+  it('finds learners that another node has added, if nodes run their own members', async () => {
+    const members = new FakeMembership([member('1'), member('2', { isLearner: true })]);
+    await cluster(members).tend();
+    assert.deepEqual(members.calls, []);
+    await cluster(members, { ownsMembers: true }).tend();
+    assert.deepEqual(members.calls, ['promote a2']);
+  });
+});

@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Clock } from '../../../src/service/core/clock.ts';
+
+function start(wall = 1_000_000) {
+  const time = { wall, elapsed: 50 };
+  const clock = new Clock(
+    () => time.wall,
+    () => time.elapsed,
+  );
+  /** Advances both clocks. */
+  const pass = (ms: number) => {
+    time.wall += ms;
+    time.elapsed += ms;
+  };
+  return { clock, time, pass };
+}
+
+describe('clock.now', () => {
+  it('is the wall clock, in whole milliseconds', () => {
+    const { clock, pass } = start(1_000_000.9);
+    assert.equal(clock.now(), 1_000_000);
+    pass(1500.3);
+    assert.equal(clock.now(), 1_001_501);
+  });
+
+  it('is not ahead after a pause between the readings of both clocks', () => {
+    let time = 0;
+    const pauses = [0, 0, 50]; // of a busy machine, before a reading
+    const read = () => (time += pauses.shift() ?? 0);
+    const clock = new Clock(() => 2e12 + read(), read);
+    for (let n = 0; n < 3; n++) assert.ok(clock.now() <= 2e12 + time, `${clock.now() - 2e12} after ${time} ms`);
+  });
+
+  it('follows a step forward at once', () => {
+    const { clock, time } = start();
+    clock.now();
+    time.wall += 3_600_000;
+    assert.equal(clock.now(), 4_600_000);
+  });
+
+  it('continues with the monotonic clock after a step back, and never decreases', () => {
+    const { clock, time, pass } = start();
+    pass(10_000);
+    assert.equal(clock.now(), 1_010_000);
+    time.wall -= 3_600_000;
+    assert.equal(clock.now(), 1_010_000);
+    pass(2_000);
+    assert.equal(clock.now(), 1_012_000);
+    pass(3_500_000);
+    assert.equal(clock.now(), 4_512_000);
+  });
+
+  it('is the wall clock again after that has caught up', () => {
+    const { clock, time } = start();
+    clock.now();
+    time.wall -= 5_000;
+    time.elapsed += 1_000;
+    assert.equal(clock.now(), 1_001_000);
+    time.wall = 1_009_000;
+    time.elapsed += 3_000;
+    assert.equal(clock.now(), 1_009_000);
+  });
+
+  it('loses no time after a step back, however often it is read', () => {
+    const { clock, time } = start();
+    clock.now();
+    time.wall -= 60_000;
+    for (let i = 0; i < 10_000; i++) {
+      time.elapsed += 1.9;
+      clock.now();
+    }
+    assert.ok(Math.abs(clock.now() - 1_019_000) <= 2, String(clock.now()));
+  });
+
+  it('tolerates a monotonic clock that goes back', () => {
+    const { clock, time } = start();
+    const before = clock.now();
+    time.wall -= 1000;
+    time.elapsed -= 1000;
+    assert.equal(clock.now(), before);
+  });
+});
+
+describe('clock.notBefore', () => {
+  it('is the start after a restart with a clock that was set back', () => {
+    const { clock, pass } = start(1_000_000);
+    clock.notBefore(9_000_000);
+    assert.equal(clock.now(), 9_000_000);
+    pass(700);
+    assert.equal(clock.now(), 9_000_700);
+  });
+
+  it('changes nothing if that time is in the past', () => {
+    const { clock, time, pass } = start();
+    pass(5_000);
+    clock.now();
+    time.wall -= 60_000; // would reveal a wrong time
+    clock.notBefore(1_000_000);
+    assert.equal(clock.now(), 1_005_000);
+  });
+});
+
+describe('clock.ahead', () => {
+  it('is 0 while the time is that of the wall clock', () => {
+    const { clock, time, pass } = start(1_000_000.9);
+    assert.equal(clock.ahead(), 0);
+    pass(1500.3);
+    time.wall += 3_600_000;
+    assert.equal(clock.ahead(), 0);
+  });
+
+  it('is the lag of the wall clock behind the newest event, until it has caught up', () => {
+    const { clock, time, pass } = start(1_000_000);
+    clock.notBefore(9_000_000);
+    assert.equal(clock.ahead(), 8_000_000);
+    pass(2000);
+    assert.equal(clock.ahead(), 8_000_000, 'both go on');
+    time.wall += 5_000_000;
+    assert.equal(clock.ahead(), 3_000_000);
+    time.wall += 5_000_000;
+    assert.equal(clock.ahead(), 0);
+  });
+});
+
+describe('clock.jump', () => {
+  const YEAR = 365 * 24 * 3_600_000;
+  const RIGHT = 56 * YEAR; // 2025
+
+  it('is what a clock that was not set jumps over, and the time waits for it to be followed', () => {
+    const { clock, time, pass } = start(1_000_000);
+    clock.now();
+    pass(5_000);
+    assert.equal(clock.jump, undefined);
+    time.wall = RIGHT;
+    assert.equal(clock.now(), 1_005_000);
+    assert.deepEqual(clock.jump, { from: 0, to: RIGHT });
+    clock.follow();
+    assert.deepEqual([clock.jump, clock.now()], [undefined, RIGHT]);
+  });
+
+  it('begins at the newest record, whether that or the clock was read first', () => {
+    const { clock, time } = start(1_000_000);
+    clock.now();
+    clock.notBefore(RIGHT);
+    time.wall = RIGHT + YEAR;
+    assert.deepEqual(clock.jump, { from: RIGHT, to: RIGHT + YEAR });
+  });
+
+  it('is none if the clock is not ahead of the time that has passed', () => {
+    const { clock, time } = start(1_000_000);
+    clock.notBefore(RIGHT);
+    clock.now();
+    time.wall = RIGHT - 5_000;
+    assert.equal(clock.jump, undefined);
+    time.wall = RIGHT + YEAR; // a step, as any later one
+    assert.equal(clock.now(), RIGHT + YEAR);
+  });
+});

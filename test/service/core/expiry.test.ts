@@ -1,0 +1,226 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { TokenTable } from '../../../src/access/token-table.ts';
+import { parseRange } from '../../../src/net/range.ts';
+import { PoolError } from '../../../src/errors.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { Allocations } from '../../../src/service/allocations/allocations.ts';
+import { Forwarding } from '../../../src/service/allocations/forwarding.ts';
+import { RenumberingTable } from '../../../src/plan/renumbering/table.ts';
+import { Quotas } from '../../../src/service/core/quotas.ts';
+import { Transactions } from '../../../src/service/core/transactions.ts';
+import { Clock } from '../../../src/service/core/clock.ts';
+import { Visibility } from '../../../src/service/core/visibility.ts';
+import { NOW } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { SCOPE, startService, requestOf } from '../../support/service.ts';
+
+/** The limit of expired leases per commit. */
+function changesOf({ pool, store, clock }: Pick<Service, 'pool' | 'store' | 'clock'>, atOnce: number): Transactions {
+  const time = new Clock(
+    () => clock.now,
+    () => clock.elapsed,
+  );
+  const quotas = new Quotas(pool, new TokenTable());
+  return new Transactions({ pool, visibility: new Visibility(pool), quotas, store, clock: time, atOnce });
+}
+
+type Service = Awaited<ReturnType<typeof startService>>;
+
+describe('expired leases', () => {
+  const conflict = () => new PoolError('conflict', 'another was first');
+  const typesOf = (events: readonly PoolEvent[]) => events.map(({ type }) => type);
+
+  it('delay only requests that need them', async () => {
+    const { ask, pass, durable, networks, commit, store } = await startService();
+    await durable(ask('a', { ttl: 10 }));
+    await durable(ask('b', { ttl: 100 }));
+    pass(11_000);
+    const swept = networks.sweep(SCOPE);
+    const others = [ask('b', { ttl: 100 }), ask('c')];
+    await settled();
+    assert.deepEqual(
+      store.commits.map(({ events }) => typesOf(events)),
+      [['ip_released'], ['ip_updated'], ['ip_allocated']],
+    );
+    commit(2).succeed();
+    commit(1).succeed();
+    await Promise.all(others);
+    commit().succeed();
+    await swept;
+  });
+
+  it('are released only as needed by a request, not all at once', async () => {
+    const { ask, pass, durable, commit, visible } = await startService();
+    for (const vm of ['a', 'b']) await durable(ask(vm, { ttl: 10 }));
+    pass(11_000);
+    const again = ask('b', { ttl: 10 });
+    await settled();
+    assert.equal(commit().events.length, 1);
+    assert.equal((await durable(again)).created, true);
+    assert.deepEqual(visible(), ['a', 'b']);
+  });
+
+  it('are released before any decision that depends on them, however often another node is first', async () => {
+    const { ask, pass, durable, commit, store } = await startService();
+    await durable(ask('a', { ttl: 10 }));
+    pass(11_000);
+    const refused = assert.rejects(ask('a'), { code: 'conflict' });
+    for (let tries = 0; tries < 16; tries++) {
+      await settled();
+      assert.deepEqual(typesOf(commit().events), ['ip_released']);
+      commit().fail(conflict());
+    }
+    await refused;
+    assert.deepEqual(store.commits, []);
+    assert.equal((await durable(ask('a'))).created, true);
+  });
+
+  it('are those of both families', async () => {
+    const { askAll, add, pass, durable } = await startService();
+    await add('fd00:1::/64', 'six');
+    const both = () => durable(askAll(requestOf('a', { ttl: 10 }), requestOf('a', { ttl: 10, network: 'six' })));
+    await both();
+    pass(11_000);
+    for (const { created, allocation } of await both()) {
+      assert.equal(created, true);
+      assert.equal(allocation.attributes.expires_at, NOW + 21_000);
+    }
+  });
+
+  it('do not exceed the limit of a commit', async () => {
+    const { askAll, ask, pass, durable, commit, pool, ...rest } = await startService('10.0.0.0/24');
+    const changes = changesOf({ pool, ...rest }, 2);
+    const allocations = new Allocations({
+      pool,
+      transactions: changes,
+      visibility: new Visibility(pool),
+      forwarding: new Forwarding(new RenumberingTable(), new Visibility(pool)),
+      random: () => 0,
+    });
+    const requests = ['a', 'b', 'c'].map((vm) => requestOf(vm, { ttl: 10 }));
+    await durable(askAll(...requests));
+    await durable(ask('d', { ttl: 10 }));
+    pass(11_000);
+    const again = allocations.allocateAll(SCOPE, requests);
+    const sizes: number[] = [];
+    while (sizes.length < 3) {
+      await settled();
+      sizes.push(commit().events.length);
+      commit().succeed();
+    }
+    await again;
+    assert.deepEqual(sizes, [2, 1, 3]);
+  });
+
+  it('cannot be renewed while the store is full, also in a cluster', async () => {
+    for (const isSweptBefore of [false, true]) {
+      const { ask, pass, durable, commit, store, networks } = await startService(undefined, { timeoutMs: 100 });
+      await durable(ask('a', { ttl: 10 }));
+      pass(11_000);
+      const first = isSweptBefore ? networks.sweep(SCOPE) : ask('b');
+      await settled();
+      store.writable = false;
+      commit().fail();
+      await assert.rejects(first, { code: 'storage_full' });
+      const again = ask('a');
+      await settled();
+      commit().fail();
+      await assert.rejects(again, { code: 'storage_full' });
+    }
+  });
+});
+
+describe('the sweeper', () => {
+  it('continues while it makes progress, however often other nodes are first', async () => {
+    const { askAll, pass, durable, network, store, ...rest } = await startService('10.0.0.0/24');
+    const changes = changesOf({ store, ...rest }, 1);
+    await durable(askAll(...Array.from({ length: 20 }, (_, n) => requestOf(`vm-${n}`, { ttl: 10 }))));
+    pass(11_000);
+    const swept = changes.sweep(network);
+    swept.catch(() => undefined);
+    for (let isFirst = true; network.count > 0; isFirst = !isFirst) {
+      await settled();
+      const [commit] = store.commits;
+      if (!commit) break;
+      if (isFirst) commit.fail(new PoolError('conflict', 'another was first'));
+      else commit.succeed();
+    }
+    await swept;
+    assert.equal(network.count, 0);
+  });
+
+  it('skips a reservation whose network is removed while it waits', async () => {
+    const { networks, reservations, add, pass, commit, durable, store } = await startService();
+    const network = await add('10.9.0.0/24', 'other');
+    const range = parseRange('10.9.0.9') ?? assert.fail();
+    await durable(reservations.add(SCOPE, 'other', { range, reason: 'r', owner: undefined, expires_at: NOW + 60_000 }));
+    pass(61_000);
+    const removed = networks.remove(SCOPE, network.id, false);
+    await settled();
+    const swept = networks.sweep(SCOPE);
+    await settled();
+    commit().succeed();
+    await removed;
+    await swept.catch(() => undefined);
+    await settled();
+    assert.deepEqual(store.commits, []);
+  });
+
+  it('continues with other networks and with reservations after a conflict in one network', async () => {
+    const { ask, add, networks, reservations, pass, durable, store, network } = await startService();
+    const other = await add('10.9.0.0/24', 'other');
+    const range = parseRange('10.0.0.6') ?? assert.fail();
+    const expires_at = NOW + 10_000;
+    await durable(reservations.add(SCOPE, 'default', { range, reason: 'r', owner: undefined, expires_at }));
+    await durable(ask('a', { ttl: 10 }));
+    await durable(ask('a', { ttl: 10, network: 'other' }));
+    pass(11_000);
+    const swept = assert.rejects(networks.sweep(SCOPE), { code: 'conflict' });
+    for (let tries = 0; tries < 100; tries++) {
+      await settled();
+      const [commit] = store.commits;
+      if (!commit) break;
+      if (tries < 16) commit.fail(new PoolError('conflict', 'another was first'));
+      else commit.succeed();
+    }
+    await swept;
+    assert.deepEqual([network.reservations.size, other.count], [0, 0]);
+  });
+
+  it('gives up after repeated conflicts', async () => {
+    const { ask, pass, commit, durable, networks, store } = await startService();
+    await durable(ask('a', { ttl: 10 }));
+    pass(11_000);
+    const swept = assert.rejects(networks.sweep(SCOPE), { code: 'conflict' });
+    let tries = 0;
+    await settled();
+    while (store.commits.length > 0 && tries < 100) {
+      tries++;
+      commit().fail(new PoolError('conflict', 'another was first'));
+      await settled();
+    }
+    assert.equal(tries, 16);
+    await swept;
+  });
+
+  it('delays a request only once, however many leases expire', async () => {
+    const { ask, pass, commit, durable, hold } = await startService();
+    await durable(ask('a', { ttl: 10 }));
+    await durable(ask('b', { ttl: 20 }));
+    for (const vm of ['x', 'y', 'z']) await hold(vm); // now it is full
+    pass(11_000);
+    const late = ask('c');
+    await settled();
+    assert.equal(commit().events[0]?.type, 'ip_released');
+    pass(11_000); // b expires while the release of a is being written
+    commit().succeed();
+    await settled();
+    assert.deepEqual(
+      commit().events.map(({ type }) => type),
+      ['ip_allocated'],
+    );
+    commit().succeed();
+    await late;
+  });
+});

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { IpAllocated, PoolEvent } from '../../../src/pool/events.ts';
+import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { Pool } from '../../../src/pool/pool.ts';
+import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
+
+const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
+
+function allocated(ip: string, more: Partial<IpAllocated> = {}): IpAllocated {
+  return { type: 'ip_allocated', network: 'n', ip, vm_id: `vm-${ip}`, nic: '', ...ORIGIN, ...more };
+}
+
+/** A network whose search has reached 10.0.0.100; the next origin is 10.0.128.0. */
+function site() {
+  const pool = new Pool();
+  const network: PoolEvent = {
+    type: 'network_added',
+    network: 'n',
+    cidr: '10.0.0.0/16',
+    excluded: [],
+    strategy: 'round-robin',
+    ...ORIGIN,
+  };
+  for (const event of [network, allocated('10.0.0.100')]) pool.apply(event);
+  const scatter = new SearchOrigin(pool, () => 0.5);
+  const at = () => {
+    const { position: searchCursor } = pool.network('n').cursor;
+    return searchCursor === undefined ? undefined : pool.network('n').ipAt(searchCursor);
+  };
+  return { pool, scatter, at };
+}
+
+describe('SearchOrigin', () => {
+  it('is not part of the state: a snapshot has the cursor of the last allocation', () => {
+    const { pool, scatter, at } = site();
+    const before = JSON.stringify([...snapshotOf(pool)]);
+    scatter.moveAll();
+    assert.equal(at(), '10.0.128.0');
+    assert.equal(JSON.stringify([...snapshotOf(pool)]), before);
+  });
+
+  it('ends with the next allocation of this node', () => {
+    const { pool, scatter, at } = site();
+    scatter.moveAll();
+    pool.apply(allocated('10.0.128.1'));
+    assert.equal(at(), '10.0.128.1');
+  });
+
+  it('applies allocations of other nodes without moving its search', () => {
+    const { pool, scatter, at } = site();
+    pool.apply(scatter.adopt(allocated('10.0.9.1')));
+    assert.equal(pool.network('n').allocated, 2n);
+    assert.equal(at(), '10.0.0.100');
+  });
+
+  it('moves on before it meets the search of another node', () => {
+    for (const [ip, place] of [
+      ['10.0.0.100', '10.0.128.0'],
+      ['10.0.1.99', '10.0.128.0'],
+      ['10.0.1.100', '10.0.0.100'],
+      ['10.0.0.99', '10.0.0.100'],
+    ] as const) {
+      const { scatter, at } = site();
+      scatter.adopt(allocated(ip));
+      assert.equal(at(), place, ip);
+    }
+  });
+
+  it('stays after a request for a specific address, and where it has not searched yet', () => {
+    const { scatter, at } = site();
+    scatter.adopt(allocated('10.0.0.101', { requested: true }));
+    assert.equal(at(), '10.0.0.100');
+    scatter.adopt(allocated('10.9.0.1', { network: 'unknown' }));
+  });
+
+  it('moves on after another node was first', () => {
+    const { scatter, at } = site();
+    scatter.overtaken([allocated('10.0.0.101')]);
+    assert.equal(at(), '10.0.128.0');
+    scatter.overtaken([allocated('10.0.0.101', { network: 'unknown' })]);
+  });
+});

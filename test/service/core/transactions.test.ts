@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { violation } from '../../../src/pool/invariants.ts';
+import { Pool } from '../../../src/pool/pool.ts';
+import { NOW } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { SCOPE, startService, requestOf } from '../../support/service.ts';
+
+const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
+
+/** The contradictions in a history, as the next start would report them. */
+function contradictions(events: readonly PoolEvent[]): string[] {
+  const pool = new Pool();
+  return events.flatMap((event) => {
+    const contradiction = violation(pool, event);
+    pool.apply(event);
+    return contradiction === undefined ? [] : [contradiction];
+  });
+}
+
+describe('a change of a network that is addressed by name', () => {
+  it('does not apply to another network that has got the name in the meantime', async () => {
+    const { networks, allocations, store, pool, durable } = await startService();
+    const tiny = { cidr: cidr('10.10.0.0/28'), name: 'tiny' };
+    await durable(networks.add(SCOPE, tiny));
+    await durable(networks.add(SCOPE, { cidr: cidr('10.11.0.0/28'), name: 'other' }));
+    const history: PoolEvent[] = [
+      { type: 'network_added', network: 'default', cidr: '10.0.0.0/29', gateway: '10.0.0.1', excluded: [], ...BASE },
+      ...[...pool.networks].slice(1).map(({ id, cidrText, settings }): PoolEvent => {
+        return { type: 'network_added', network: id, cidr: cidrText, ...settings, ...BASE, strategy: 'lowest' };
+      }),
+    ];
+    const queued = [
+      networks.remove(SCOPE, 'tiny', false),
+      networks.add(SCOPE, tiny),
+      networks.update(SCOPE, 'other', { description: 'x' }),
+      networks.remove(SCOPE, 'tiny', false),
+    ];
+    const ended = Promise.allSettled(queued);
+    const commitOne = async () => {
+      await settled();
+      const [commit] = store.commits;
+      if (!commit) return false;
+      history.push(...commit.events);
+      commit.succeed();
+      return true;
+    };
+    await commitOne();
+    await commitOne();
+    await settled();
+    // The new network `tiny` exists; its removal waits for the change of the other one.
+    const requested = allocations.allocate(SCOPE, requestOf('a', { network: 'tiny' })).catch(() => undefined);
+    while (await commitOne());
+    await ended;
+    assert.deepEqual(contradictions(history), []);
+    const allocated = await requested;
+    if (allocated)
+      assert.ok(pool.find(allocated.network.id)?.byOwner({ vm_id: 'a', nic: '' }), 'what was given is there');
+  });
+
+  const BASE = { strategy: 'lowest', at: NOW, actor: 'anna', request_id: 'r' } as const;
+});
+
+describe('a request of a cluster that cannot write', () => {
+  const PATIENCE = { timeoutMs: 500 };
+  const message = 'The store did not respond in time, so the outcome is unknown: repeat the request';
+  /** Within one timeout, not two, with a margin for a slow machine. */
+  const inTime = async (...promises: Promise<unknown>[]) => {
+    const started = performance.now();
+    for (const promise of promises) await assert.rejects(promise, { code: 'store_unavailable', message });
+    assert.ok(performance.now() - started < 1.9 * PATIENCE.timeoutMs);
+  };
+
+  it('gets a response before the timeout, also after another request of the same owner', async () => {
+    const { ask, commit, store } = await startService(undefined, PATIENCE);
+    await inTime(ask('a'), ask('a'), ask('a'));
+    assert.equal(store.commits.length, 1);
+    commit().fail();
+    await settled();
+    assert.deepEqual(store.commits, [], 'nothing is begun for whoever has gone');
+  });
+
+  it('gets a response before the timeout if it changes a network after another request', async () => {
+    const { networks, ask, commit, store } = await startService(undefined, PATIENCE);
+    await inTime(ask('a'), networks.update(SCOPE, 'default', { description: 'x' }));
+    commit().fail();
+    await settled();
+    await settled();
+    assert.deepEqual(store.commits, []);
+  });
+
+  it('gets a response before the timeout if leases have expired', async () => {
+    const { ask, pass, durable } = await startService(undefined, PATIENCE);
+    await durable(ask('a', { ttl: 10 }));
+    pass(11_000);
+    await inTime(ask('b'), ask('a'));
+  });
+
+  it('does not wait for the release of leases that is known to fail', async () => {
+    const { ask, pass, durable, store, commit } = await startService(undefined, PATIENCE);
+    await durable(ask('a', { ttl: 10 }));
+    pass(11_000);
+    store.writable = false;
+    await assert.rejects(ask('a'), { code: 'store_unavailable' });
+    const other = ask('b');
+    await settled();
+    assert.equal(commit().events[0]?.type, 'ip_allocated');
+    commit().succeed();
+    await other;
+  });
+});

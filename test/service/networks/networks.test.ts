@@ -1,0 +1,229 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { parseRange } from '../../../src/net/range.ts';
+import { settled } from '../../support/manual-store.ts';
+import { ELSEWHERE, ipOf, isPending, rejects, SCOPE, startService, requestOf } from '../../support/service.ts';
+
+const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
+const range = (text: string) => parseRange(text) ?? assert.fail(text);
+
+describe('a network that another node has just added', () => {
+  async function elsewhere() {
+    const service = await startService();
+    const { store, listing, networks, history: chronicle } = service;
+    store.barriers = 0;
+    store.atBarrier = () => {
+      store.atBarrier = () => undefined;
+      const { at, actor, request_id } = ELSEWHERE;
+      const origin = { at, actor, request_id };
+      const shape = { cidr: '10.3.0.0/29', excluded: [], strategy: 'lowest', name: 'new' } as const;
+      store.deliver({ type: 'network_added', network: 'n3', ...shape, ...origin });
+    };
+    const list = async (network: string) => {
+      let count = 0;
+      for await (const slice of listing.list(SCOPE, { network })) count += slice.length;
+      return count;
+    };
+    const ended = (network: string) => chronicle.ended(SCOPE, { network }, undefined).next();
+    return { store, list, ended, stats: (network: string) => networks.stats(SCOPE, network) };
+  }
+
+  it('can be listed, and has stats, at once', async () => {
+    assert.equal(await (await elsewhere()).list('new'), 0);
+    assert.equal((await (await elsewhere()).stats('n3')).total, 8n);
+    assert.equal((await (await elsewhere()).ended('new')).done, true);
+  });
+
+  it('needs no barrier for a request about a known network', async () => {
+    const { store, list, stats, ended } = await elsewhere();
+    await list('default');
+    await stats('default');
+    await ended('default');
+    assert.equal(store.barriers, 0);
+    await rejects(list('none'), 'network_not_found');
+    assert.equal(store.barriers, 1);
+  });
+});
+
+describe('a change of a network', () => {
+  it('returns the network that it added, even if another node removes it at once', async () => {
+    const { networks, commit, store } = await startService();
+    const added = networks.add(SCOPE, { cidr: cidr('10.4.0.0/24') }, 'n4');
+    await settled();
+    commit().succeed();
+    const { at, actor, request_id } = ELSEWHERE;
+    store.deliver({ type: 'network_removed', network: 'n4', cidr: '10.4.0.0/24', at, actor, request_id });
+    assert.equal((await added).cidrText, '10.4.0.0/24');
+  });
+
+  it('waits for an allocation in flight, and sees its outcome', async () => {
+    const { ask, networks, commit, store } = await startService();
+    const allocation = ask('a');
+    await settled();
+    const removed = networks.remove(SCOPE, 'default', false);
+    assert.equal(await isPending(removed), true);
+    assert.equal(store.commits.length, 1);
+    commit().succeed();
+    await allocation;
+    await rejects(removed, 'network_in_use');
+  });
+
+  it('continues if the allocation that it waited for fails', async () => {
+    const { ask, networks, commit, pool } = await startService();
+    const allocation = ask('a');
+    await settled();
+    const removed = networks.remove(SCOPE, 'default', false);
+    await settled();
+    commit().fail();
+    await rejects(allocation, 'storage_full');
+    await settled();
+    assert.deepEqual(commit().events, [
+      {
+        type: 'network_removed',
+        network: 'default',
+        cidr: '10.0.0.0/29',
+        at: ELSEWHERE.at,
+        actor: 'anna',
+        request_id: 'r-1',
+      },
+    ]);
+    commit().succeed();
+    await removed;
+    assert.equal(pool.find('default'), undefined);
+  });
+
+  it('makes allocations wait, which then see the changed network', async () => {
+    const { ask, networks, commit, store } = await startService();
+    const drained = networks.update(SCOPE, 'default', { drain: true });
+    await settled();
+    const late = ask('a');
+    assert.equal(await isPending(late), true);
+    assert.equal(store.commits.length, 1);
+    commit().succeed();
+    await drained;
+    await rejects(late, 'network_draining');
+  });
+
+  it('changes nothing if it fails, and waiting requests continue', async () => {
+    const { ask, networks, commit, network } = await startService();
+    const drained = networks.update(SCOPE, 'default', { drain: true });
+    await settled();
+    const late = ask('a');
+    await settled();
+    commit().fail();
+    await rejects(drained, 'storage_full');
+    await settled();
+    commit().succeed();
+    assert.equal(ipOf(await late), '10.0.0.2');
+    assert.equal(network.settings.drain, undefined);
+  });
+
+  it('releases more allocations than one commit may have in several ones, and the network with the last of them', async () => {
+    const { hold, networks, durable, commit, pool } = await startService('10.0.0.0/28', { atOnce: 2 });
+    for (const vm of ['a', 'b', 'c', 'd', 'e']) await hold(vm);
+    await durable(networks.update(SCOPE, 'default', { drain: true }));
+    const removed = networks.remove(SCOPE, 'default', true);
+    for (const types of [
+      ['ip_released', 'ip_released'],
+      ['ip_released', 'ip_released'],
+      ['ip_released', 'network_removed'],
+    ]) {
+      await settled();
+      assert.deepEqual(
+        commit().events.map(({ type }) => type),
+        types,
+      );
+      commit().succeed();
+    }
+    await removed;
+    assert.equal(pool.find('default'), undefined);
+  });
+
+  it('makes a waiting allocation fail if it removes the network', async () => {
+    const { ask, release, networks, commit } = await startService();
+    const removed = networks.remove(SCOPE, 'default', false);
+    await settled();
+    const [late, gone] = [ask('a'), release('a')];
+    await settled();
+    commit().succeed();
+    await removed;
+    await rejects(late, 'network_not_found');
+    await rejects(gone, 'network_not_found');
+  });
+
+  it('does not wait for, or delay, changes in other networks', async () => {
+    const { add, askAll, ask, networks, commit, store } = await startService();
+    await add('10.1.0.0/29', 'other');
+    const allocation = ask('a', { network: 'other' });
+    await settled();
+    const drained = networks.update(SCOPE, 'default', { drain: true });
+    await settled();
+    assert.equal(store.commits.length, 2);
+    const second = ask('b', { network: 'other' });
+    await settled();
+    assert.equal(store.commits.length, 3);
+    const both = askAll(requestOf('c'), requestOf('c', { network: 'other' }));
+    assert.equal(await isPending(both), true); // it concerns both
+    assert.equal(store.commits.length, 3);
+    while (store.commits.length > 0) commit().succeed();
+    await Promise.all([allocation, drained, second]);
+    await rejects(both, 'network_draining');
+  });
+
+  it('waits for other changes of networks: two overlapping networks never coexist', async () => {
+    const { networks, commit, store, pool } = await startService();
+    const first = networks.add(SCOPE, { cidr: cidr('10.9.0.0/24') }, 'one');
+    const second = networks.add(SCOPE, { cidr: cidr('10.9.0.128/25') }, 'two');
+    await settled();
+    assert.equal(store.commits.length, 1);
+    commit().succeed();
+    await first;
+    await rejects(second, 'network_overlap');
+    assert.deepEqual(
+      [...pool.networks].map(({ id }) => id),
+      ['default', 'one'],
+    );
+  });
+
+  it('never reserves an address that is being allocated, or allocates one that is being reserved', async () => {
+    const { ask, reservations, commit } = await startService();
+    const reservation = {
+      range: range('10.0.0.2-10.0.0.4'),
+      reason: 'printers',
+      owner: undefined,
+      expires_at: undefined,
+    };
+    const allocation = ask('a');
+    await settled();
+    const refused = reservations.add(SCOPE, 'default', reservation);
+    await settled();
+    commit().succeed();
+    assert.equal(ipOf(await allocation), '10.0.0.2');
+    await rejects(refused, 'address_taken');
+
+    const reserved = reservations.add(SCOPE, 'default', { ...reservation, range: range('10.0.0.3-10.0.0.5') });
+    await settled();
+    const late = ask('b');
+    await settled();
+    commit().succeed();
+    await reserved;
+    await settled();
+    commit().succeed();
+    assert.equal(ipOf(await late), '10.0.0.6');
+  });
+
+  it('reports "in use" and "overlaps" only after a barrier, which may change the result', async () => {
+    const { hold, networks, store, commit } = await startService();
+    await hold('a');
+    store.barriers = 0;
+    await rejects(networks.remove(SCOPE, 'default', false), 'network_in_use');
+    await rejects(networks.add(SCOPE, { cidr: cidr('10.0.0.0/8') }, 'one'), 'network_overlap');
+    assert.equal(store.barriers, 2);
+    store.atBarrier = () => store.deliver({ type: 'ip_released', ip: '10.0.0.2', vm_id: 'a', ...ELSEWHERE });
+    const removed = networks.remove(SCOPE, 'default', false);
+    await settled();
+    commit().succeed();
+    await removed;
+  });
+});

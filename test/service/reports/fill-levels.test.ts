@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { decideRelease } from '../../../src/pool/decide/release.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
+import { ownerOf, Setting } from '../../pool/setting.ts';
+
+describe('FillLevels', () => {
+  it('logs each level once, and again only after the network was clearly below it', () => {
+    const setting = new Setting();
+    const network = setting.add('n', '10.0.0.0/25'); // 126 addresses
+    const lines: [level: number, allocated: number][] = [];
+    const warn = (facts: object) => {
+      const { level, allocated } = facts as { level: number; allocated: number };
+      lines.push([level, allocated]);
+    };
+    const levels = new FillLevels(setting.pool, { warn });
+    const deliver = (events: readonly PoolEvent[]) => {
+      setting.apply(events);
+      levels.receive({ position: '1', source: 'own', events });
+    };
+    const fill = (to: number) => {
+      for (let n = network.count; n < to; n++) deliver(setting.decide(network, `vm${n}`));
+      for (let n = network.count; n > to; n--) {
+        const allocation = network.byOwner(ownerOf(`vm${n - 1}`)) ?? assert.fail();
+        deliver(decideRelease(network, allocation, 'released', setting.origin));
+      }
+    };
+    for (const count of [126, 125, 126, 110, 101, 100, 101, 90, 101]) fill(count);
+    assert.deepEqual(lines, [
+      [80, 101],
+      [90, 114],
+      [100, 126],
+      [100, 119],
+      [90, 107],
+      [80, 94],
+      [80, 101],
+    ]);
+  });
+});

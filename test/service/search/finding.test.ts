@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
+import { describe, it } from 'node:test';
+import type { Scope } from '../../../src/service/core/scope.ts';
+import { createTestApp, NOW, type TestApp } from '../../support/app.ts';
+
+const ADMIN: Scope = { actor: 'root', requestId: 'r-1' };
+const TENANT: Scope = { ...ADMIN, tenant: 'acme' };
+const ACME = { name: 'acme', vrfs: [], networks: [['default', 0]], at: 0, actor: 'setup', request_id: 's-0' } as const;
+/** In about 30 parts. */
+const MANY = 60_000;
+
+/** A site with a network for the tenant, another one, and many allocations in one of them. */
+async function start(filled: 'default' | 'net_other', count = MANY): Promise<TestApp> {
+  const app = await createTestApp({ cidr: '10.0.0.0/16' });
+  const origin = { at: NOW, actor: 'setup', request_id: 's-1' };
+  app.families.apply({ ...ACME, type: 'tenant_set' });
+  const other = { network: 'net_other', cidr: '10.1.0.0/16', excluded: [], strategy: 'lowest' } as const;
+  app.pool.apply({ type: 'network_added', ...other, ...origin });
+  for (let n = 0; n < count; n++) {
+    const ip = `10.${filled === 'default' ? 0 : 1}.${(n + 9) >> 8}.${(n + 9) & 255}`;
+    const owner = { vm_id: `vm-${n}`, nic: '', allocated_by: 'hv-robot' };
+    app.pool.apply({ type: 'ip_allocated', network: filled, ip, ...owner, ...origin });
+  }
+  return app;
+}
+
+/** The turns of the event loop that pass meanwhile. */
+async function turnsOf(work: () => Promise<unknown>): Promise<number> {
+  let turns = 0;
+  let next = setImmediate(function count() {
+    turns++;
+    next = setImmediate(count);
+  });
+  await work();
+  clearImmediate(next);
+  return turns;
+}
+
+describe('finding.search', () => {
+  it('takes a tenant no longer because of what others have', async () => {
+    const [full, bare] = [await start('net_other'), await start('net_other', 0)];
+    for (const text of ['nobody', 'vm-', 'hv-robot', '10.1.0.9']) {
+      const [among, alone] = [full, bare].map(({ finding }) => turnsOf(() => finding.search(TENANT, text, 9)));
+      assert.equal(await among, await alone, text);
+    }
+    assert.ok((await turnsOf(() => full.finding.search(ADMIN, 'hv-robot', 9))) > 20, 'the records take turns');
+  });
+
+  it('lets others work between its steps, however many searches there are', async () => {
+    const { finding } = await start('default');
+    for (const scope of [ADMIN, TENANT]) {
+      const one = await turnsOf(() => finding.search(scope, 'hv-robot', 9));
+      assert.ok(one > 14, String(one));
+      const ten = await turnsOf(() =>
+        Promise.all(Array.from({ length: 10 }, () => finding.search(scope, 'hv-robot', 9))),
+      );
+      assert.ok(ten >= 9 * one, `${ten} turns for ten searches, and ${one} for one`);
+    }
+  });
+
+  it('finds nothing by what no response contains', async () => {
+    const { finding, pool } = await start('default', 9);
+    const lost = { vm_id: '', nic: '', key: 'key-secret', allocated_by: 'hv-robot', expires_at: NOW + 1e6 };
+    const origin = { at: NOW, actor: 'setup', request_id: 's-2' };
+    pool.apply({ type: 'ip_allocated', network: 'default', ip: '10.0.9.9', ...lost, ...origin });
+    for (const scope of [ADMIN, TENANT]) {
+      for (const text of ['hv-robot', 'key-secret', String(lost.expires_at), 'setup'])
+        assert.deepEqual((await finding.search(scope, text, 9)).allocations, [], text);
+      assert.equal((await finding.search(scope, 'VM-', 100)).allocations.length, 9);
+    }
+  });
+
+  it('survives that what it is about to read is released', async () => {
+    const { finding, pool } = await start('default', 3000);
+    for (let n = 0; n < 100; n++) {
+      const cidr = `10.2.${n}.0/24`;
+      const settings = { cidr, excluded: [], strategy: 'lowest', at: NOW, actor: 'setup', request_id: 's-3' } as const;
+      pool.apply({ type: 'network_added', network: `net_${n}`, ...settings });
+    }
+    for (const scope of [ADMIN, TENANT]) {
+      const search = finding.search(scope, 'vm-', 100);
+      for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
+      for (const { offset, vm_id } of [...(pool.find('default')?.allocations() ?? [])]) {
+        const [ip, origin] = [`10.0.${offset >> 8n}.${offset & 255n}`, { at: NOW, actor: 'x', request_id: 's-4' }];
+        pool.apply({ type: 'ip_released', network: 'default', ip, vm_id, nic: '', allocated_at: NOW, ...origin });
+      }
+      assert.ok((await search).allocations.length <= 100);
+    }
+  });
+
+  it('stops when the client disconnects', async () => {
+    const { finding, handler } = await start('default');
+    const search = finding.search.bind(finding);
+    const server = createServer((request, response) => void handler(request, response)).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    const result = await new Promise<{ readonly of: Promise<unknown> }>((resolve) => {
+      finding.search = (...args) => {
+        const of = search(...args);
+        resolve({ of });
+        client.destroy();
+        return of;
+      };
+      client.write('GET /api/v1/search?q=hv-robot HTTP/1.1\r\nHost: localhost\r\n\r\n');
+    });
+    await assert.rejects(result.of, { code: 'invalid_request', message: /disconnected/ });
+    server.close();
+  });
+});
