@@ -11,7 +11,7 @@ import { createMetricsHandler } from '../http/metrics/app.ts';
 import { Metrics } from '../http/metrics/metrics.ts';
 import type { Requests } from '../http/metrics/requests.ts';
 import type { Metric } from '../http/metrics/sample.ts';
-import { listen, type RunningServer } from '../http/server.ts';
+import { listen, type RunningServer } from '../http/server/server.ts';
 import type { Pool } from '../pool/pool.ts';
 import { FullDates } from '../service/reports/full-dates.ts';
 import type { ChangeCounts } from '../service/reports/change-counts.ts';

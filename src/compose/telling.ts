@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { packageVersion } from '../host/version.ts';
-import { Deliveries } from '../http/webhooks/deliveries.ts';
-import { Sender } from '../http/webhooks/sender.ts';
-import { Targets } from '../http/webhooks/target.ts';
+import { Deliveries } from '../webhooks/deliveries.ts';
+import { Sender } from '../webhooks/sender.ts';
+import { Targets } from '../webhooks/target.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import { ClusterLog } from '../service/cluster/cluster-log.ts';
 import type { Upkeep, UseCases } from '../service/use-cases.ts';

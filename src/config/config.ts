@@ -51,7 +51,7 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly webhookAllow: readonly string[];
   /** The folder with the credentials of providers; undefined: none. */
   readonly secrets: string | undefined;
-  /** Of new networks, by name; checked by http/templates.ts. */
+  /** Of new networks, by name; checked by http/requests/templates.ts. */
   readonly templates: Readonly<Record<string, unknown>>;
   /** Rules that are off or on, such as `naming=off`; checked by plan/check/switches.ts. */
   readonly checks: readonly string[];

@@ -1,7 +1,7 @@
 import type { Middleware } from 'koa';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { ClusterLog } from '../service/cluster/cluster-log.ts';
-import type { Deliveries } from './webhooks/deliveries.ts';
+import type { Deliveries } from '../webhooks/deliveries.ts';
 import type { Health } from '../service/core/health.ts';
 import type { UseCases } from '../service/use-cases.ts';
 import type { Identify } from './access.ts';
@@ -14,7 +14,7 @@ import type { RateLimits } from './limits/rate-limits.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
 import type { Revisions } from './revision.ts';
-import type { Templates } from './templates.ts';
+import type { Templates } from './requests/templates.ts';
 
 /** An API that shares our server but not our error format, such as one that imitates another product. */
 export interface MountedApi {

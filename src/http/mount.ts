@@ -4,7 +4,7 @@ import type { Checked } from '../api/validate.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { anonymous } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
-import { bodyReader } from './body.ts';
+import { bodyReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
 
 /** @param admit the checks that apply to every API; the API's own error handler converts their errors */

@@ -16,7 +16,7 @@ import {
   type Terms,
 } from '../service/cloud/realization/realizations.ts';
 import type { Scope } from '../service/core/scope.ts';
-import type { Views } from './view.ts';
+import type { Views } from './views/view.ts';
 
 const ONLY_WITH = 'it works only with "realize":true';
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event } from '../../src/api/events.ts';
 import { Client } from '../../src/client/client.ts';
-import { SECRET, startReceiver } from '../http/webhooks/receiver.ts';
+import { SECRET, startReceiver } from '../webhooks/receiver.ts';
 import { startServer } from '../support/server.ts';
 import { scratch } from './serving.ts';
 

@@ -1,5 +1,5 @@
 import { type TestContext } from 'node:test';
-import { listen } from '../../src/http/server.ts';
+import { listen } from '../../src/http/server/server.ts';
 
 export async function serve(t: TestContext, handler: Parameters<typeof listen>[0]) {
   const server = await listen(handler, '127.0.0.1', 0);

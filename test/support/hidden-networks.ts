@@ -3,7 +3,7 @@ import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
 import type { UseCases } from '../../src/service/use-cases.ts';
 import { AllocationIds } from '../../src/pool/allocation-id.ts';
-import type { Targets } from '../http/scope-requests.ts';
+import type { Targets } from '../http/access/scope-requests.ts';
 
 /** Of the networks that {@link fill} makes, those that a limited scope sees. `net_past` is removed in the end. */
 export const VISIBLE: ReadonlySet<string> = new Set(['default', 'net_past', 'net_around']);

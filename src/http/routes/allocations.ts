@@ -10,18 +10,18 @@ import { formatListPosition, parseListPosition } from '../../service/allocations
 import type { ListFilter } from '../../service/allocations/listing.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { bulkRequestOf, macOf, metadataOf, requestsOf, selectedRequestOf, ttlOf } from '../allocation-body.ts';
-import { BulkBody } from '../bulk-response.ts';
+import { bulkRequestOf, macOf, metadataOf, requestsOf, selectedRequestOf, ttlOf } from '../requests/allocation-body.ts';
+import { BulkBody } from '../views/bulk-response.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { Log } from '../error-handler.ts';
-import { tagsAndLabels } from '../own-names.ts';
+import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, selectionOf } from '../pagination.ts';
 import { respondEmpty, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { scopeOf } from '../access.ts';
-import { keyOf } from '../idempotency-key.ts';
-import { type Serializable, Views } from '../view.ts';
+import { keyOf } from '../requests/idempotency-key.ts';
+import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
 /** The handlers of allocations in any network. */

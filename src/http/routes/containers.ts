@@ -6,15 +6,15 @@ import { isPlaced, rangeOf } from '../../net/placement.ts';
 import type { BlockState, CarveRequest as ServiceRequest } from '../../service/networks/carving.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
-import { containerSpecOf } from '../container-spec.ts';
+import { containerSpecOf } from '../requests/container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
-import { idPartOf } from '../idempotency-key.ts';
+import { idPartOf } from '../requests/idempotency-key.ts';
 import { only, parseCursor, respondList, selectionOf } from '../pagination.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import { respondJson } from '../respond.ts';
-import type { Templates } from '../templates.ts';
-import { Views } from '../view.ts';
-import { specOf } from '../network-body.ts';
+import type { Templates } from '../requests/templates.ts';
+import { Views } from '../views/view.ts';
+import { specOf } from '../requests/network-body.ts';
 
 /** A /8 has more than a million blocks of /28. */
 const PAGE_SIZE = 1000;

@@ -5,7 +5,7 @@ import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
 import type { Drift } from '../../service/cloud/drift/drifts.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
-import { viewDrift, viewLink, viewMapping, viewProposed } from '../drift-view.ts';
+import { viewDrift, viewLink, viewMapping, viewProposed } from '../views/drift-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';

@@ -5,7 +5,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
-import { viewProposed } from '../proposal-view.ts';
+import { viewProposed } from '../views/proposal-view.ts';
 import { respondJson } from '../respond.ts';
 
 /** The handlers of freezes, limits, and retries. */

@@ -14,7 +14,7 @@ import { auditText } from '../../api/audit-text.ts';
 import { parseCursor, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
-import { viewHistory } from '../history-view.ts';
+import { viewHistory } from '../views/history-view.ts';
 
 const DEFAULT_LIMIT = 100;
 /** What only the plan itself shows: it may have thousands of networks. */

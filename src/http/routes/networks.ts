@@ -10,19 +10,19 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import type { Realized } from '../../service/cloud/realization/realizations.ts';
-import { type SpacedEntry, withFreeRanges } from '../free-ranges.ts';
+import { type SpacedEntry, withFreeRanges } from '../views/free-ranges.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
-import { newNetworkOf, specOf } from '../network-body.ts';
+import { newNetworkOf, specOf } from '../requests/network-body.ts';
 import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
-import { containerSpecOf } from '../container-spec.ts';
+import { containerSpecOf } from '../requests/container-spec.ts';
 import { warnOfUse } from '../use-warning.ts';
-import { viewStats } from '../stats-view.ts';
-import type { Templates } from '../templates.ts';
-import { Views } from '../view.ts';
+import { viewStats } from '../views/stats-view.ts';
+import type { Templates } from '../requests/templates.ts';
+import { Views } from '../views/view.ts';
 
 /** Of free ranges, and of cooling ones. */
 const MAX_RANGES = 10_000;

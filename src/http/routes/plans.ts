@@ -7,10 +7,10 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
-import { planSpecOf } from '../plan-body.ts';
+import { planSpecOf } from '../requests/plan-body.ts';
 import { viewProposing } from '../realization.ts';
 import { respondEmpty, respondJson, respondText } from '../respond.ts';
-import type { Templates } from '../templates.ts';
+import type { Templates } from '../requests/templates.ts';
 
 /** The handlers of plans. */
 export function planHandlers({ plans }: UseCases, templates: Templates): Handlers<typeof PLAN_OPERATIONS> {

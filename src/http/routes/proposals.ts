@@ -5,7 +5,7 @@ import type { ProposalUseCases } from '../../service/cloud/proposals/use-cases.t
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
-import { viewProposal, viewProposed } from '../proposal-view.ts';
+import { viewProposal, viewProposed } from '../views/proposal-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
 /** Proposals in a page, unless the request says how many. */

@@ -7,9 +7,9 @@ import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { listingsOf } from '../observation-body.ts';
+import { listingsOf } from '../requests/observation-body.ts';
 import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
-import { viewListing, viewProvider, viewResource, viewSync } from '../provider-view.ts';
+import { viewListing, viewProvider, viewResource, viewSync } from '../views/provider-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
 const DEFAULT_INTERVAL_SECONDS = 900;

@@ -4,10 +4,10 @@ import type { UseCases } from '../../service/use-cases.ts';
 import type { Handlers } from '../endpoints.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
-import { reservationOf } from '../reservation-body.ts';
+import { reservationOf } from '../requests/reservation-body.ts';
 import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
-import { Views } from '../view.ts';
+import { Views } from '../views/view.ts';
 
 /** The handlers of reservations. Paths name a network by its id, name, or CIDR. */
 export function reservationHandlers({ reservations }: UseCases): Handlers<typeof RESERVATION_OPERATIONS> {

@@ -10,8 +10,8 @@ import type { Handlers } from '../endpoints.ts';
 import { ifMatch } from '../etag.ts';
 import { respondJson } from '../respond.ts';
 import { warnOfUse } from '../use-warning.ts';
-import { type Serializable, Views } from '../view.ts';
-import { gatewayOf } from '../network-body.ts';
+import { type Serializable, Views } from '../views/view.ts';
+import { gatewayOf } from '../requests/network-body.ts';
 
 /** The handlers of networks that take the place of others. */
 export function reshapingHandlers({ reshaping }: UseCases): Handlers<typeof RESHAPING_OPERATIONS> {

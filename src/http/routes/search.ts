@@ -7,9 +7,9 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';
-import { viewHistory } from '../history-view.ts';
-import { viewMap } from '../map-view.ts';
-import { Views } from '../view.ts';
+import { viewHistory } from '../views/history-view.ts';
+import { viewMap } from '../views/map-view.ts';
+import { Views } from '../views/view.ts';
 
 const DEFAULT_LIMIT = 20;
 /** Former owners in the report about an address. */

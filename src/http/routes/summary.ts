@@ -12,11 +12,11 @@ import type { Health } from '../../service/core/health.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { viewMap } from '../map-view.ts';
+import { viewMap } from '../views/map-view.ts';
 import { realizationFor } from '../realization.ts';
 import { respondJson } from '../respond.ts';
-import { viewStats } from '../stats-view.ts';
-import { Views } from '../view.ts';
+import { viewStats } from '../views/stats-view.ts';
+import { Views } from '../views/view.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 

@@ -3,7 +3,7 @@ import type { StepOfUse } from '../../api/usage.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import type { UseOfStep } from '../../service/reports/usage.ts';
 import { scopeOf } from '../access.ts';
-import { viewForecast } from '../forecast-view.ts';
+import { viewForecast } from '../views/forecast-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondJson } from '../respond.ts';

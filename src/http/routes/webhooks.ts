@@ -1,14 +1,14 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { WEBHOOK_OPERATIONS } from '../../api/operations/webhooks.ts';
 import type { Webhook as WebhookResponse } from '../../api/webhooks.ts';
-import { urlOf } from '../webhooks/target.ts';
+import { urlOf } from '../../webhooks/target.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import type { Webhook } from '../../service/history/webhooks.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
-import type { Deliveries } from '../webhooks/deliveries.ts';
+import type { Deliveries } from '../../webhooks/deliveries.ts';
 
 /** Bytes of a generated secret; the specification recommends 24 to 64. */
 const SECRET_BYTES = 32;

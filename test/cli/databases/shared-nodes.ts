@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { SECRET, startReceiver } from '../../http/webhooks/receiver.ts';
+import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { type Server, startServer } from '../../support/server.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { TokenTable } from '../../../src/access/token-table.ts';
-import { restoreRowsOf } from '../../../src/http/restore-rows.ts';
+import { restoreRowsOf } from '../../../src/http/requests/restore-rows.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';

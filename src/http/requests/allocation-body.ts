@@ -1,0 +1,207 @@
+import type { AllocationChange, AllocationRequest as AllocationBody, BulkItem } from '../../api/allocations.ts';
+import { PoolError } from '../../errors.ts';
+import type { HostReport } from '../../service/allocations/allocation-request.ts';
+import type { AllocationRequest } from '../../service/allocations/allocations.ts';
+import type { AllocationRow } from '../../service/transfer/imports.ts';
+import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
+import { macField, timeField } from '../../api/fields.ts';
+import type { AllocationRow as AllocationRowBody } from '../../api/imports.ts';
+import { tagsAndLabels } from './own-names.ts';
+import { blockOf, type RequestedBlock } from './requested-block.ts';
+
+// Converts the bodies of allocation requests to requests of the service.
+
+/** An address of a list. */
+const ONE: RequestedBlock = { ip: undefined, count: undefined, prefixLength: undefined };
+
+/** The networks that a body names: those in `networks`, or the first of `network_id`, `network`, and `cidr`. */
+function networksOf({ network_id, network, cidr, networks }: AllocationBody): string[] {
+  // The schema refuses an empty `network`; go-ipam's clients send "" for an absent network_id or cidr.
+  const named = [network_id, network, cidr].filter((text) => typeof text === 'string' && text !== '');
+  if (networks && named.length > 0) {
+    throw new PoolError(
+      'invalid_request',
+      'networks is invalid: it cannot be combined with network_id, network, or cidr',
+      {
+        field: 'networks',
+      },
+    );
+  }
+  if (networks) return networks;
+  const [first] = named;
+  if (first) return [first];
+  throw new PoolError('invalid_request', 'network is missing: the id, name, or CIDR of a network', {
+    field: 'network',
+  });
+}
+
+/**
+ * Converts a body to one request, one request per network, or one request per address of a list.
+ *
+ * @param key the Idempotency-Key, which identifies the request if the body names no VM
+ */
+export function requestsOf(body: AllocationBody, key: string | undefined): AllocationRequest[] {
+  const networks = networksOf(body);
+  checkEnd(body);
+  const claim = body.claim ?? false;
+  if (claim && (typeof body.ip !== 'string' || typeof body.vm_id !== 'string' || body.networks)) {
+    throw new PoolError('invalid_request', 'claim needs ip and vm_id, and one network', { field: 'claim' });
+  }
+  const block = blockOf(body);
+  const { count = 1 } = block;
+  const isList = body.contiguous === false && count > 1;
+  if (!isList) {
+    const id = body.id ?? undefined;
+    return networks.map((network) => ({ ...requestOf(body, network, block, ownerOf(body, key, 0)), claim, id }));
+  }
+  if (block.ip !== undefined || block.prefixLength !== undefined) {
+    throw new PoolError('invalid_request', 'contiguous is invalid: it cannot be false with ip or prefix_length', {
+      field: 'contiguous',
+    });
+  }
+  if (count * networks.length > 10_000) {
+    const text = 'count is invalid: a list has at most 10000 addresses, in all networks together';
+    throw new PoolError('invalid_request', text, { field: 'count' });
+  }
+  return networks.flatMap((network) =>
+    Array.from({ length: count }, (_, index) => requestOf(body, network, ONE, ownerOf(body, key, index))),
+  );
+}
+
+/** Converts a body that selects a network by what it has. @param key see {@link requestsOf} */
+export function selectedRequestOf(body: AllocationBody, key: string | undefined): AllocationRequest {
+  const { network_id, network, cidr, networks, ip, prefix, claim, contiguous } = body;
+  if (network_id || network || cidr || networks || ip || prefix || claim || contiguous === false) {
+    const text = 'select is invalid: it cannot be combined with a network, ip, prefix, claim, or contiguous';
+    throw new PoolError('invalid_request', text, { field: 'select' });
+  }
+  checkEnd(body);
+  return requestOf(body, '', blockOf(body), ownerOf(body, key, 0));
+}
+
+/** Converts an item of a bulk request. @param key unique to the item */
+export function bulkRequestOf(item: BulkItem, key: string | undefined): AllocationRequest {
+  const [network = ''] = networksOf(item);
+  checkEnd(item);
+  return requestOf(item, network, blockOf(item), ownerOf(item, key, 0));
+}
+
+/** Converts a row of an import. The network may be omitted if the row has an address. */
+export function importRowOf(item: AllocationRowBody): AllocationRow {
+  // The id comes last: it belongs to the installation that the row was exported from.
+  const network = (item.network ?? item.cidr) || item.network_id || undefined;
+  if (network === undefined && !item.ip && !item.ip_address) {
+    throw new PoolError('invalid_request', 'ip is missing: an address, or a network to pick one from', { field: 'ip' });
+  }
+  return { ...requestOf(item, '', blockOf(item), ownerOf(item, undefined, 0)), network };
+}
+
+/**
+ * The owner of an address in a list. Each address has its own NIC (`eth0`, `eth0#1`, `eth0#2` …), so that a repeated request
+ * finds the same addresses.
+ */
+function ownerOf(item: BulkItem, key: string | undefined, index: number): AllocationRequest['owner'] {
+  const { nic } = item;
+  const vm_id = item.vm_id ?? item.assigned_to;
+  if (vm_id !== undefined && vm_id !== null) {
+    return { vm_id, nic: index === 0 ? (nic ?? '') : `${nic ?? ''}#${index}` };
+  }
+  if (nic) throw new PoolError('invalid_request', 'nic requires vm_id: set vm_id, or omit nic', { field: 'nic' });
+  return key === undefined
+    ? { vm_id: '', nic: '' }
+    : { vm_id: '', nic: '', key: index === 0 ? key : `${key} #${index}` };
+}
+
+/** Only rows of earlier exports have both. */
+function checkEnd(item: BulkItem): void {
+  if (item.expires_at && ttlOf(item) !== undefined) {
+    throw new PoolError('invalid_request', 'ttl cannot be combined with expires_at: set only one', { field: 'ttl' });
+  }
+}
+
+function requestOf(
+  item: BulkItem,
+  network: string,
+  block: RequestedBlock,
+  owner: AllocationRequest['owner'],
+): AllocationRequest {
+  const { vrf, pool, hostname, description, expires_at, floating } = item;
+  if (floating && (block.ip === undefined || owner.vm_id === '' || owner.nic === '')) {
+    const text = 'floating needs ip, vm_id, and nic: only an address of the same nic moves';
+    throw new PoolError('invalid_request', text, { field: 'floating' });
+  }
+  return {
+    network,
+    vrf: vrf ?? undefined,
+    pool: pool ?? undefined,
+    owner,
+    attributes: {
+      hostname: hostname === '' ? undefined : (hostname ?? undefined),
+      mac: macOf(item.mac ?? item.mac_address),
+      description: description === '' ? undefined : (description ?? undefined),
+      tags: tagsOf(item),
+      meta: changeMetadata(undefined, metadataOf(item)),
+      floating: floating ? true : undefined,
+    },
+    ttl: ttlOf(item),
+    expires_at: expires_at ? timeField('expires_at', expires_at) : undefined,
+    ...block,
+    // A body with both was returned by the API during a live migration. It is no report, which would end the migration.
+    report: item.migrating_to ? undefined : hostReportOf(item),
+  };
+}
+
+/** What a request says about its allocation beside the other attributes. */
+export function metadataOf({ role, purpose, environment, labels, tags }: AllocationChange): MetadataChange | undefined {
+  const meta = { role, purpose, environment, labels: labels ?? tagsAndLabels(tags).pairs ?? labels };
+  return Object.values(meta).some((value) => value !== undefined) ? meta : undefined;
+}
+
+function tagsOf(item: BulkItem): readonly string[] | undefined {
+  const { tags } = tagsAndLabels(item.tags);
+  const added = Object.entries({
+    tenant: item.tenant_id,
+    type: item.allocation_type,
+    resource: item.assigned_resource_id,
+    'resource-type': item.assigned_resource_type,
+  }).flatMap(([key, value]) => (value ? [`${key}:${value}`] : []));
+  return added.length === 0 ? (tags ?? undefined) : [...new Set([...(tags ?? []), ...added])];
+}
+
+interface HostFields {
+  readonly host?: string | null | undefined;
+  readonly migrating?: boolean | null | undefined;
+}
+
+/** The report of a hypervisor. @throws PoolError `invalid_request` */
+export function hostReportOf({ host, migrating }: HostFields): HostReport | undefined {
+  if (host) return { host, migrating: migrating ?? undefined };
+  if (migrating === undefined || migrating === null) return undefined;
+  throw new PoolError('invalid_request', 'migrating requires host: name the host that takes over the VM', {
+    field: 'migrating',
+  });
+}
+
+/** Returns `auto` or the canonical MAC address. */
+export function macOf(mac: string | null | undefined): string | undefined {
+  if (mac === undefined || mac === null || mac === '') return undefined;
+  return mac === 'auto' ? mac : macField('mac', mac);
+}
+
+interface Durations {
+  readonly ttl?: number | null;
+  readonly ttl_hours?: number | null;
+  readonly lease_time?: number | null;
+}
+
+/** The duration of a lease in seconds. go-ipam sends 0 for an absent value. */
+export function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
+  const ttl = ownTtl ?? lease_time;
+  // 1.1 * 3600 is 3960.0000000000005 in binary.
+  const fromHours = ttl_hours ? Math.ceil(Number((ttl_hours * 3600).toFixed(6))) : undefined;
+  const seconds = ttl === 0 ? undefined : (ttl ?? undefined);
+  if (seconds !== undefined && fromHours !== undefined && seconds !== fromHours) {
+    throw new PoolError('invalid_request', 'ttl and ttl_hours contradict each other: set only one', { field: 'ttl' });
+  }
+  return seconds ?? fromHours;
+}

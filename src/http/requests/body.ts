@@ -1,0 +1,61 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Context, Middleware } from 'koa';
+import { BODY_LIMIT } from '../../api/limits.ts';
+import type { Checked } from '../../api/validate.ts';
+import { PoolError } from '../../errors.ts';
+import { type Body, bodyError, checkedBody, tooLarge } from './json.ts';
+import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
+
+const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
+
+/** Reads and validates the JSON body of a request. @throws PoolError that names the field */
+export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T>) => Promise<T>;
+
+/**
+ * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
+ */
+export function bodyReader(limit = BODY_LIMIT): BodyReader {
+  let parser: Middleware | undefined;
+  const decoded = async (ctx: Context): Promise<Body> => {
+    try {
+      parser ??= await parserOf(limit);
+      await parser(ctx, nothing);
+      const { body } = ctx.request as { body?: unknown };
+      return parsedBody(typeof body === 'string' ? body : '');
+    } catch (error) {
+      throw error instanceof PoolError ? error : bodyError(error as Error, limit);
+    }
+  };
+  return async (ctx, check) => {
+    if (hasPlainBody(ctx.req.headers, limit)) return checkedBody(await readPlainBody(ctx.req, limit), check);
+    refuseHeaders(ctx.req.headers, limit);
+    canonicalizeEncoding(ctx.req.headers);
+    ctx.req.headers['content-type'] = 'text/plain'; // decompressed only: we parse it as we do other bodies
+    return checkedBody(await decoded(ctx), check);
+  };
+}
+
+/** Loads the parser when it is needed, because it includes the tables of all character sets. */
+async function parserOf(limit: number): Promise<Middleware> {
+  const { default: bodyParser } = await import('koa-bodyparser');
+  return bodyParser({ enableTypes: ['text'], textLimit: `${limit}b` });
+}
+
+/** Names of encodings are the same in either case, and x-gzip is gzip (RFC 9110, section 8.4.1). The parser knows neither. */
+function canonicalizeEncoding(headers: IncomingHttpHeaders): void {
+  const encoding = headers['content-encoding']?.trim().toLowerCase();
+  if (encoding !== undefined) headers['content-encoding'] = encoding === 'x-gzip' ? 'gzip' : encoding;
+}
+
+const nothing = () => Promise.resolve();
+
+function refuseHeaders({ 'content-type': type, 'content-length': length }: IncomingHttpHeaders, limit: number): void {
+  if (type !== undefined && type !== '' && type !== 'application/json' && !JSON_TYPE.test(type)) {
+    throw new PoolError('unsupported_media_type', 'Content-Type must be application/json', {
+      field: 'Content-Type',
+      content_type: type.slice(0, 128),
+    });
+  }
+  // Refuses the body before reading it. The parser misinterprets lengths above 2^31.
+  if (Number(length ?? 0) > limit) throw tooLarge(limit);
+}

@@ -1,0 +1,30 @@
+import { PoolError } from '../../errors.ts';
+import type { ContainerSpec } from '../../service/networks/containers.ts';
+
+/** The settings of a network that concern its addresses. The strategy and the cool-down policy are never empty, and mean nothing. */
+const OF_ADDRESSES: readonly string[] = [
+  ...['gateway', 'ranges', 'excluded', 'unique_mac'],
+  ...['reserve_first', 'reserve_last', 'cooldown_seconds', 'sticky_seconds', 'max_addresses', 'max_prefixes', 'pools'],
+];
+
+/** What a container has of the settings of a network. @throws PoolError `invalid_request` for a setting that concerns addresses */
+export function containerSpecOf<S extends ContainerSpec>({
+  cidr,
+  vrf,
+  name,
+  description,
+  tags,
+  meta,
+  status,
+  drain,
+  ...rest
+}: S) {
+  const set = Object.entries(rest).find(([setting, value]) => OF_ADDRESSES.includes(setting) && !isEmpty(value));
+  if (!set) return { cidr, vrf, name, description, tags, meta, status, drain } as Pick<S, keyof ContainerSpec>;
+  const text = `${set[0]} cannot be set: a container gives no addresses, and has only a name, a description, tags, a status, and metadata`;
+  throw new PoolError('invalid_request', text, { field: set[0] });
+}
+
+function isEmpty(value: unknown): boolean {
+  return !value || (Array.isArray(value) && value.length === 0);
+}

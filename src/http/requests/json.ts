@@ -1,0 +1,98 @@
+import type { Checked } from '../../api/validate.ts';
+import { PoolError } from '../../errors.ts';
+
+/** The text of a body and its parsed value. */
+export interface Body {
+  readonly raw: string;
+  readonly value: unknown;
+}
+
+/** Validates a body. @throws PoolError that names the field */
+export function checkedBody<T>(body: Body, check: (value: unknown) => Checked<T>): T {
+  refuseAmbiguous(body);
+  const checked = check(body.value);
+  if ('value' in checked) return checked.value;
+  const { field, message } = checked.problem;
+  throw new PoolError('invalid_request', message, { field });
+}
+
+export function tooLarge(limit: number): PoolError {
+  return new PoolError('payload_too_large', `The body is larger than ${limit} bytes`, { field: 'body', limit });
+}
+
+/** Converts an error of the body parser. */
+export function bodyError(error: Error & { status?: number; type?: string }, limit: number): PoolError {
+  const { status, type } = error;
+  if (status === 413) return tooLarge(limit);
+  if (status === 415) {
+    return new PoolError('unsupported_media_type', 'Content-Encoding must be identity, gzip, deflate, or br', {
+      field: 'Content-Encoding',
+    });
+  }
+  if (type === 'request.aborted') return new PoolError('invalid_request', 'The request was aborted', { field: 'body' });
+  return new PoolError('invalid_json', 'The body is not valid JSON', { field: 'body' }, error);
+}
+
+/**
+ * Refuses JSON that parsers interpret differently (RFC 8259, sections 4 and 8.1): duplicate members, of which JSON.parse
+ * takes the last, and invalid UTF-8, which has been decoded as U+FFFD.
+ */
+function refuseAmbiguous({ raw, value }: Body): void {
+  if (raw.includes('\ufffd')) throw new PoolError('invalid_json', 'The body is not valid UTF-8', { field: 'body' });
+  if (countWrittenMembers(raw) !== countMembers(value)) {
+    throw new PoolError('invalid_json', 'The body has a duplicate member', { field: 'body' });
+  }
+}
+
+/** Counts the members in valid JSON text: the strings that are followed by a colon. */
+function countWrittenMembers(json: string): number {
+  let count = 0;
+  for (let open = json.indexOf('"'); open >= 0;) {
+    let next = endOfString(json, open) + 1;
+    while (json.charCodeAt(next) <= SPACE) next++;
+    if (json.charCodeAt(next) === COLON) count++;
+    open = json.indexOf('"', next);
+  }
+  return count;
+}
+
+/** The place of the quote that ends the string that begins at another one; -1 without one. */
+export function endOfString(json: string, open: number): number {
+  let close = json.indexOf('"', open + 1);
+  while (isEscaped(json, close)) close = json.indexOf('"', close + 1);
+  return close;
+}
+
+/** Whether a quote is escaped: preceded by an odd number of backslashes. */
+function isEscaped(json: string, quote: number): boolean {
+  let first = quote;
+  while (json.charCodeAt(first - 1) === BACKSLASH) first--;
+  return (quote - first) % 2 === 1;
+}
+
+const SPACE = 0x20;
+const COLON = 0x3a;
+const BACKSLASH = 0x5c;
+
+/**
+ * Counts the members of a parsed value. It does not recurse, because 64 KiB can nest 30,000 levels, which would overflow the
+ * stack. It avoids Object.values, which would allocate an array for each of ten thousand requests.
+ */
+function countMembers(body: unknown): number {
+  let count = 0;
+  const pending = [body];
+  const visit = (value: unknown) => {
+    if (typeof value === 'object' && value !== null) pending.push(value);
+  };
+  for (let value = pending.pop(); value !== undefined; value = pending.pop()) {
+    if (Array.isArray(value)) {
+      for (const inner of value) visit(inner);
+      continue;
+    }
+    for (const name in value as object) {
+      count++;
+      visit((value as Record<string, unknown>)[name]);
+    }
+  }
+  return count;
+}

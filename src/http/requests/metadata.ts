@@ -1,0 +1,44 @@
+import { addressField, cidrField, invalid } from '../../api/fields.ts';
+import { METADATA_FIELDS, type MetadataField } from '../../api/metadata-fields.ts';
+import { formatAddress } from '../../net/address.ts';
+import { formatCidr } from '../../net/cidr.ts';
+import type { MetadataChange, Route } from '../../service/networks/networks.ts';
+
+const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
+/** Our name of each name that a request may use. */
+const OWN_NAMES: ReadonlyMap<string, string> = new Map(
+  FIELDS.flatMap(([name, { aliases = [] }]) => [name, ...aliases].map((one) => [one, name] as const)),
+);
+
+/** Separates the metadata in a body from its other members; our own names take precedence. @returns `meta` undefined: there is none @throws PoolError `invalid_request` */
+export function takeMetadata<Body extends object>(body: Body): { meta: MetadataChange | undefined; rest: Body } {
+  const rest: Record<string, unknown> = {};
+  const meta: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(body)) {
+    const own = OWN_NAMES.get(name);
+    if (own === undefined) rest[name] = value;
+    else if (value === undefined) continue;
+    else if (name === own || !(own in meta)) meta[own] = canonical(own, value);
+  }
+  return { meta: Object.keys(meta).length === 0 ? undefined : meta, rest: rest as Body };
+}
+
+/** Addresses in their one spelling. The schemas have checked everything else. */
+function canonical(name: string, value: unknown): unknown {
+  if (value === null) return null;
+  if (name === 'dns_servers') return (value as string[]).map((text) => addressText(name, text));
+  if (name === 'routes') return (value as Route[]).map(routeOf);
+  return value;
+}
+
+function addressText(field: string, text: string): string {
+  const { family, value } = addressField(field, text);
+  return formatAddress(family, value);
+}
+
+function routeOf({ to, via }: Route): Route {
+  const cidr = cidrField('routes', to);
+  if (addressField('routes', via).family === cidr.family)
+    return { to: formatCidr(cidr), via: addressText('routes', via) };
+  throw invalid('routes', `${via} is of another family than ${to}`);
+}

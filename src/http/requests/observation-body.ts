@@ -1,0 +1,81 @@
+import type { ObservationRequest, Resource as ResourceBody } from '../../api/discovery.ts';
+import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
+import { PoolError } from '../../errors.ts';
+import { formatAddress } from '../../net/address.ts';
+import { formatCidr } from '../../net/cidr.ts';
+import type { PushedListing, Resource, ResourceKind } from '../../service/cloud/discovery/discovery.ts';
+
+type Member = keyof ResourceBody;
+
+const OF_ALL: readonly Member[] = ['kind', 'id', 'name', 'tags'];
+/** The members that each kind must have, and those that it may have. */
+const MEMBERS: Readonly<Record<ResourceKind, readonly [required: readonly Member[], optional: readonly Member[]]>> = {
+  network: [['cidrs'], ['is_default', 'is_pool']],
+  subnet: [
+    ['network', 'cidrs'],
+    ['gateway', 'reserved', 'zone'],
+  ],
+  address: [
+    ['ip', 'source'],
+    ['network', 'network_account', 'subnet', 'mac', 'vm', 'hostname'],
+  ],
+  vm: [[], []],
+};
+
+/** The listings of a push in canonical text. @throws PoolError `invalid_request` for what the schema cannot express */
+export function listingsOf({ provider, listings }: ObservationRequest): PushedListing[] {
+  const known = new Set<string>();
+  return listings.map(({ account = `onprem:${provider}`, region = '', kind, complete, resources }, index) => {
+    const field = `listings[${index}]`;
+    if (!isNew(known, `${account} ${region} ${kind}`)) {
+      throw invalid(field, 'an earlier listing has the same account, region, and kind: join the two');
+    }
+    const ids = new Set<string>();
+    const checked = resources.map((resource, at) => {
+      const path = `${field}.resources[${at}]`;
+      if (resource.kind !== kind) throw invalid(`${path}.kind`, `it must be ${kind}, the kind of its listing`);
+      if (!isNew(ids, resource.id)) throw invalid(`${path}.id`, 'an earlier resource of the listing has it');
+      checkMembers(path, resource);
+      return canonical(path, resource);
+    });
+    return { account, region, kind, isComplete: complete, resources: checked };
+  });
+}
+
+function isNew(known: Set<string>, key: string): boolean {
+  return !known.has(key) && Boolean(known.add(key));
+}
+
+function checkMembers(path: string, resource: ResourceBody): void {
+  const { kind, cidrs } = resource;
+  const [required, optional] = MEMBERS[kind];
+  const missing = required.find((name) => resource[name] === undefined);
+  if (missing) {
+    const field = `${path}.${missing}`;
+    throw new PoolError('invalid_request', `${field} is missing: every ${kind} has it`, { field });
+  }
+  const isKnown = (name: Member) => OF_ALL.includes(name) || required.includes(name) || optional.includes(name);
+  const stray = (Object.keys(resource) as Member[]).find((name) => !isKnown(name));
+  if (stray) throw invalid(`${path}.${stray}`, `no ${kind} has it: leave it out`);
+  if (kind === 'subnet' && cidrs?.length === 0) throw invalid(`${path}.cidrs`, 'a subnet must have at least one');
+}
+
+function canonical(path: string, { is_default, is_pool, ...resource }: ResourceBody): Resource {
+  const { cidrs, reserved, gateway, ip, mac } = resource;
+  const addressOf = (name: Member, text: string) => {
+    const { family, value } = addressField(`${path}.${name}`, text);
+    return formatAddress(family, value);
+  };
+  return {
+    ...resource,
+    ...(cidrs && { cidrs: sorted(cidrs.map((text) => formatCidr(cidrField(`${path}.cidrs`, text)))) }),
+    ...(reserved && { reserved: sorted(reserved.map((text) => addressOf('reserved', text))) }),
+    ...(gateway !== undefined && { gateway: addressOf('gateway', gateway) }),
+    ...(ip !== undefined && { ip: addressOf('ip', ip) }),
+    ...(mac !== undefined && { mac: macField(`${path}.mac`, mac) }),
+    ...(is_default && { is_default }),
+    ...(is_pool && { is_pool }),
+  } as Resource;
+}
+
+const sorted = (texts: readonly string[]): string[] => [...new Set(texts)].sort();

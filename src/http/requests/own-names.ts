@@ -1,0 +1,32 @@
+import type { NetworkRequest } from '../../api/networks.ts';
+
+/** What a request for a network may set. */
+export type NetworkNames = Partial<Omit<NetworkRequest, 'cidr'>>;
+
+/** CloudPAM's types of pools that hold other pools. */
+const CONTAINERS: readonly (string | null | undefined)[] = ['supernet', 'region', 'environment', 'vpc'];
+
+/** Converts the names of DotMac and CloudPAM to ours, which take precedence. */
+export function withOwnNames(body: NetworkNames) {
+  const { network_name, network_type, tenant_id, type, source, is_active, dhcp_enabled, ...own } = body;
+  const { tags: requested, labels, name, kind, drain, ...rest } = own;
+  const added = Object.entries({ type: network_type ?? type, tenant: tenant_id, source }).flatMap(([key, value]) =>
+    typeof value === 'string' ? [`${key}:${value}`] : [],
+  );
+  if (dhcp_enabled) added.push('dhcp');
+  const { tags, pairs } = tagsAndLabels(requested);
+  return {
+    ...rest,
+    name: name || (network_name ?? name),
+    kind: kind ?? (CONTAINERS.includes(type) ? 'container' : undefined),
+    drain: drain ?? (typeof is_active === 'boolean' ? !is_active : undefined),
+    labels: labels === undefined ? pairs : labels,
+    tags: added.length === 0 ? tags : [...new Set([...(tags ?? []), ...added])],
+  };
+}
+
+/** Tags as requested: in other products, they are pairs of a key and a value, which are our labels. */
+export function tagsAndLabels(requested: NetworkNames['tags']) {
+  const isList = requested === null || requested === undefined || Array.isArray(requested);
+  return isList ? { tags: requested, pairs: undefined } : { tags: undefined, pairs: requested };
+}

@@ -1,0 +1,90 @@
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import bourne from '@hapi/bourne';
+import { PoolError } from '../../errors.ts';
+import { type Body, bodyError, endOfString } from './json.ts';
+
+const BYTE_ORDER_MARK = 0xfeff;
+const OBJECT_OR_LIST = /^[ \t\n\r]*[[{]/;
+
+const JSON_TYPES: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  'application/json',
+  'application/json; charset=utf-8',
+]);
+
+/** Whether a request has plain JSON of a known and allowed length, as nearly all do. */
+export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boolean {
+  return (
+    Number(headers['content-length']) <= limit &&
+    headers['transfer-encoding'] === undefined &&
+    headers['content-encoding'] === undefined &&
+    JSON_TYPES.has(headers['content-type'])
+  );
+}
+
+/**
+ * Reads a body for which {@link hasPlainBody} is true, with the same result as koa-bodyparser, which costs more because it
+ * supports every encoding and character set.
+ *
+ * @throws PoolError `invalid_json`, or `invalid_request` if the client disconnected
+ */
+export async function readPlainBody(request: IncomingMessage, limit: number): Promise<Body> {
+  try {
+    const chunks = await chunksOf(request);
+    const [first] = chunks;
+    return parsedBody((first && chunks.length === 1 ? first : Buffer.concat(chunks)).toString());
+  } catch (error) {
+    throw error instanceof PoolError ? error : bodyError(error as Error, limit);
+  }
+}
+
+function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
+  return new Promise((resolve, reject) => {
+    if (request.destroyed) reject(aborted()); // it emits no more events
+    const chunks: Buffer[] = [];
+    request.on('data', (chunk: Buffer) => chunks.push(chunk));
+    request.on('end', () => resolve(chunks));
+    request.on('close', () => {
+      if (!request.complete) reject(aborted());
+    });
+  });
+}
+
+/** An empty text is an empty object. @throws SyntaxError, PoolError `invalid_json` */
+export function parsedBody(text: string): Body {
+  const raw = text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text;
+  if (raw === '') return { raw, value: {} };
+  if (!OBJECT_OR_LIST.test(raw)) throw new SyntaxError('neither an object nor a list');
+  if (raw.length > SHALLOW && isDeeperThan(MOST_LEVELS, raw)) throw tooDeep();
+  const isSuspect = raw.includes('__proto__') || raw.includes('\\'); // escapes can spell it too
+  return { raw, value: isSuspect ? bourne.parse(raw) : (JSON.parse(raw) as unknown) }; // bourne refuses __proto__
+}
+
+/** Levels of nesting, far more than any request has. JSON.parse needs a microsecond for each: 8 MiB of them would take seconds. */
+const MOST_LEVELS = 1000;
+/** Characters that cannot nest so deeply that it takes long. */
+const SHALLOW = 4096;
+
+/** Whether objects and lists are nested more deeply in JSON text; any answer for other text. */
+function isDeeperThan(levels: number, json: string): boolean {
+  let depth = 0;
+  for (let at = 0; at < json.length; at++) {
+    const char = json.charCodeAt(at);
+    if (char === QUOTE) {
+      at = endOfString(json, at);
+      if (at < 0) return false;
+    } else if (char === OPEN_LIST || char === OPEN_OBJECT) {
+      if (++depth > levels) return true;
+    } else if (char === CLOSE_LIST || char === CLOSE_OBJECT) depth--;
+  }
+  return false;
+}
+
+const [QUOTE, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x22, 0x5b, 0x5d, 0x7b, 0x7d] as const;
+
+const tooDeep = () =>
+  new PoolError('invalid_json', `The body is nested more than ${MOST_LEVELS} levels deep`, { field: 'body' });
+
+function aborted(): Error {
+  return Object.assign(new Error('request aborted'), { type: 'request.aborted' });
+}

@@ -1,0 +1,33 @@
+import { invalid, rangeField, timeField } from '../../api/fields.ts';
+import type { ReservationRequest as ReservationBody } from '../../api/reservations.ts';
+import { PoolError } from '../../errors.ts';
+import type { ReservationRequest } from '../../service/allocations/reservations.ts';
+import { ttlOf } from './allocation-body.ts';
+
+/** Converts the body that describes a new reservation, including DotMac's names. @throws PoolError `invalid_request` */
+export function reservationOf(body: ReservationBody): ReservationRequest {
+  const { range = body.ip_address, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
+  if (range === undefined) throw missing('range', 'an address, a range a-b, or a CIDR');
+  const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
+  if (reason === undefined) throw missing('reason', 'a text that says why');
+  const vm_id = body.vm_id ?? body.reserved_for;
+  if (nic && !vm_id) throw missing('vm_id', 'a nic belongs to a VM');
+  const seconds = ttlOf({
+    ...(ttl === undefined ? {} : { ttl }),
+    ...(ttl_hours === undefined ? {} : { ttl_hours }),
+    ...(reservation_time === undefined ? {} : { lease_time: reservation_time }),
+  });
+  if (seconds !== undefined && expires_at) throw invalid('expires_at', 'it cannot be combined with a duration');
+  return {
+    range: rangeField(body.range === undefined ? 'ip_address' : 'range', range),
+    // It has no effect: reservations never overlap. It is for people.
+    reason: priority === 0 ? reason : `${reason} (priority ${priority})`.trimStart(),
+    owner: vm_id ? { vm_id, nic: nic ?? '' } : undefined,
+    expires_at: expires_at === undefined || expires_at === null ? undefined : timeField('expires_at', expires_at),
+    ttl: seconds,
+  };
+}
+
+function missing(field: string, rule: string): PoolError {
+  return new PoolError('invalid_request', `${field} is missing: ${rule}`, { field });
+}

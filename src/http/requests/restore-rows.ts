@@ -1,0 +1,86 @@
+import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../../api/exports.ts';
+import { checker } from '../../api/validate.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { RestoreRow } from '../../service/transfer/imports.ts';
+import { changeMetadata, lifecycleOf } from '../../service/networks/networks.ts';
+import { takeMetadata } from './metadata.ts';
+import { readRow } from './import-row.ts';
+import { timeField } from '../../api/fields.ts';
+
+const checkNetwork = checker(NetworkRecord);
+const checkReservation = checker(ReservationRecord);
+const checkAllocation = checker(AllocationRecord);
+const checkReleased = checker(ReleasedRecord);
+
+/** The lists of an export. */
+export interface RestoreLists {
+  readonly networks?: readonly unknown[];
+  readonly reservations?: readonly unknown[];
+  readonly allocations?: readonly unknown[];
+  readonly released?: readonly unknown[];
+}
+
+/** The records of an export, each checked by itself, so that every wrong one is named. */
+export function* restoreRowsOf(lists: RestoreLists): Generator<RestoreRow> {
+  const { networks = [], reservations = [], allocations = [], released = [] } = lists;
+  for (const [index, row] of networks.entries()) {
+    yield { list: 'networks', index, row: readRow(checkNetwork, row, networkOf) };
+  }
+  for (const [index, row] of reservations.entries()) {
+    yield { list: 'reservations', index, row: readRow(checkReservation, row, reservationOf) };
+  }
+  for (const [index, row] of allocations.entries()) {
+    yield { list: 'allocations', index, row: readRow(checkAllocation, row, allocationOf) };
+  }
+  for (const [index, row] of released.entries()) {
+    yield { list: 'released', index, row: readRow(checkReleased, row, releasedOf) };
+  }
+}
+
+function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, ...row }: NetworkRecord) {
+  const { meta: change, rest } = takeMetadata(row);
+  const meta = changeMetadata(undefined, change);
+  return {
+    ...withTimes(rest, ['created_at', 'updated_at', 'deleted_at', 'kept_until']),
+    vrf,
+    gateway,
+    reservations: reservations?.map(reservationOf),
+    ...(meta && { meta }),
+    ...lifecycleOf({ status, drain }, {}),
+  };
+}
+
+function reservationOf({ vm_id, nic = '', ...row }: ReservationRecord) {
+  const owner = vm_id === undefined ? undefined : { vm_id, nic };
+  return { expires_at: undefined, ...withTimes(row, ['created_at', 'expires_at']), owner };
+}
+
+function allocationOf(row: AllocationRecord) {
+  const { meta: change, rest } = takeMetadata(row);
+  const meta = changeMetadata(undefined, change);
+  return { ...withOwner(withTimes(rest, ['allocated_at', 'expires_at', 'missing_since'])), ...(meta && { meta }) };
+}
+
+function releasedOf(row: ReleasedRecord) {
+  return withOwner(withTimes(row, ['cooling_until', 'sticky_until']));
+}
+
+type InMilliseconds<T, K extends keyof T> = { [Name in keyof T]: Name extends K ? number : T[Name] };
+
+function withTimes<T extends object, K extends keyof T & string>(row: T, names: readonly K[]): InMilliseconds<T, K> {
+  const times = names.flatMap((name) => {
+    const text = row[name];
+    return typeof text === 'string' ? [[name, timeField(name, text)]] : [];
+  });
+  return { ...row, ...Object.fromEntries(times) } as InMilliseconds<T, K>;
+}
+
+interface OwnerRecord {
+  readonly vm_id?: string;
+  readonly nic?: string;
+  readonly idempotency_key?: string;
+}
+
+function withOwner<T extends OwnerRecord>({ vm_id = '', nic = '', idempotency_key: key, ...row }: T) {
+  return { ...row, vm_id, nic, ...(key === undefined ? {} : { key }) };
+}

@@ -1,0 +1,29 @@
+import { Template } from '../../api/networks.ts';
+import { checker } from '../../api/validate.ts';
+import { PoolError } from '../../errors.ts';
+
+/** Settings that new networks have in common, by name. They come from a file, so that all nodes and tenants may use them. */
+export class Templates {
+  readonly #all = new Map<string, Template>();
+
+  /** @throws PoolError `usage` if one is invalid */
+  constructor(templates: Readonly<Record<string, unknown>> = {}) {
+    const check = checker(Template);
+    for (const [name, template] of Object.entries(templates)) {
+      const checked = check(template);
+      if ('problem' in checked) {
+        const text = `The template ${name} in the file of --templates is wrong: ${checked.problem.message}`;
+        throw new PoolError('usage', text, { field: 'templates' });
+      }
+      this.#all.set(name, checked.value);
+    }
+  }
+
+  /** The body of a request with what it leaves out. @throws PoolError `invalid_request` */
+  complete<Body extends object>({ template: name, ...body }: Body & { template?: string | null }) {
+    const template = typeof name === 'string' ? this.#all.get(name) : {};
+    if (template) return { ...template, ...body };
+    const text = `template is invalid: there is no ${String(name)} in the file of --templates`;
+    throw new PoolError('invalid_request', text, { field: 'template' });
+  }
+}

@@ -1,0 +1,83 @@
+import type { IP_OPERATIONS } from '../../api/operations/ip.ts';
+import type { Handlers } from '../endpoints.ts';
+import type { Stats } from '../../api/schema.ts';
+import { parseAddress } from '../../net/address.ts';
+import { countOf } from '../../net/count.ts';
+import { invalidAddress } from '../../service/allocations/allocations.ts';
+import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
+import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import { respondJson } from '../respond.ts';
+import { ALL_NETWORKS, HookCalls, viewReleased } from './hook-calls.ts';
+import { parseCursor, respondList, selectionOf } from '../pagination.ts';
+import { scopeOf } from '../access.ts';
+import { Views } from '../views/view.ts';
+import { waitOf } from '../wait.ts';
+
+/**
+ * The handlers of the sidecar API, which clients of the Rust ippool know. They use the network `default` unless the query
+ * names another.
+ */
+export function ipHandlers(useCases: UseCases): Handlers<typeof IP_OPERATIONS> {
+  const { allocations, listing, networks } = useCases;
+  const { sidecar: view } = new Views();
+  const calls = new HookCalls(useCases);
+
+  return {
+    'POST /api/v1/ip/allocate': async (ctx, { query, body }) => {
+      const { network = DEFAULT_NETWORK_ID, vrf } = query;
+      const wait = waitOf(ctx.res, body.wait);
+      const { status, body: allocation } = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
+      respondJson(ctx, status, allocation);
+    },
+
+    'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
+      const { network = DEFAULT_NETWORK_ID, vrf, ip, host } = query;
+      if (ip !== undefined && !parseAddress(ip)) throw invalidAddress(ip);
+      const scope = scopeOf(ctx);
+      const { status, body } = await (network === ALL_NETWORKS
+        ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host })
+        : calls.release(scope, network, params.vm_id, { ip, vrf, host }));
+      respondJson(ctx, status, body);
+    },
+
+    'DELETE /api/v1/ip/release-by-ip/{ip}': async (ctx, { params: { ip }, query: { network, vrf } }) => {
+      respondJson(ctx, 200, viewReleased(await allocations.releaseByIp(scopeOf(ctx), { network, vrf, ip })));
+    },
+
+    'GET /api/v1/ip/allocations': async (ctx, { query }) => {
+      const {
+        network = DEFAULT_NETWORK_ID,
+        vrf,
+        ip,
+        vm_id_prefix: vmIdPrefix,
+        cursor,
+        limit,
+        within,
+        containing,
+      } = query;
+      const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
+      const found = listing.list(scopeOf(ctx), { network, vrf, ip, within, containing, vmIdPrefix, after });
+      await respondList(ctx, selectionOf(ctx, limit), found, view, formatListPosition);
+    },
+
+    'GET /api/v1/ip/stats': async (ctx, { query }) => {
+      const stats = await networks.stats(scopeOf(ctx), query.network ?? DEFAULT_NETWORK_ID, query.vrf);
+      const { network, allocated, available, cooling } = stats;
+      const total = allocated + available + cooling;
+      respondJson(ctx, 200, {
+        network: network.cidrText,
+        gateway: network.gatewayText ?? null,
+        total: countOf(total),
+        allocated: countOf(allocated),
+        available: countOf(available),
+        usage: total === 0n ? 0 : (Number(allocated) / Number(total)) * 100,
+      } satisfies Stats);
+    },
+
+    'GET /api/v1/ip/{vm_id}': async (ctx, { params, query: { network = DEFAULT_NETWORK_ID, vrf } }) => {
+      const { status, body } = await calls.get(scopeOf(ctx), network, params.vm_id, vrf);
+      respondJson(ctx, status, body);
+    },
+  };
+}

@@ -1,0 +1,170 @@
+import type { Since } from '../../access/events.ts';
+import type { Event, EventType } from '../../api/events.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { AllocationIds } from '../../service/core/located-allocation.ts';
+import { statusOf } from '../../service/networks/networks.ts';
+import type { NetworkPart, NetworksReshaped } from '../../service/planning/reshaping.ts';
+import { type Recorded, resourceOf } from '../../service/history/history.ts';
+
+const ADDRESS = [
+  'ip',
+  'end_ip',
+  'vm_id',
+  'nic',
+  'hostname',
+  'mac',
+  'description',
+  'tags',
+  'host',
+  'migrating_to',
+] as const;
+const ALLOCATION = [...ADDRESS, 'floating', 'prefix_length', 'allocated_at', 'expires_at'] as const;
+const SETTINGS = [
+  ...['cidr', 'gateway', 'name', 'description', 'tags', 'ranges', 'excluded', 'strategy', 'drain', 'unique_mac'],
+  ...['cooldown_seconds', 'cooldown_policy', 'sticky_seconds', 'pools', 'max_addresses', 'max_prefixes'],
+] as const;
+const QUOTA = ['addresses', 'prefixes', 'requests'] as const;
+const CONTAINER = ['cidr', 'name', 'description', 'tags', 'drain'] as const;
+const RESERVATION = ['range', 'reason', 'vm_id', 'nic', 'expires_at'] as const;
+const POLICY_MATCH = ['provider', 'account', 'severity', 'kind', 'min_size', 'max_size'] as const;
+const PROPOSAL = ['proposal', 'action', 'description', 'calls'] as const;
+const CALL = ['proposal', 'call', 'provider', 'operation'] as const;
+
+/** What is published of the events of each type. What is stored may change; this only grows. */
+const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
+  ip_allocated: ALLOCATION,
+  ip_updated: ALLOCATION,
+  ip_adopted: [...ALLOCATION, 'from'],
+  ip_released: [...ALLOCATION, 'reason', 'cooling_until'],
+  ip_remembered: [...ADDRESS, 'cooling_until'],
+  network_added: [...SETTINGS, 'restored'],
+  network_updated: SETTINGS,
+  network_removed: ['cidr'],
+  networks_reshaped: ['cidr'], // and parts, as of network_added
+  container_added: [...CONTAINER, 'restored'],
+  container_updated: CONTAINER,
+  container_removed: ['cidr'],
+  reservation_added: RESERVATION,
+  reservation_removed: RESERVATION,
+  token_added: ['name', 'role', 'networks', 'tenant', 'own', 'expires_at', ...QUOTA],
+  token_rotated: ['name'],
+  token_revoked: ['name'],
+  tenant_set: ['name', 'vrfs', 'networks', ...QUOTA],
+  tenant_removed: ['name'],
+  signed_out: ['name'],
+  account_set: [
+    'account',
+    'name',
+    'provider',
+    'external_id',
+    'description',
+    'platform',
+    'tier',
+    'environment',
+    'regions',
+  ],
+  account_removed: ['account'],
+  recommendation_dismissed: ['recommendation', 'reason'],
+  plan_set: ['plan', 'name', 'description', 'inside', 'strategy'],
+  plan_applied: ['plan'],
+  plan_discarded: ['plan'],
+  renumbering_set: ['source', 'target', 'status', 'moved', 'problem', 'release_at'],
+  renumbering_removed: ['source'],
+  provider_set: ['provider', 'provider_type'],
+  provider_removed: ['provider'],
+  provider_synced: ['provider', 'sync', 'status', 'counts'],
+  link_set: ['block', 'observation', 'provider', 'account', 'region', 'resource_id'],
+  link_removed: ['block', 'observation'],
+  vrf_mapped: ['observation', 'to_vrf'],
+  vrf_unmapped: ['observation'],
+  drift_rule_set: ['name', 'kind', 'provider', 'account', 'region', 'tag', 'to_vrf', 'severity', 'unseen_days'],
+  drift_rule_removed: ['name'],
+  drift_ignored: ['drift', 'reason', 'until'],
+  drift_unignored: ['drift'],
+  address_declined: ['block', 'address', 'provider', 'mac'],
+  decline_lifted: ['block', 'address'],
+  drift_found: ['drift', 'kind', 'severity', 'subject', 'problem'],
+  drift_resolved: ['drift', 'kind', 'subject'],
+  realization_set: ['block', 'phase', 'provider', 'account', 'region', 'subnet', 'range_of', 'proposed_in'],
+  realization_removed: ['block'],
+  mark_forgotten: ['provider', 'account', 'region', 'subnet'],
+  policy_set: [...POLICY_MATCH, 'name', 'approvals', 'expires_seconds', 'may_delete'],
+  policy_removed: ['name'],
+  proposal_made: [...PROPOSAL, 'required', 'policy', 'expires_at', 'drift', 'severity', 'plan', 'reason'],
+  proposal_approved: ['proposal'],
+  proposal_commented: ['proposal', 'text'],
+  proposal_ended: ['proposal', 'status', 'reason', 'subnet'],
+  proposals_tightened: [], // and the ids of the proposals
+  call_begun: [...CALL, 'undoes'],
+  call_ended: [...CALL, 'outcome', 'provider_request_id', 'reason'],
+  freeze_set: ['provider', 'reason'],
+  freeze_lifted: ['provider'],
+  provider_limits_set: ['provider', 'changes_per_hour', 'quiet_hours'],
+  webhook_added: ['webhook', 'types'],
+  webhook_removed: ['webhook'],
+  node_joined: ['name'],
+  node_left: ['name'],
+  member_added: ['name', 'address'],
+  member_removed: ['name', 'address'],
+  leader_changed: ['name'],
+};
+const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until', 'release_at', 'until']);
+/** Their allocation has an id in the API, which may follow from the time at which it began. */
+const WITH_ID: ReadonlySet<string> = new Set(['ip_allocated', 'ip_adopted', 'ip_released']);
+/** Without one, they are active. */
+const WITH_STATUS: ReadonlySet<string> = new Set([
+  ...['network_added', 'network_updated', 'container_added', 'container_updated'],
+]);
+
+const isReshaped = (event: object): event is NetworksReshaped =>
+  'type' in event && event.type === 'networks_reshaped' && 'parts' in event;
+
+function viewPart(part: NetworkPart): object {
+  const facts = part as unknown as Readonly<Record<string, unknown>>;
+  const settings = SETTINGS.flatMap((name) => (facts[name] === undefined ? [] : [[name, facts[name]] as const]));
+  return { network_id: part.network, ...Object.fromEntries(settings), status: statusOf(part), ...part.meta };
+}
+
+/** Converts events to what programs outside get. */
+export class EventViews {
+  readonly #ids = new AllocationIds();
+  // Under load, many events fall into the same millisecond.
+  #lastAt = Number.NaN;
+  #lastText = '';
+
+  readonly view = ({ id, event }: Recorded): Event => {
+    const facts = event as unknown as Readonly<Record<string, unknown>>;
+    const data: Record<string, unknown> = {};
+    if (WITH_ID.has(event.type)) data.id = this.#ids.ofEvent(event as Parameters<AllocationIds['ofEvent']>[0]);
+    for (const name of PUBLISHED[event.type as EventType]) {
+      const value = facts[name];
+      if (value === undefined) continue;
+      if (TIMES.has(name) && typeof value === 'number') data[name] = new Date(value).toISOString();
+      else
+        data[name] = event.type === 'tenant_set' && Array.isArray(value) ? (value as Since[]).map(([id]) => id) : value;
+    }
+    if (WITH_STATUS.has(event.type)) data.status = statusOf(event as Parameters<typeof statusOf>[0]);
+    if (isReshaped(event)) data.parts = event.parts.map(viewPart);
+    if (event.type === 'proposals_tightened') data.proposals = Object.keys(facts.terms as object);
+    Object.assign(data, facts.meta); // of networks and containers, whose other settings are not in an object of their own
+    return {
+      id,
+      type: event.type,
+      timestamp: this.#time(event.at ?? 0),
+      resource: resourceOf(event),
+      network_id: event.network ?? null,
+      vrf: event.network === undefined ? null : (event.vrf ?? DEFAULT_VRF),
+      user: event.actor ?? '',
+      request_id: typeof facts.request_id === 'string' ? facts.request_id : '',
+      data,
+    };
+  };
+
+  #time(at: number): string {
+    if (at !== this.#lastAt) {
+      this.#lastText = new Date(at).toISOString();
+      this.#lastAt = at;
+    }
+    return this.#lastText;
+  }
+}

@@ -1,0 +1,59 @@
+import { MOST_FREE_BLOCKS } from '../../api/limits.ts';
+import { PoolError } from '../../errors.ts';
+import { rangeOf } from '../../net/placement.ts';
+import { formatRange, type Range } from '../../net/range.ts';
+import type { Block, TreeEntry } from '../../service/networks/containers.ts';
+import { isLimited, type Scope } from '../../service/core/scope.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+
+/** An entry of the tree, with the free space of a container. */
+export interface SpacedEntry extends TreeEntry {
+  readonly free?: { readonly free_ranges: readonly string[] } | undefined;
+}
+
+/** Adds their free space to the containers of a tree, except to those that have too many free blocks. */
+export async function* withFreeRanges(
+  { carving, containers }: Pick<UseCases, 'carving' | 'containers'>,
+  scope: Scope,
+  slices: AsyncIterable<readonly TreeEntry[]>,
+): AsyncGenerator<SpacedEntry[]> {
+  /** Takes no longer with many children. */
+  const joinFreeBlocks = async ({ id }: Block) => {
+    const ranges: Range[] = [];
+    let count = 0;
+    for await (const blocks of carving.blocks(scope, id, { status: 'free' })) {
+      if ((count += blocks.length) > MOST_FREE_BLOCKS) return undefined;
+      for (const { cidr } of blocks) {
+        const [range, before] = [rangeOf(cidr), ranges.at(-1)];
+        if (before?.last === range.first - 1n) ranges[ranges.length - 1] = { ...before, last: range.last };
+        else ranges.push(range);
+      }
+    }
+    return ranges;
+  };
+  /** Shows nothing of the networks that the caller may not see. */
+  const findGaps = async ({ id, cidr }: Block) => {
+    const ranges: Range[] = [];
+    let rest = rangeOf(cidr);
+    for await (const children of containers.children(scope, id)) {
+      for (const { first, last } of children.map(({ block }) => rangeOf(block.cidr))) {
+        if (first > rest.first) ranges.push({ ...rest, last: first - 1n });
+        rest = { ...rest, first: last + 1n };
+      }
+      if (ranges.length > MOST_FREE_BLOCKS) return undefined;
+    }
+    return rest.first > rest.last ? ranges : [...ranges, rest];
+  };
+  const spaced = async (entry: TreeEntry): Promise<SpacedEntry> => {
+    if (entry.block.kind !== 'container') return entry;
+    const ranges = await (isLimited(scope) ? findGaps : joinFreeBlocks)(entry.block).catch(unlessRemoved);
+    return { ...entry, free: ranges && { free_ranges: ranges.map(formatRange) } };
+  };
+  // Together, so that the containers of a slice share one barrier of a cluster.
+  for await (const slice of slices) yield await Promise.all(slice.map(spaced));
+}
+
+/** A container may be removed while the list is made. */
+function unlessRemoved(error: unknown): undefined {
+  if (!(error instanceof PoolError) || error.code !== 'network_not_found') throw error;
+}

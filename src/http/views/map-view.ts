@@ -1,0 +1,15 @@
+import type { NetworkMap } from '../../api/map.ts';
+import { formatCidr } from '../../net/cidr.ts';
+import type { Finding } from '../../service/search/finding.ts';
+
+/** A map as the API has it. */
+export function viewMap({
+  network,
+  prefix,
+  cellLength,
+  marks,
+  values,
+}: Awaited<ReturnType<Finding['map']>>): NetworkMap {
+  const of = { network_id: network.id, cidr: network.cidrText, prefix: formatCidr(prefix) };
+  return { ...of, cell_prefix_length: cellLength, marks, values: [...values] };
+}

@@ -1,0 +1,242 @@
+import type { NetworkAllocation } from '../../api/allocations.ts';
+import type { ListedNetwork, Network as NetworkResponse } from '../../api/networks.ts';
+import type { Reservation as ReservationResponse } from '../../api/reservations.ts';
+import { formatRange } from '../../net/range.ts';
+import type { Allocation } from '../../api/schema.ts';
+import { parseAddress } from '../../net/address.ts';
+import { findSpecialUse } from '../../net/special-use.ts';
+import { countOf } from '../../net/count.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { AllocationIds, type LocatedAllocation } from '../../service/core/located-allocation.ts';
+import type { AllocationResult } from '../../service/allocations/allocations.ts';
+import type { PastAllocation } from '../../service/history/history.ts';
+import { endOf } from '../../service/history/tenure.ts';
+import type { Block, TreeEntry } from '../../service/networks/containers.ts';
+import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
+import { type Metadata, type Network, statusOf } from '../../service/networks/networks.ts';
+import type { LocatedReservation } from '../../service/allocations/reservations.ts';
+
+/**
+ * A value that JSON.stringify, which omits undefined members, turns into a T. Objects that always have the same members are
+ * faster to create.
+ */
+export type Serializable<T> = T extends readonly (infer Entry)[]
+  ? readonly Serializable<Entry>[]
+  : T extends object
+    ? { [Name in keyof T]: Serializable<T[Name]> | (object extends Pick<T, Name> ? undefined : never) }
+    : T;
+
+/** What a VM needs beside its address. */
+function guestMetadata({ dns_servers, domain, mtu, routes }: Metadata) {
+  return { dns_servers, domain, mtu, routes };
+}
+
+/** Converts objects of the service to bodies of responses. */
+export class Views {
+  readonly #ids = new AllocationIds();
+  #lastAt = Number.NaN;
+  #lastText = '';
+
+  /** Formats a time. Caches the last one, because under load many events fall into the same millisecond. */
+  #time(at: number): string {
+    if (at !== this.#lastAt) {
+      this.#lastText = new Date(at).toISOString();
+      this.#lastAt = at;
+    }
+    return this.#lastText;
+  }
+
+  readonly id = (located: LocatedAllocation): string => this.#ids.of(located);
+
+  /** An allocation in the sidecar API. */
+  readonly sidecar = ({ network, allocation }: LocatedAllocation): Serializable<Allocation> => {
+    const { vm_id, offset, allocated_at, attributes } = allocation;
+    const { meta } = network.settings;
+    // One literal: with a second object spread into it, an allocation takes a third longer.
+    return {
+      ip: network.ipAt(offset),
+      vm_id,
+      gateway: network.gatewayText ?? null,
+      network: network.cidrText,
+      prefix_length: network.cidr.prefixLength,
+      hostname: attributes.hostname,
+      dns_servers: meta?.dns_servers,
+      domain: meta?.domain,
+      mtu: meta?.mtu,
+      routes: meta?.routes,
+      allocated_at: this.#time(allocated_at),
+    };
+  };
+
+  readonly allocation = (
+    located: LocatedAllocation & Pick<AllocationResult, 'limitedTtl'>,
+  ): Serializable<NetworkAllocation> => {
+    const { network, allocation } = located;
+    const { vm_id, nic, offset, last, size, allocated_at, attributes } = allocation;
+    const {
+      hostname = '',
+      mac = null,
+      description = '',
+      tags = [],
+      expires_at,
+      prefix_length,
+      host,
+      migrating_to,
+      floating,
+      meta,
+    } = attributes;
+    const ip = network.ipAt(offset);
+    return {
+      id: this.#ids.of(located),
+      network_id: network.id,
+      vrf: network.vrf,
+      network: network.cidrText,
+      pool: network.pools?.at(offset)?.settings.name,
+      ip,
+      end_ip: last === offset ? undefined : network.ipAt(last),
+      count: countOf(size),
+      prefix: prefix_length === undefined ? undefined : `${ip}/${prefix_length}`,
+      prefix_length: prefix_length ?? network.cidr.prefixLength,
+      gateway: network.gatewayText ?? null,
+      ...(network.settings.meta && guestMetadata(network.settings.meta)),
+      vm_id: vm_id === '' ? null : vm_id,
+      nic,
+      hostname,
+      mac,
+      description,
+      tags: [...tags],
+      ...meta,
+      host,
+      migrating_to,
+      floating,
+      status: 'allocated',
+      allocated_at: this.#time(allocated_at),
+      expires_at: expires_at === undefined ? null : this.#time(expires_at),
+      limited_ttl: located.limitedTtl,
+      released_at: null,
+    };
+  };
+
+  readonly past = ({ event, network }: PastAllocation): Serializable<NetworkAllocation> => {
+    const { ip, end_ip, vm_id, nic, hostname = '', mac = null, description = '', tags = [] } = event;
+    const { vrf = DEFAULT_VRF, at, allocated_at = at, expires_at, prefix_length } = event;
+    const [first, last] = [parseAddress(ip), parseAddress(end_ip ?? ip)];
+    return {
+      id: this.#ids.ofEvent(event),
+      network_id: event.network,
+      vrf,
+      network: network?.cidrText ?? '',
+      pool: undefined,
+      ip,
+      end_ip,
+      count: countOf((last?.value ?? 0n) - (first?.value ?? 0n) + 1n),
+      prefix: prefix_length === undefined ? undefined : `${ip}/${prefix_length}`,
+      prefix_length: prefix_length ?? network?.cidr.prefixLength ?? 0,
+      gateway: network?.gatewayText ?? null,
+      vm_id: vm_id === '' ? null : vm_id,
+      nic,
+      hostname,
+      mac,
+      description,
+      tags: [...tags],
+      ...event.meta,
+      host: event.host,
+      migrating_to: undefined,
+      floating: event.floating,
+      status: event.reason === 'expired' ? 'expired' : 'released',
+      allocated_at: this.#time(allocated_at),
+      expires_at: expires_at === undefined ? null : this.#time(expires_at),
+      limited_ttl: undefined,
+      released_at: this.#time(endOf(event)),
+    };
+  };
+
+  readonly network = (network: Network): NetworkResponse => {
+    const { settings } = network;
+    return {
+      id: network.id,
+      kind: 'network',
+      vrf: network.vrf,
+      cidr: network.cidrText,
+      family: network.cidr.family,
+      gateway: network.gatewayText ?? null,
+      name: settings.name ?? '',
+      description: settings.description ?? '',
+      tags: [...(settings.tags ?? [])],
+      strategy: settings.strategy,
+      cooldown_seconds: settings.cooldown_seconds ?? 0,
+      sticky_seconds: settings.sticky_seconds ?? 0,
+      cooldown_policy: settings.cooldown_policy ?? 'refuse',
+      status: statusOf(settings),
+      drain: settings.drain ?? false,
+      unique_mac: settings.unique_mac ?? false,
+      max_addresses: settings.max_addresses ?? null,
+      max_prefixes: settings.max_prefixes ?? null,
+      ...(findSpecialUse(network.cidr)?.isUnreachable ? { special: true } : {}),
+      ranges: [...(settings.ranges ?? [])],
+      excluded: [...settings.excluded],
+      ...settings.meta,
+      ...(settings.pools && { pools: [...settings.pools] }),
+      created_at: this.#time(network.created_at),
+      updated_at: this.#time(network.updated_at),
+    };
+  };
+
+  /** A container has the members of a network, and those that concern addresses say nothing. */
+  readonly block = (block: Block): NetworkResponse => {
+    if (block.kind === 'network') return this.network(block);
+    const { id, vrf, cidr, cidrText, settings, created_at, updated_at } = block;
+    return {
+      id,
+      kind: 'container',
+      vrf,
+      cidr: cidrText,
+      family: cidr.family,
+      gateway: null,
+      name: settings.name ?? '',
+      description: settings.description ?? '',
+      tags: [...(settings.tags ?? [])],
+      strategy: 'lowest',
+      cooldown_seconds: 0,
+      sticky_seconds: 0,
+      cooldown_policy: 'refuse',
+      status: statusOf(settings),
+      drain: settings.drain ?? false,
+      unique_mac: false,
+      max_addresses: null,
+      max_prefixes: null,
+      ranges: [],
+      excluded: [],
+      ...settings.meta,
+      created_at: this.#time(created_at),
+      updated_at: this.#time(updated_at),
+    };
+  };
+
+  readonly deleted = ({ block, deleted_at, kept_until }: DeletedBlock): ListedNetwork => ({
+    ...this.block(block),
+    deleted_at: this.#time(deleted_at),
+    kept_until: this.#time(kept_until),
+  });
+
+  readonly entry = ({ block, parent, depth }: TreeEntry): ListedNetwork => ({
+    ...this.block(block),
+    parent: parent?.id ?? null,
+    depth,
+  });
+
+  readonly reservation = ({ network, reservation }: LocatedReservation): ReservationResponse => {
+    const { id, first, last, reason, owner, expires_at, created_at } = reservation;
+    const { family } = network.cidr;
+    return {
+      id,
+      network_id: network.id,
+      range: formatRange({ family, first: network.origin + first, last: network.origin + last }),
+      reason,
+      vm_id: owner?.vm_id ?? null,
+      nic: owner?.nic ?? '',
+      expires_at: expires_at === undefined ? null : this.#time(expires_at),
+      created_at: this.#time(created_at),
+    };
+  };
+}

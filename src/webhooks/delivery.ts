@@ -1,0 +1,149 @@
+import type { Recorded } from '../service/history/history.ts';
+
+/** A message that is on its way, or waits for those of its network before it. */
+interface Waiting {
+  readonly event: Recorded;
+  isDone: boolean;
+}
+
+export interface DeliveryOptions {
+  /** @throws Error with the reason */
+  readonly send: (event: Recorded) => Promise<void>;
+  /** Called when an event could not be delivered for a day. Repeated until it succeeds. */
+  readonly giveUp: (event: Recorded, reason: string) => Promise<void>;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+  /** Milliseconds before the first repeat; each further one waits twice as long. */
+  readonly firstRetryMs?: number;
+}
+
+/** Events that are read ahead of the oldest one that is not confirmed. They are also the most that may come twice after a crash. */
+const MOST_WAITING = 1000;
+/** Messages to one webhook at the same time, of as many networks. */
+const MOST_AT_ONCE = 8;
+const FIRST_RETRY_MS = 1000;
+const LAST_RETRY_MS = 15 * 60_000;
+const DAY_MS = 24 * 60 * 60 * 1000;
+/** Also for events that are older than a day when they are first sent, because no node was running. */
+const LEAST_ATTEMPTS = 3;
+
+/**
+ * Delivers events to one webhook: those of a network in their order, each when the one before is confirmed. A network whose
+ * messages are refused holds up the others only when {@link MOST_WAITING} events wait.
+ */
+export class Delivery {
+  readonly #options: DeliveryOptions;
+  /** In the order of the log. */
+  #waiting: Waiting[] = [];
+  /** By network; "" for what belongs to none. */
+  readonly #lanes = new Map<string, Waiting[]>();
+  readonly #idle: (() => void)[] = [];
+  readonly #abort = new AbortController();
+  #free = MOST_AT_ONCE;
+  #hasRoom: (() => void) | undefined;
+  /** The last event up to which all are delivered or given up; undefined: none yet. */
+  after: string | undefined;
+  /** Why the last attempt failed; undefined: it did not. */
+  problem: string | undefined;
+
+  constructor(options: DeliveryOptions) {
+    this.#options = options;
+  }
+
+  /** @returns resolves when there is room for more; undefined: at once */
+  add(events: readonly Recorded[]): Promise<void> | undefined {
+    for (const event of events) {
+      const waiting = { event, isDone: false };
+      this.#waiting.push(waiting);
+      const network = event.event.network ?? '';
+      const lane = this.#lanes.get(network);
+      if (lane) lane.push(waiting);
+      else {
+        this.#lanes.set(network, [waiting]);
+        void this.#run(network);
+      }
+    }
+    if (this.#waiting.length < MOST_WAITING) return undefined;
+    return new Promise((resolve) => (this.#hasRoom = resolve));
+  }
+
+  /** Sends nothing any more. */
+  close(): void {
+    this.#abort.abort();
+    this.#hasRoom?.();
+  }
+
+  async #run(network: string): Promise<void> {
+    const lane = this.#lanes.get(network) ?? [];
+    for (let next = lane[0]; next && !this.#abort.signal.aborted; next = lane[0]) {
+      if (!(await this.#deliver(next.event))) return;
+      next.isDone = true;
+      lane.shift();
+      this.#advance();
+    }
+    this.#lanes.delete(network);
+  }
+
+  /** @returns whether the event is done: delivered, or given up; otherwise, this delivery was closed */
+  async #deliver(event: Recorded): Promise<boolean> {
+    const { now, random, giveUp, firstRetryMs = FIRST_RETRY_MS } = this.#options;
+    const last = (event.event.at ?? 0) + DAY_MS;
+    for (let attempt = 1; ; attempt++) {
+      const reason = await this.#attempt(event);
+      if (this.#abort.signal.aborted) return false;
+      if (reason === undefined) return true;
+      if (attempt >= LEAST_ATTEMPTS && now() > last) {
+        const isNoted = await giveUp(event, reason).then(
+          () => true,
+          () => false,
+        );
+        if (isNoted) return true;
+      }
+      const wait = Math.min(LAST_RETRY_MS, firstRetryMs * 2 ** (attempt - 1));
+      await this.#sleep(wait * (0.75 + random() / 2));
+    }
+  }
+
+  /** @returns why it failed */
+  async #attempt(event: Recorded): Promise<string | undefined> {
+    while (this.#free === 0) await new Promise<void>((resolve) => this.#idle.push(resolve));
+    this.#free--;
+    try {
+      if (!this.#abort.signal.aborted) await this.#options.send(event);
+      this.problem = undefined;
+    } catch (error) {
+      this.problem = error instanceof Error ? error.message : String(error);
+    } finally {
+      this.#free++;
+      this.#idle.shift()?.();
+    }
+    return this.problem;
+  }
+
+  #advance(): void {
+    const open = this.#waiting.findIndex(({ isDone }) => !isDone);
+    const done = open < 0 ? this.#waiting.length : open;
+    if (done === 0) return;
+    this.after = this.#waiting[done - 1]?.event.id;
+    this.#waiting = this.#waiting.slice(done);
+    if (this.#waiting.length >= MOST_WAITING) return;
+    this.#hasRoom?.();
+    this.#hasRoom = undefined;
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const { signal } = this.#abort;
+      const timer = setTimeout(done, ms);
+      timer.unref();
+      signal.addEventListener('abort', done, { once: true });
+      function done() {
+        clearTimeout(timer);
+        signal.removeEventListener('abort', done);
+        resolve();
+      }
+    });
+  }
+}

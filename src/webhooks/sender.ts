@@ -1,0 +1,87 @@
+import { createHmac } from 'node:crypto';
+import { Agent as HttpAgent, type IncomingMessage, request as sendHttp } from 'node:http';
+import { Agent as HttpsAgent, request as sendHttps } from 'node:https';
+import { parseAddress } from '../net/address.ts';
+import type { Targets } from './target.ts';
+
+/** A message as a webhook gets it, and gets it again if it does not confirm it. */
+export interface Message {
+  /** The same in every attempt, so that the receiver can tell a repeat. */
+  readonly id: string;
+  /** JSON. */
+  readonly body: string;
+}
+
+export interface SenderOptions {
+  readonly targets: Targets;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+  readonly userAgent: string;
+  /** For a complete response; milliseconds. */
+  readonly timeoutMs?: number;
+}
+
+const TIMEOUT_MS = 10_000;
+/** Bytes of a response after which its connection is closed: nobody reads it. */
+const MOST_RESPONSE = 64 * 1024;
+const PREFIX = 'whsec_';
+
+/** Sends signed messages (https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md). */
+export class Sender {
+  readonly #options: SenderOptions;
+  readonly #agents = { 'http:': new HttpAgent({ keepAlive: true }), 'https:': new HttpsAgent({ keepAlive: true }) };
+
+  constructor(options: SenderOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the receiver has confirmed the message. @throws Error that says why not, without the secret */
+  async send(url: string, secret: string, { id, body }: Message): Promise<void> {
+    const { targets, now, userAgent, timeoutMs = TIMEOUT_MS } = this.#options;
+    const target = new URL(url);
+    const host = target.hostname.replace(/^\[(.*)\]$/, '$1');
+    const refused = parseAddress(host) && targets.refusal(host, host);
+    if (refused !== undefined) throw new Error(refused);
+    const timestamp = String(Math.floor(now() / 1000));
+    const headers = {
+      'Content-Type': 'application/json',
+      'Content-Length': Buffer.byteLength(body),
+      'User-Agent': userAgent,
+      'webhook-id': id,
+      'webhook-timestamp': timestamp,
+      'webhook-signature': signatureOf(secret, `${id}.${timestamp}.${body}`),
+    };
+    const isHttps = target.protocol === 'https:';
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const request = (isHttps ? sendHttps : sendHttp)(target, {
+        method: 'POST',
+        headers,
+        agent: this.#agents[isHttps ? 'https:' : 'http:'],
+        lookup: targets.lookup,
+        signal: AbortSignal.timeout(timeoutMs),
+      });
+      request.once('response', resolve).once('error', reject).end(body);
+    });
+    // What it says is of no interest, but a connection can only be used again when it was read.
+    let length = 0;
+    response
+      .on('error', () => undefined)
+      .on('data', (chunk: Buffer) => {
+        length += chunk.length;
+        if (length > MOST_RESPONSE) response.destroy();
+      });
+    const { statusCode = 0 } = response;
+    if (statusCode >= 200 && statusCode < 300) return;
+    const hint = statusCode >= 300 && statusCode < 400 ? ': redirects are not followed' : '';
+    throw new Error(`it responded with ${statusCode}${hint}`);
+  }
+
+  close(): void {
+    for (const agent of Object.values(this.#agents)) agent.destroy();
+  }
+}
+
+function signatureOf(secret: string, text: string): string {
+  const key = Buffer.from(secret.slice(PREFIX.length), 'base64');
+  return `v1,${createHmac('sha256', key).update(text).digest('base64')}`;
+}

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { PROFILES } from '../../../src/http/limits/profiles.ts';
+import { Browser, signInAt } from '../../support/browser.ts';
+import { freePorts } from '../../support/etcd.ts';
+import { type OidcSite, startProvider } from '../../support/oidc.ts';
+import { type Server, startServer } from '../../support/server.ts';
+
+describe('people who sign in with a browser', () => {
+  let provider: OidcSite;
+  let server: Server;
+  before(async () => {
+    const [port = 0] = await freePorts(1);
+    const url = `http://127.0.0.1:${port}`;
+    provider = await startProvider(`${url}/login/callback`, (account) => ({
+      preferred_username: account,
+      groups: [account],
+    }));
+    const { issuer, audience, clientId, clientSecret } = provider;
+    server = await startServer({
+      port,
+      args: [
+        '--memory',
+        '--limits',
+        'shared',
+        '--public-url',
+        url,
+        '--oidc-issuer',
+        issuer,
+        '--oidc-audience',
+        audience,
+      ].concat(
+        '--oidc-client-id',
+        clientId,
+        '--oidc-role-claim',
+        'groups',
+        '--oidc-roles',
+        'alice=operator,bob=viewer',
+      ),
+      env: { IPPOOL_OIDC_CLIENT_SECRET: clientSecret },
+    });
+  });
+  after(async () => {
+    await server.stop();
+    provider.stop();
+  });
+
+  const signIn = (account: string, next?: string, browser?: Browser) => signInAt(server.url, account, next, browser);
+
+  it('may do what their role permits, until they sign out', async () => {
+    const { browser, response } = await signIn('alice');
+    const session = (await response.json()) as { actor: string; role: string; csrf_token: string };
+    assert.deepEqual([session.actor, session.role], ['oidc:alice', 'operator']);
+    assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 200);
+
+    const allocate = (headers: Record<string, string>) =>
+      browser.open(`${server.url}/api/v1/ip/allocate`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json', ...headers },
+        body: '{"vm_id":"vm1"}',
+      });
+    assert.equal((await allocate({})).status, 403, 'a page of another site does not know the CSRF token');
+    assert.equal((await allocate({ 'X-CSRF-Token': 'wrong' })).status, 403);
+    assert.equal((await allocate({ 'X-CSRF-Token': session.csrf_token })).status, 201);
+
+    const out = await browser.open(`${server.url}/logout`, {
+      method: 'POST',
+      headers: { 'X-CSRF-Token': session.csrf_token },
+    });
+    assert.match(((await out.json()) as { location: string }).location, /\/session\/end\?/);
+    assert.equal((await browser.open(`${server.url}/api/v1/networks`)).status, 401);
+  });
+
+  it('are refused what their role does not permit, and everything without one', async () => {
+    const bob = await signIn('bob');
+    const { csrf_token } = (await bob.response.json()) as { csrf_token: string };
+    const headers = { 'Content-Type': 'application/json', 'X-CSRF-Token': csrf_token };
+    const options = { method: 'POST', headers, body: '{"vm_id":"vm2"}' };
+    assert.equal((await bob.browser.open(`${server.url}/api/v1/ip/allocate`, options)).status, 403);
+    const eve = await signIn('eve');
+    assert.equal(eve.response.status, 403);
+    assert.match(await eve.response.text(), /no role/);
+  });
+
+  it('stay on this service, whatever a link says', async () => {
+    for (const next of ['https://evil.test/', '//evil.test', '/\\evil.test', '/\tx']) {
+      const { browser } = await signIn('alice', next);
+      assert.equal(browser.url, `${server.url}/`, next);
+    }
+  });
+
+  it('cannot be signed in as somebody else by a link', async () => {
+    const attacker = new Browser();
+    attacker.avoids = '/login/callback?';
+    await signIn('eve', '/', attacker);
+    assert.match(attacker.url, /code=/);
+    assert.equal((await new Browser().open(attacker.url)).status, 401);
+  });
+
+  for (const member of ['state', 'nonce', 'verifier']) {
+    it(`are not signed in by a code that was issued for another ${member}`, async () => {
+      const browser = new Browser();
+      browser.avoids = '/login/callback?';
+      await signIn('alice', undefined, browser);
+      const cookies = browser.cookiesOf(server.url);
+      for (const [name, value] of cookies) {
+        const attempt = JSON.parse(Buffer.from(value, 'base64url').toString()) as object;
+        cookies.set(name, Buffer.from(JSON.stringify({ ...attempt, [member]: 'x'.repeat(43) })).toString('base64url'));
+      }
+      assert.equal((await browser.open(browser.url)).status, 401);
+    });
+  }
+
+  it('have a cookie that scripts cannot read, and other sites cannot set', async () => {
+    const browser = new Browser();
+    browser.avoids = '/login/session';
+    const [cookie = ''] = (await signIn('alice', undefined, browser)).response.headers.getSetCookie();
+    assert.match(cookie, /^__Host-ippool=[^;]+; Path=\/; Secure; HttpOnly; SameSite=Lax; Max-Age=\d+$/);
+  });
+
+  it('are not needed for a call with an access token', async () => {
+    const token = await provider.accessToken({ groups: ['alice'] });
+    const options = { headers: { Authorization: `Bearer ${token}` } };
+    assert.equal((await fetch(`${server.url}/api/v1/networks`, options)).status, 200);
+    assert.equal((await fetch(`${server.url}/api/v1/networks`)).status, 401);
+  });
+
+  it('cannot flood the provider: the pages have a limit', async () => {
+    const page = `${server.url}/login/session`;
+    assert.equal(((await (await fetch(page)).json()) as { actor: null }).actor, null);
+    const more = Array.from({ length: PROFILES.shared.login.requests }, async () => (await fetch(page)).status);
+    assert.ok((await Promise.all(more)).includes(429));
+  });
+});

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { TokenTable } from '../../../src/access/token-table.ts';
+import type { NewToken } from '../../../src/api/tokens.ts';
+import { byToken } from '../../../src/http/access.ts';
+import { People } from '../../../src/oidc/people.ts';
+import { Provider } from '../../../src/oidc/provider.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { NOW } from '../../support/app.ts';
+import { startProvider } from '../../support/oidc.ts';
+import { startSite } from '../../support/site.ts';
+import { serve } from '../serve-handler.ts';
+
+/** The caller of an open response is checked every second. */
+const CHECKED_MS = 1500;
+const ADMIN = { actor: 'root', requestId: 'r-1', role: 'admin' } as const;
+const LISTS = ['/api/v1/export', '/api/v1/allocations?all=true'];
+
+/** A site whose lists have 20 MB, more than the buffers of a connection: a client that does not read leaves them open. */
+async function start(t: TestContext, options: Parameters<typeof startSite>[0] = {}) {
+  const site = await startSite({ cidr: '10.0.0.0/8', ...options });
+  for (let n = 0; n < 5_000; n++) {
+    const ip = `10.1.${n >> 8}.${n & 255}`;
+    const event = { type: 'ip_allocated', network: 'default', ip, vm_id: `vm-${n}`, nic: '', at: NOW, actor: 'a' };
+    site.families.apply({ ...event, request_id: 'r', description: 'x'.repeat(4000) } as PoolEvent);
+  }
+  const { url } = await serve(t, site.handler);
+  const open = (path: string, headers: Record<string, string> = {}) => fetch(url + path, { headers });
+  return { ...site, open };
+}
+
+const wait = () => new Promise((resolve) => setTimeout(resolve, CHECKED_MS));
+
+describe('a long response under way', () => {
+  it('ends when the token of its caller is revoked, replaced by one that may do less, or expires', async (t) => {
+    const { open, post, tokens, api, pass } = await start(t);
+    const { secret: root } = (await post<NewToken>('/tokens', { name: 'root', role: 'admin' })).body;
+    const create = async (name: string, more: object = {}) => {
+      const sent = api.post('/api/v1/tokens').set('Authorization', `Bearer ${root}`);
+      const { secret } = (await sent.send({ name, role: 'operator', ...more }).expect(201)).body as NewToken;
+      return { Authorization: `Bearer ${secret}` };
+    };
+    const networks = ['default'];
+    const callers = {
+      unchanged: await create('unchanged', { networks }),
+      rotated: await create('rotated', { networks }),
+      revoked: await create('revoked'),
+      narrowed: await create('narrowed', { secret: 'n'.repeat(32) }),
+      expired: await create('expired', { expires_at: new Date(NOW + 60_000).toISOString() }),
+    };
+    const opened = Object.entries(callers).flatMap(([name, headers]) =>
+      (name === 'revoked' ? LISTS : LISTS.slice(0, 1)).map(async (path) => [name, await open(path, headers)] as const),
+    );
+    const responses = await Promise.all(opened);
+    await tokens.rotate(ADMIN, 'rotated', 'another digest', 3_600_000);
+    await tokens.revoke(ADMIN, 'revoked');
+    await tokens.revoke(ADMIN, 'narrowed');
+    await create('narrowed', { secret: 'n'.repeat(32), role: 'viewer' });
+    pass(60_000);
+    await wait();
+    const complete = new Set<string>();
+    for (const [name, response] of responses) {
+      assert.equal(response.status, 200);
+      await response.text().then(
+        () => complete.add(name),
+        () => undefined,
+      );
+    }
+    assert.deepEqual([...complete], ['unchanged', 'rotated']);
+  });
+
+  it('ends when the first token is created, and its caller has none', async (t) => {
+    const { open, post } = await start(t);
+    const response = await open('/api/v1/export');
+    await post('/tokens', { name: 'root', role: 'admin' });
+    await wait();
+    await assert.rejects(response.text());
+  });
+
+  it('ends with the session of a person', async (t) => {
+    const provider = await startProvider('http://127.0.0.1:1/login/callback');
+    t.after(() => provider.stop());
+    let now = Date.now();
+    const log = { info: () => undefined, warn: () => undefined };
+    const known = new Provider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
+    const tokens = new TokenTable();
+    const names = { role: 'roles', roles: undefined };
+    const people = new People(known, provider, names, () => now, tokens.signOuts);
+    const { open } = await start(t, { identify: byToken({ tokens, now: () => now, people }) });
+    const session = await provider.sign({ aud: provider.clientId, roles: 'viewer' });
+    const headers = { Cookie: `__Host-ippool=${session}` };
+    const [complete, interrupted] = [await open('/api/v1/export', headers), await open('/api/v1/export', headers)];
+    await wait();
+    assert.ok((await complete.text()).length > 20_000_000);
+    now += 3_700_000;
+    await wait();
+    await assert.rejects(interrupted.text());
+  });
+});

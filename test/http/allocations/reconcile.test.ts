@@ -1,0 +1,241 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { AuditEntry, ReconcileResponse } from '../../../src/api/history.ts';
+import { assertError } from '../../support/error-response.ts';
+import { NOW } from '../../support/app.ts';
+import { after, startHistorySite } from '../../support/history-site.ts';
+
+const GRACE = 600;
+
+/** vm-0 to vm-4 have addresses; vm-0 and vm-1 are on host-a, the others on host-b. */
+async function start() {
+  const site = await startHistorySite();
+  for (let i = 0; i < 5; i++) {
+    await site.give({ network: 'default', vm_id: `vm-${i}`, tags: [i < 2 ? 'host-a' : 'host-b'] });
+  }
+  const ask = (live: readonly string[], more: object = {}) =>
+    site.api.post('/api/v1/reconcile').send({ live, grace_seconds: GRACE, ...more });
+  const reconcile = async (live: readonly string[], more: object = {}) => {
+    const answer = await ask(live, more);
+    assert.equal(answer.status, 200, answer.text);
+    return answer.body as ReconcileResponse;
+  };
+  /** Each missing VM, whether it is due, and whether it was released. */
+  const found = async (live: readonly string[], more: object = {}) =>
+    (await reconcile(live, more)).missing.map(({ vm_id, due, released }) => [vm_id, due, released]);
+  const holders = async () =>
+    ((await site.api.get('/api/v1/allocations')).body as { vm_id: string }[]).map(({ vm_id }) => vm_id);
+  return { ...site, ask, reconcile, found, holders };
+}
+
+const WET = { dry_run: false };
+const WITHOUT_4 = ['vm-0', 'vm-1', 'vm-2', 'vm-3'];
+const ALL = [...WITHOUT_4, 'vm-4'];
+
+describe('POST /api/v1/reconcile', () => {
+  it('by default reports missing VMs and since when, and releases nothing', async () => {
+    const { reconcile, holders, pass, get } = await start();
+    pass(5000);
+    const answer = await reconcile(WITHOUT_4);
+    const [{ id, ...missing } = assert.fail()] = answer.missing;
+    assert.deepEqual(missing, {
+      network_id: 'default',
+      vrf: 'default',
+      ip: '172.16.0.6',
+      vm_id: 'vm-4',
+      nic: '',
+      missing_since: after(NOW, 5),
+      due: false,
+      released: false,
+    });
+    assert.deepEqual({ ...answer, missing: [] }, { dry_run: true, checked: 5, missing: [], released: 0 });
+    assert.equal((await get(`/allocations/${id}`)).body.vm_id, 'vm-4');
+    pass(GRACE * 1000);
+    const again = await reconcile(WITHOUT_4);
+    const [late = assert.fail()] = again.missing;
+    assert.equal(late.missing_since, after(NOW, 5), 'since the first run that did not see it');
+    assert.deepEqual([late.due, again.released], [true, 0]);
+    assert.equal((await holders()).length, 5);
+  });
+
+  it('releases what was missing in two runs that are at least grace_seconds apart', async () => {
+    const { found, holders, pass } = await start();
+    pass(GRACE * 1000);
+    assert.deepEqual(
+      await found(WITHOUT_4, WET),
+      [['vm-4', false, false]],
+      'old enough, but missing for the first time',
+    );
+    pass(GRACE * 1000 - 1);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
+    pass(1);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
+    assert.deepEqual(await holders(), WITHOUT_4);
+    assert.deepEqual(await found(WITHOUT_4, WET), []);
+  });
+
+  it('counts a dry run as the first run', async () => {
+    const { found, pass } = await start();
+    await found(WITHOUT_4);
+    pass(GRACE * 1000);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
+  });
+
+  it('never releases in the first run, not even with a grace of 0', async () => {
+    const { found } = await start();
+    assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', false, false]]);
+    assert.deepEqual(await found(WITHOUT_4, { ...WET, grace_seconds: 0 }), [['vm-4', true, true]]);
+  });
+
+  it('is in the audit log as the reason, with the actor', async () => {
+    const { as, get } = await start();
+    const body = { live: WITHOUT_4, grace_seconds: 0, dry_run: false };
+    await as('cron', '/reconcile', body);
+    await as('cron', '/reconcile', body);
+    const [entry] = (await get<AuditEntry[]>('/audit?action=ip_released&details=object')).body;
+    assert.deepEqual([entry?.user, entry?.details.reason, entry?.details.vm_id], ['cron', 'reconciled', 'vm-4']);
+  });
+
+  it('resets the time of a VM that is in the list again', async () => {
+    const { found, pass } = await start();
+    await found(WITHOUT_4);
+    pass(GRACE * 1000);
+    assert.deepEqual(await found(ALL, WET), []);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]], 'it is missing anew');
+    pass(GRACE * 1000);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
+  });
+
+  it('resets the time of a VM that requests its address again', async () => {
+    const { found, pass, post } = await start();
+    await found(WITHOUT_4);
+    pass(GRACE * 1000);
+    assert.equal((await post('/allocations', { network: 'default', vm_id: 'vm-4' })).status, 200);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
+  });
+
+  it('starts anew for a new allocation of a missing VM', async () => {
+    const { found, pass, remove, give } = await start();
+    await found(WITHOUT_4);
+    pass(GRACE * 1000);
+    await remove('/ip/release/vm-4').expect(200);
+    pass(1);
+    await give({ network: 'default', vm_id: 'vm-4' });
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
+    pass(GRACE * 1000);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', true, true]]);
+  });
+
+  it('ignores allocations without a VM', async () => {
+    const { found, post, pass, ips } = await start();
+    await post('/allocations', { network: 'default' });
+    for (let i = 0; i < 2; i++) {
+      await found(ALL, { ...WET, force: true });
+      pass(GRACE * 1000);
+    }
+    assert.deepEqual(await found(ALL, { ...WET, force: true }), []);
+    assert.equal((await ips('')).length, 6);
+  });
+});
+
+describe('POST /api/v1/reconcile in a scope', () => {
+  it('checks only VMs whose id has the prefix', async () => {
+    const { reconcile, give } = await start();
+    await give({ network: 'default', vm_id: 'ct-1' });
+    const answer = await reconcile(WITHOUT_4, { scope: { vm_id_prefix: 'vm-' } });
+    assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [5, ['vm-4']]);
+  });
+
+  it('checks only allocations with the tag', async () => {
+    const { reconcile } = await start();
+    const answer = await reconcile(['vm-0'], { scope: { tag: 'host-a' } });
+    assert.deepEqual([answer.checked, answer.missing.map(({ vm_id }) => vm_id)], [2, ['vm-1']]);
+    const both = await reconcile(['vm-2', 'vm-3'], { scope: { tag: 'host-b', vm_id_prefix: 'vm-' } });
+    assert.deepEqual([both.checked, both.missing.map(({ vm_id }) => vm_id)], [3, ['vm-4']]);
+  });
+
+  it('checks one network or all', async () => {
+    const { reconcile, add, give, api } = await start();
+    await add('fd00::/64', { name: 'six' });
+    for (const vm_id of ['vm-0', 'vm-9']) await give({ network: 'six', vm_id });
+    const six = await reconcile(['vm-0'], { network: 'fd00::/64' });
+    assert.deepEqual([six.checked, six.missing.map(({ vm_id }) => vm_id)], [2, ['vm-9']]);
+    assert.deepEqual((await reconcile(WITHOUT_4)).checked, 7);
+    const nowhere = await api.post('/api/v1/reconcile').send({ live: ALL, network: 'nowhere' });
+    assertError(nowhere, 404, 'network_not_found');
+  });
+});
+
+describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
+  it('refuses to apply an empty list, and records nothing', async () => {
+    const { ask, found, pass } = await start();
+    assertError(await ask([], WET), 409, 'unsafe_reconcile', 'live');
+    pass(GRACE * 1000);
+    assert.deepEqual(await found(WITHOUT_4, WET), [['vm-4', false, false]]);
+  });
+
+  it('reports in a dry run what is missing and that applying needs force, and records nothing', async () => {
+    const { reconcile, found, pass } = await start();
+    await found(WITHOUT_4);
+    for (const [live, reason] of [
+      [[], /^live is empty: .*"force":true/],
+      [['vm-0', 'vm-4'], /^3 of 5 allocations are missing from live: .*"force":true/],
+    ] as const) {
+      const { unsafe = '', missing, ...counts } = await reconcile(live);
+      assert.match(unsafe, reason);
+      assert.deepEqual(counts, { dry_run: true, checked: 5, released: 0 });
+      assert.deepEqual(
+        missing.map(({ vm_id }) => vm_id),
+        ALL.filter((vm) => !(live as readonly string[]).includes(vm)),
+      );
+    }
+    pass(GRACE * 1000);
+    const due = (await reconcile([])).missing.map((one) => [one.vm_id, one.due, one.released]);
+    assert.deepEqual(due, [...WITHOUT_4.map((vm) => [vm, false, false]), ['vm-4', true, false]]);
+    const wet = await found(['vm-0', 'vm-1', 'vm-2'], WET);
+    assert.deepEqual(wet, [
+      ['vm-3', false, false], // its grace period starts now
+      ['vm-4', true, true], // the broken list with vm-4 did not end its grace period
+    ]);
+  });
+
+  it('reports nothing unsafe for a list that may be applied', async () => {
+    const { reconcile } = await start();
+    assert.equal('unsafe' in (await reconcile(WITHOUT_4)), false);
+    assert.equal('unsafe' in (await reconcile([], { force: true })), false);
+  });
+
+  it('refuses if more than half would be missing, with their number', async () => {
+    const { ask, found, remove } = await start();
+    const details = assertError(await ask(['vm-0', 'vm-1'], WET), 409, 'unsafe_reconcile', 'live');
+    assert.deepEqual([details.checked, details.missing], [5, 3]);
+    assert.equal((await found(['vm-0', 'vm-1', 'vm-2'])).length, 2);
+    await remove('/ip/release/vm-4').expect(200);
+    assert.equal((await found(['vm-0', 'vm-1'])).length, 2, 'half is not more than half');
+  });
+
+  it('proceeds when force is set', async () => {
+    const { found, holders, pass } = await start();
+    assert.equal((await found([], { ...WET, force: true })).length, 5);
+    assert.equal((await holders()).length, 5);
+    pass(GRACE * 1000);
+    assert.equal((await found([], { ...WET, force: true })).length, 5);
+    assert.deepEqual(await holders(), []);
+    assert.deepEqual(await found(['vm-0']), [], 'nothing is there, nothing is missing');
+  });
+
+  it('refuses an invalid field, and names it', async () => {
+    const { api } = await start();
+    const bad: [body: object, field: string][] = [
+      [{}, 'live'],
+      [{ live: 'vm-1' }, 'live'],
+      [{ live: [''] }, 'live'],
+      [{ live: ['vm-1'], grace_seconds: -1 }, 'grace_seconds'],
+      [{ live: ['vm-1'], dry_run: 'no' }, 'dry_run'],
+      [{ live: ['vm-1'], scope: 'host-a' }, 'scope'],
+    ];
+    for (const [body, field] of bad) {
+      assertError(await api.post('/api/v1/reconcile').send(body), 400, 'invalid_request', field);
+    }
+  });
+});

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { METADATA_FIELDS } from '../../../src/api/metadata-fields.ts';
+import { Network } from '../../../src/api/networks.ts';
+import { REALIZATION } from '../../../src/api/realization.ts';
+import { TenantRequest, TokenRequest } from '../../../src/api/tokens.ts';
+import { EventViews } from '../../../src/http/views/event-view.ts';
+import type { DomainEvent } from '../../../src/store/families.ts';
+
+describe('the data of an event', () => {
+  const { view } = new EventViews();
+  const dataOf = (event: object) => view({ id: '1', event: { at: 0, actor: 'a', ...event } as DomainEvent }).data;
+
+  const OF_EVENT = ['id', 'vrf', 'created_at', 'created_by', 'updated_at'];
+  for (const [type, { properties }, others] of [
+    ['network_updated', Network, [...OF_EVENT, 'kind', 'family', 'special', ...Object.keys(REALIZATION)]],
+    ['token_added', TokenRequest, ['secret']],
+    ['tenant_set', TenantRequest, []],
+  ] as const) {
+    it(`of ${type} has everything that can be set`, () => {
+      const names = Object.keys(properties);
+      const facts = Object.fromEntries(names.filter((name) => !(name in METADATA_FIELDS)).map((name) => [name, 'x']));
+      const meta = Object.fromEntries(names.filter((name) => name in METADATA_FIELDS).map((name) => [name, 'x']));
+      const data = dataOf({ type, network: 'net-1', ...facts, meta });
+      assert.deepEqual([...Object.keys(data), ...others].sort(), names.sort());
+    });
+  }
+
+  it('names what a tenant has as the API does', () => {
+    const networks = [['net-1', 0]];
+    assert.deepEqual(dataOf({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 5]], networks }), {
+      name: 'acme',
+      vrfs: ['blue'],
+      networks: ['net-1'],
+    });
+  });
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { SummaryForecast } from '../../../src/api/summary.ts';
+import { startSite } from '../../support/site.ts';
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+describe('GET /api/v1/summary/forecast', () => {
+  it('ranks growing networks by the day on which they are full, and shows a limited caller only its own', async () => {
+    const { post, get, pass, filling } = await startSite({ cidr: '10.0.0.0/24' });
+    await post('/networks', { cidr: '10.1.0.0/26', account: 'aws:1' });
+    await post('/networks', { cidr: '10.2.0.0/29' });
+    const ranking = async (query = '') =>
+      (await get<SummaryForecast>(`/summary/forecast${query}`)).body.networks.map(({ cidr }) => cidr);
+    assert.deepEqual(await ranking(), []);
+    for (let day = 0; day < 16; day++) {
+      pass(DAY_MS);
+      for (const network of ['default', '10.1.0.0/26']) await post('/allocations', { network, vm_id: `vm-${day}` });
+    }
+    assert.deepEqual(await ranking(), ['10.1.0.0/26', '10.0.0.0/24']);
+    assert.deepEqual(await ranking('?account=aws:1'), ['10.1.0.0/26']);
+    const scope = { actor: 'test', requestId: 'r' };
+    const [all, own] = await Promise.all([
+      filling.growth(scope, {}),
+      filling.growth({ ...scope, networks: new Set(['default']) }, {}),
+    ]);
+    assert.deepEqual([all.networks.length, own.networks.length], [2, 1]);
+    const { days } = (await get<SummaryForecast>('/summary/forecast?account=aws:1')).body;
+    assert.deepEqual(
+      days.map(({ added }) => added),
+      Array.from({ length: 30 }, (_, day) => (day < 14 ? 0 : 1)),
+    );
+    assert.deepEqual([all.days.at(-1)?.added, own.days.at(-1)?.added], [2, 1]);
+  });
+});

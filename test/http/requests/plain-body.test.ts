@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
+import { describe, it } from 'node:test';
+import { readPlainBody } from '../../../src/http/requests/plain-body.ts';
+
+/** A request that has arrived completely. */
+function requestOf(...chunks: readonly Buffer[]): IncomingMessage {
+  return Object.assign(Readable.from(chunks), { complete: true }) as unknown as IncomingMessage;
+}
+
+// body.test.ts compares it with koa-bodyparser.
+describe('http.readPlainBody', () => {
+  it('decodes a character that is split between two chunks', async () => {
+    const bytes = Buffer.from('{"hostname":"é"}');
+    const cut = bytes.indexOf(0xc3) + 1;
+    const { value } = await readPlainBody(requestOf(bytes.subarray(0, cut), bytes.subarray(cut)), 1024);
+    assert.deepEqual(value, { hostname: 'é' });
+  });
+
+  it('skips a byte order mark', async () => {
+    const { raw, value } = await readPlainBody(requestOf(Buffer.from('\ufeff{"vm_id":"vm-1"}')), 1024);
+    assert.deepEqual([raw, value], ['{"vm_id":"vm-1"}', { vm_id: 'vm-1' }]);
+  });
+});

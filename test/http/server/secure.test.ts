@@ -1,0 +1,206 @@
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { Agent, request, type RequestOptions } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import tls, { connect, type ConnectionOptions, TLSSocket } from 'node:tls';
+import { ServerTls } from '../../../src/config/server-tls.ts';
+import { listen } from '../../../src/http/server/server.ts';
+import { createTestApp } from '../../support/app.ts';
+import { type Certificates, makeCertificates } from '../../support/certificates.ts';
+import { sendRaw } from '../../support/raw.ts';
+import { allocate, call } from '../../support/requests.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ippool-tls-'));
+after(() => rmSync(folder, { recursive: true }));
+const [ours, others] = ['ours', 'others'].map((name) => makeCertificates(join(folder, name))) as [
+  Certificates,
+  Certificates,
+];
+const FILES = { cert: 'cert', key: 'key' } as const;
+
+/** A server whose certificate files are copies that a test may replace. */
+async function start(t: TestContext, clientCa?: string) {
+  const own = mkdtempSync(join(folder, 'server-'));
+  const files = { cert: join(own, 'cert.pem'), key: join(own, 'key.pem'), clientCa: clientCa && join(own, 'ca.pem') };
+  const put = (name: keyof typeof files, from: string) => {
+    copyFileSync(from, `${files[name] ?? ''}.new`);
+    renameSync(`${files[name] ?? ''}.new`, files[name] ?? '');
+  };
+  put('cert', ours.cert);
+  put('key', ours.key);
+  if (clientCa) put('clientCa', clientCa);
+  const logged: string[] = [];
+  const log = {
+    info: (_: object, text: string) => logged.push(text),
+    error: (_: object, text: string) => logged.push(text),
+  };
+  const { handler, pool } = await createTestApp();
+  const server = await listen(handler, '127.0.0.1', 0, {
+    tls: { certificate: new ServerTls({ ...files, clientCa: files.clientCa }), log, checkMs: 20 },
+  });
+  t.after(() => server.close());
+  const until = async (pattern: RegExp) => {
+    const end = Date.now() + LIMIT_MS;
+    while (!logged.some((line) => pattern.test(line))) {
+      assert.ok(Date.now() < end, `${String(pattern)} in ${logged.join()}`);
+      await sleep(10);
+    }
+  };
+  return { url: server.url, port: Number(new URL(server.url).port), pool, files, put, logged, until };
+}
+
+function get(url: string, options: RequestOptions): Promise<{ status: number; body: string; socket: TLSSocket }> {
+  return new Promise((resolve, reject) => {
+    request(url, options, (response) => {
+      let body = '';
+      response.setEncoding('utf8').on('data', (text: string) => (body += text));
+      const { socket } = response;
+      assert.ok(socket instanceof TLSSocket);
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, body, socket }));
+    })
+      .on('error', reject)
+      .end();
+  });
+}
+
+/** Opens a connection, sends a request, and returns the response with the session. */
+function exchange(
+  port: number,
+  options: ConnectionOptions,
+): Promise<{ text: string; session: Buffer | undefined; protocol: string | null }> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: '127.0.0.1', port, ca: [], rejectUnauthorized: false, ...options });
+    let text = '';
+    let session: Buffer | undefined;
+    let protocol: string | null = null;
+    socket.on('session', (ticket) => (session = ticket));
+    socket.on('secureConnect', () => {
+      protocol = socket.getProtocol();
+      socket.write(call('GET', '/api/v1/ip/stats'));
+    });
+    socket.setEncoding('utf8').on('data', (part: string) => (text += part));
+    socket.on('error', reject).on('close', () => resolve({ text, session, protocol }));
+  });
+}
+
+const certificateOf = async (port: number): Promise<string> => {
+  const { socket } = await get(`https://127.0.0.1:${port}/livez`, { agent: false, rejectUnauthorized: false });
+  return socket.getPeerX509Certificate()?.toString() ?? '';
+};
+
+describe('http.secure', () => {
+  it('serves clients that trust its authority, over TLS 1.2 and 1.3', async (t) => {
+    const { url, port } = await start(t);
+    assert.match(url, /^https:/);
+    const trusted = { ca: readFileSync(ours.ca), agent: false as const };
+    assert.equal((await get(`${url}/api/v1/ip/stats`, trusted)).status, 200);
+    for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
+      const { text, protocol } = await exchange(port, { minVersion: version, maxVersion: version });
+      assert.match(text, /^HTTP\/1.1 200 /);
+      assert.equal(protocol, version);
+    }
+  });
+
+  it('refuses TLS 1.0 and 1.1, also with node --tls-min-v1.0', async (t) => {
+    const before = tls.DEFAULT_MIN_VERSION;
+    t.after(() => (tls.DEFAULT_MIN_VERSION = before));
+    tls.DEFAULT_MIN_VERSION = 'TLSv1';
+    const { port } = await start(t);
+    for (const version of ['TLSv1', 'TLSv1.1'] as const) {
+      const old = { minVersion: version, maxVersion: version, ciphers: 'DEFAULT:@SECLEVEL=0' };
+      await assert.rejects(exchange(port, old), /alert protocol version/);
+    }
+  });
+
+  it('responds to plain HTTP with an error that names https, and does nothing else', async (t) => {
+    const { url, pool } = await start(t);
+    for (const bytes of [allocate('{"vm_id":"vm-1"}'), Buffer.from(call('GET', '/livez'))]) {
+      const { status, headers, body } = await sendRaw(url, bytes);
+      assert.equal(status, 400);
+      assert.equal(headers.get('location'), undefined);
+      assert.match(body, /"This port uses TLS: write https:\/\//);
+    }
+    assert.equal(pool.network('default').allocated, 0n);
+  });
+});
+
+describe('http.secure: new certificate files', () => {
+  it('are used for new connections, while an open one goes on', async (t) => {
+    const { url, port, put, until } = await start(t);
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    t.after(() => agent.destroy());
+    const options = { agent, rejectUnauthorized: false };
+    const { socket } = await get(`${url}/livez`, options);
+    const before = await certificateOf(port);
+    for (const name of Object.values(FILES)) put(name, others[name]);
+    await until(/new connections use them/);
+    assert.notEqual(await certificateOf(port), before);
+    const again = await get(`${url}/livez`, options);
+    assert.equal(again.status, 200);
+    assert.equal(again.socket, socket);
+  });
+
+  it('may be replaced one after the other', async (t) => {
+    const { port, put, until } = await start(t);
+    const before = await certificateOf(port);
+    put('cert', others.cert);
+    await until(/not used: --tls-key does not match --tls-cert/);
+    assert.equal(await certificateOf(port), before);
+    put('key', others.key);
+    await until(/new connections use them/);
+    assert.notEqual(await certificateOf(port), before);
+  });
+
+  it('that cannot be used leave the old ones in use, and are logged once', async (t) => {
+    const { port, files, logged, until } = await start(t);
+    const before = await certificateOf(port);
+    writeFileSync(files.cert, 'nonsense');
+    await until(/not used: --tls-cert must contain a certificate/);
+    rmSync(files.cert);
+    await until(/not used: --tls-cert must be a readable file/);
+    await sleep(200);
+    assert.equal(logged.length, 2, logged.join());
+    assert.equal(await certificateOf(port), before);
+  });
+});
+
+describe('http.secure: client certificates', () => {
+  const read = ({ cert, key }: Certificates) => {
+    return { cert: readFileSync(cert), key: readFileSync(key) };
+  };
+
+  it('are required for everything but probes', async (t) => {
+    const { url, port } = await start(t, ours.ca);
+    assert.match((await exchange(port, read(ours))).text, /^HTTP\/1.1 200 /);
+    for (const options of [{}, read(others)]) {
+      assert.match((await exchange(port, options)).text, /^HTTP\/1.1 403 [^]*"certificate_required"/);
+      const probe = await get(`${url}/readyz?verbose`, { ...options, agent: false, rejectUnauthorized: false });
+      assert.equal(probe.status, 200);
+    }
+  });
+
+  it('are required of a resumed session too', async (t) => {
+    const { port } = await start(t, ours.ca);
+    for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
+      const { session } = await exchange(port, { maxVersion: version });
+      assert.ok(session);
+      assert.match((await exchange(port, { maxVersion: version, session })).text, /^HTTP\/1.1 403 /);
+    }
+  });
+
+  it('are no longer accepted once their authority is removed', async (t) => {
+    const { port, put, until } = await start(t, ours.ca);
+    const { text, session } = await exchange(port, read(ours));
+    assert.match(text, /^HTTP\/1.1 200 /);
+    put('clientCa', others.ca);
+    await until(/new connections use them/);
+    for (const options of [read(ours), { ...read(ours), ...(session && { session }) }]) {
+      assert.match((await exchange(port, options)).text, /^HTTP\/1.1 403 /);
+    }
+    assert.match((await exchange(port, read(others))).text, /^HTTP\/1.1 200 /);
+  });
+});

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { DualAllocation } from '../../../src/api/schema.ts';
+import { assertError } from '../../support/error-response.ts';
+import { PATH, startRenumberable as start } from '../../support/renumbering.ts';
+import { requestOf, SCOPE } from '../../support/service.ts';
+
+describe('a hook that names a renumbered network', () => {
+  it('gets the old address until the VM has moved, and the new one until the renumbering is deleted', async () => {
+    const { begin, hook, confirm, get, post, remove, ipsOf } = await start();
+    await begin();
+    assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.1.0.2', '10.2.0.4']);
+    await confirm('vm-1', 'vm-2');
+    assert.equal(await hook('vm-1'), '10.2.0.2');
+    assert.equal((await get('/ip/vm-1')).body.gateway, '10.2.0.1');
+    await remove('/ip/release/vm-1');
+    assert.deepEqual(await ipsOf('vm-1'), []);
+    await remove(PATH);
+    assertError(await post('/ip/allocate', { vm_id: 'vm-2' }), 409, 'network_draining');
+  });
+
+  it('may name the new network as well', async () => {
+    const { begin, post, confirm } = await start();
+    const both = async (vm_id: string) => {
+      const { body } = await post<DualAllocation>('/ip/allocate', { vm_id, networks: ['default', 'new'] });
+      return body.addresses.map(({ ip }) => ip);
+    };
+    await begin();
+    await confirm('vm-2');
+    assert.deepEqual(await both('vm-1'), ['10.1.0.2', '10.2.0.2']);
+    assert.deepEqual(await both('vm-2'), ['10.2.0.3', '10.2.0.3']);
+    assert.deepEqual(await both('vm-3'), ['10.2.0.4', '10.2.0.4']);
+  });
+
+  it('releases both addresses of a VM, but only one by address', async () => {
+    const { begin, remove, ips } = await start();
+    await begin();
+    assertError(await remove('/ip/release/vm-2?host=hv-9'), 409, 'host_mismatch');
+    await remove('/ip/release/vm-1');
+    await remove('/ip/release-by-ip/10.1.0.3');
+    assert.deepEqual(await ips(''), ['10.2.0.3']);
+  });
+
+  it('renews and migrates both addresses', async () => {
+    const { give, begin, post, pass, remove, ipsOf } = await start();
+    const { id } = await give({ network: 'default', vm_id: 'vm-3', host: 'hv-1', ttl: 60 });
+    await begin();
+    await post(`/allocations/${id}/renew`, { ttl: 600 });
+    pass(100_000);
+    assert.equal((await ipsOf('vm-3')).length, 2);
+    await post('/ip/allocate', { vm_id: 'vm-3', host: 'hv-2', migrating: false });
+    assert.equal((await remove('/ip/release/vm-3?network=*&host=hv-2')).status, 200);
+  });
+
+  it('follows the VM through later renumberings, also back again', async () => {
+    const { add, begin, confirm, post, patch, work, hook } = await start();
+    const move = async (from: string, to: string) => {
+      await post(`/networks/${from}/renumbering`, { to });
+      await work();
+      await post(`/networks/${from}/renumbering/confirm`, { vm_ids: ['vm-1', 'vm-2'] });
+    };
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await add('10.3.0.0/24', { name: 'third' });
+    await move('new', 'third');
+    assert.match(await hook('vm-1'), /^10\.3\./);
+    await patch('/networks/default', { status: 'active' });
+    await move('third', 'default');
+    assert.match(await hook('vm-1'), /^10\.1\./);
+  });
+
+  it('keeps the old address if its selector also matches a new network that sorts first', async () => {
+    const { add, patch, begin, post } = await start();
+    await patch('/networks/default', { site: 'ams1' });
+    await begin({ to: (await add('10.0.0.0/24', { site: 'ams1' })).id });
+    assert.equal((await post('/allocations', { vm_id: 'vm-1', select: { site: 'ams1' } })).body.ip, '10.1.0.2');
+  });
+
+  it('keeps the current address of a VM that is renumbered back, and releases both', async () => {
+    const { begin, confirm, post, work, hook, remove, ipsOf } = await start();
+    await begin();
+    await confirm('vm-1');
+    await post(`${PATH}/abort`);
+    await work();
+    await post('/networks/new/renumbering', { to: 'default' });
+    assert.equal((await work('/networks/new/renumbering')).both, 1);
+    assert.equal(await hook('vm-1'), '10.2.0.2');
+    await remove('/ip/release/vm-1');
+    assert.deepEqual(await ipsOf('vm-1'), []);
+  });
+
+  it('stays within the quota of a new network that its selector does not match', async () => {
+    const { patch, begin, confirm, selection, ips } = await start({ max_addresses: 3 });
+    await patch('/networks/default', { site: 'ams1' });
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await Promise.allSettled(['a', 'b'].map((vm) => selection.allocate(SCOPE, { site: 'ams1' }, requestOf(vm))));
+    assert.equal((await ips('?network=new')).length, 3);
+  });
+
+  it('may name two networks that are forwarded to the same one', async () => {
+    const { add, begin, confirm, post } = await start();
+    await begin();
+    await confirm('vm-1', 'vm-2');
+    await post('/networks/new/renumbering', { to: (await add('10.3.0.0/24')).id });
+    const { status, body } = await post<DualAllocation>('/ip/allocate', {
+      vm_id: 'vm-3',
+      networks: ['default', 'new'],
+    });
+    assert.ok(status < 300, JSON.stringify(body));
+    assert.deepEqual(
+      body.addresses.map(({ ip }) => ip),
+      ['10.3.0.1', '10.3.0.1'],
+    );
+  });
+
+  it('restarts the grace period of both addresses of a VM that was missing', async () => {
+    const { begin, post, hook, pass, ipsOf } = await start();
+    const reconcile = async () => {
+      const { status, text } = await post('/reconcile', { live: ['vm-2'], dry_run: false });
+      assert.equal(status, 200, text);
+    };
+    await begin();
+    await reconcile();
+    await hook('vm-1');
+    pass(86_400_000);
+    await reconcile();
+    assert.deepEqual(await ipsOf('vm-1'), ['10.1.0.2', '10.2.0.2']);
+  });
+});

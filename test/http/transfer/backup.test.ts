@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { NewToken } from '../../../src/api/tokens.ts';
+import { startSite } from '../../support/site.ts';
+
+/** A service with two tenants, whose admin is `root`. */
+async function start() {
+  const site = await startSite({ cidr: '10.0.0.0/24' });
+  const secrets: Record<string, string> = {};
+  const as = (name: string) => ({ Authorization: `Bearer ${secrets[name] ?? ''}` });
+  const create = async (token: Record<string, unknown> & { readonly name: string }) => {
+    const { status, text } = await site.api.post('/api/v1/tokens').set(as('root')).send(token);
+    assert.equal(status, 201, text);
+    secrets[token.name] = (JSON.parse(text) as NewToken).secret;
+  };
+  await create({ name: 'root', role: 'admin' });
+  await site.api
+    .post('/api/v1/tenants')
+    .set(as('root'))
+    .send({ name: 'red', vrfs: ['r'] })
+    .expect(200);
+  const backup = (name: string, query = '') => site.api.get(`/api/v1/backup${query}`).set(as(name)).buffer(true);
+  return { ...site, secrets, create, backup };
+}
+
+const namesIn = (text: string) =>
+  text
+    .trimEnd()
+    .split('\n')
+    .map((line) => Object.keys(JSON.parse(line) as object)[0]);
+
+describe('GET /api/v1/backup', () => {
+  it('sends everything as lines, with the digests of tokens and not the tokens', async () => {
+    const { backup, secrets } = await start();
+    const { status, text, headers } = await backup('root');
+    assert.equal(status, 200);
+    assert.match(String(headers['content-type']), /^application\/x-ndjson/);
+    assert.deepEqual(namesIn(text), ['v', 'state', 'history', 'end']);
+    assert.match(text, /"type":"token_added"/);
+    assert.ok(!text.includes(secrets.root ?? assert.fail()));
+    assert.deepEqual(namesIn((await backup('root', '?history=false')).text), ['v', 'state', 'end']);
+  });
+
+  it('is for an admin of everything only: a backup has the networks and tokens of all tenants', async () => {
+    const { backup, create } = await start();
+    await create({ name: 'operator', role: 'operator' });
+    await create({ name: 'auditor', role: 'auditor' });
+    await create({ name: 'red', role: 'operator', tenant: 'red' });
+    for (const name of ['operator', 'auditor', 'red', 'nobody']) {
+      const { status, text } = await backup(name);
+      assert.equal(status, name === 'nobody' ? 401 : 403, name);
+      assert.ok(!text.includes('"state"'));
+    }
+  });
+});

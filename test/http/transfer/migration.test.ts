@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import request from 'supertest';
+import { createTestApp } from '../../support/app.ts';
+
+async function site() {
+  const { handler } = await createTestApp();
+  const send = request(handler);
+  const report = async (body: object) => {
+    const response = await send.post('/api/v1/ip/allocate').send({ vm_id: 'vm', ...body });
+    return [response.status, (response.body as { ip: string }).ip];
+  };
+  const stopped = async (host: string) => {
+    const response = await send.delete(`/api/v1/ip/release/vm?host=${host}`);
+    const { code, details } = response.body as { code?: string; details?: { host: string } };
+    return [response.status, code, details?.host];
+  };
+  const runsOn = async () => {
+    const response = await send.get('/api/v1/allocations?vm_id=vm');
+    const [found] = response.body as { host?: string; migrating_to?: string }[];
+    return found && [found.host, found.migrating_to];
+  };
+  return { send, report, stopped, runsOn };
+}
+
+const IP = '172.16.0.2';
+
+describe('the address of a VM that migrates from host a to host b', () => {
+  it('stays when the source stops the VM after the target started it', async () => {
+    const { report, stopped, runsOn } = await site();
+    assert.deepEqual(await report({ host: 'a' }), [201, IP]);
+    assert.deepEqual(await report({ host: 'b', migrating: true }), [200, IP]);
+    assert.deepEqual(await report({ host: 'b' }), [200, IP]);
+    assert.deepEqual(await runsOn(), ['a', 'b']);
+    for (let times = 0; times < 2; times++) assert.deepEqual(await stopped('a'), [409, 'host_mismatch', 'b']);
+    assert.deepEqual(await runsOn(), ['b', undefined]);
+    assert.deepEqual(await stopped('b'), [200, undefined, undefined]);
+  });
+
+  it('stays when the migration fails and the target stops the VM', async () => {
+    const { report, stopped, runsOn } = await site();
+    await report({ host: 'a' });
+    await report({ host: 'b', migrating: true });
+    assert.deepEqual(await stopped('b'), [409, 'host_mismatch', 'a']);
+    assert.deepEqual(await runsOn(), ['a', undefined]);
+    assert.equal((await stopped('a'))[0], 200);
+  });
+
+  it('belongs to the target once it reports the end', async () => {
+    const { report, stopped, runsOn } = await site();
+    await report({ host: 'a' });
+    await report({ host: 'b', migrating: true });
+    await report({ host: 'b', migrating: false });
+    assert.deepEqual(await runsOn(), ['b', undefined]);
+    assert.deepEqual(await stopped('a'), [409, 'host_mismatch', 'b']);
+  });
+
+  it('belongs to the host that starts the VM again after a crash, and to none where none is named', async () => {
+    const { send, report, stopped, runsOn } = await site();
+    await report({ host: 'a' });
+    await report({ host: 'c' });
+    assert.equal((await stopped('a'))[0], 409);
+    assert.deepEqual(await runsOn(), ['c', undefined]);
+    assert.equal((await send.delete('/api/v1/ip/release/vm')).status, 200, 'a release without a host works as before');
+    await report({});
+    assert.equal((await stopped('a'))[0], 200);
+  });
+
+  it('needs a host to migrate to', async () => {
+    const { send } = await site();
+    const response = await send.post('/api/v1/ip/allocate').send({ vm_id: 'vm', migrating: true });
+    assert.deepEqual([response.status, (response.body as { details: object }).details], [400, { field: 'migrating' }]);
+  });
+});
+
+describe('the release of a VM', () => {
+  it('states what the VM still has, and with network=* releases everything', async () => {
+    const { send } = await site();
+    const six = await send.post('/api/v1/networks').send({ cidr: 'fd00::/64', name: 'six' });
+    const network_id = (six.body as { id: string }).id;
+    await send.post('/api/v1/allocations').send({ networks: ['default', 'six'], vm_id: 'vm' });
+    await send.post('/api/v1/allocations').send({ network: 'default', vm_id: 'vm', nic: 'eth1' });
+    const message = 'IP released successfully';
+    const [v6, eth1] = [
+      { network_id, nic: '', ip: 'fd00::1' },
+      { network_id: 'default', nic: 'eth1', ip: '172.16.0.3' },
+    ];
+    const first = await send.delete('/api/v1/ip/release/vm');
+    assert.deepEqual(first.body, { message, vm_id: 'vm', ip: IP, remaining: [eth1, v6] });
+    assert.equal((await send.delete('/api/v1/ip/release/vm?network=*&ip=172.16.0.9')).status, 409);
+    const rest = await send.delete('/api/v1/ip/release/vm?network=*');
+    assert.deepEqual(rest.body, { message, vm_id: 'vm', ip: '172.16.0.3', released: [eth1, v6] });
+    assert.equal((await send.delete('/api/v1/ip/release/vm?network=*')).status, 404);
+    await send.post('/api/v1/ip/allocate').send({ vm_id: 'vm' });
+    const last = await send.delete('/api/v1/ip/release/vm');
+    assert.deepEqual(Object.keys(last.body as object), ['message', 'vm_id', 'ip'], 'as before');
+  });
+});

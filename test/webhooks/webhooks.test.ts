@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { AuditEntry } from '../../src/api/history.ts';
+import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookTest } from '../../src/api/webhooks.ts';
+import type { AppOptions } from '../support/app.ts';
+import { assertError } from '../support/error-response.ts';
+import { startSite } from '../support/site.ts';
+import { SECRET, startReceiver } from './receiver.ts';
+
+async function start(t: TestContext, options: AppOptions = {}) {
+  const site = await startSite({ webhookAllow: ['127.0.0.1'], ...options });
+  site.deliveries.start();
+  t.after(() => site.deliveries.close());
+  const hook = async (url: string, more: object = {}) => {
+    const response = await site.post<NewWebhook>('/webhooks', { url, secret: SECRET, ...more });
+    assert.equal(response.status, 201, response.text);
+    return response.body;
+  };
+  return { ...site, hook };
+}
+
+describe('webhooks', () => {
+  it('get each event from then on, signed, with the content of the event stream', async (t) => {
+    const { give, hook, get } = await start(t);
+    const { url, received, until } = await startReceiver(t);
+    await give({ network: 'default', vm_id: 'before' });
+    await hook(url, { types: ['ip_allocated'] });
+    await give({ network: 'default', vm_id: 'vm-1' });
+    await give({ network: 'default', vm_id: 'vm-2' });
+    await until(() => received.length === 2);
+    const { body: events } = await get<object[]>('/events?type=ip_allocated');
+    assert.deepEqual(received, events.slice(1));
+  });
+
+  it('get proposals, so that approvers learn of them', async (t) => {
+    const { hook, post, remove } = await start(t);
+    const { url, received, until } = await startReceiver(t);
+    await hook(url, { types: ['proposal_made'] });
+    await post('/policies', { name: 'purges', kind: 'purge_network', approvals: 'one' });
+    await remove('/networks/default?purge=true').expect(409);
+    await until(() => received.length === 1);
+    assert.match(JSON.stringify(received), /Delete the network default/);
+  });
+
+  it('are listed without their secret, which neither the audit log nor the events have', async (t) => {
+    const { hook, get, remove } = await start(t);
+    const { url } = await startReceiver(t);
+    const { id, secret } = await hook(url);
+    assert.equal(secret, SECRET);
+    const { text, body } = await get<Webhook[]>('/webhooks');
+    assert.deepEqual([body[0]?.id, body[0]?.url, body[0]?.types], [id, url, null]);
+    const audit = await get<AuditEntry[]>('/audit?details=object');
+    const events = await get('/events');
+    assert.equal(audit.body[0]?.action, 'webhook_added');
+    for (const shown of [text, audit.text, events.text]) assert.ok(!shown.includes(SECRET.slice(6, 20)), shown);
+    // Its path may be a secret too.
+    assert.equal(audit.body[0].resource, new URL(url).origin);
+    for (const shown of [audit.text, events.text]) assert.ok(!shown.includes('/hook'), shown);
+    assert.equal((await remove(`/webhooks/${id}`)).status, 204);
+    assertError(await remove(`/webhooks/${id}`), 404, 'webhook_not_found');
+  });
+
+  it('get the events of a network in order, also if some are refused at first, and hold up no other network', async (t) => {
+    const { give, add, hook } = await start(t);
+    const other = await add('10.1.0.0/24');
+    let refusals = 2;
+    const { url, received, until } = await startReceiver(t, (event, response) => {
+      const isRefused = event.network_id === 'default' && refusals-- > 0;
+      response.writeHead(isRefused ? 500 : 200).end();
+    });
+    await hook(url, { types: ['ip_allocated'] });
+    for (const n of [1, 2, 3]) {
+      await give({ network: 'default', vm_id: `vm-${n}` });
+      await give({ network: other.id, vm_id: `vm-${n}` });
+    }
+    await until(() => received.length === 8);
+    const of = (network: string) =>
+      received.filter((each) => each.network_id === network).map(({ resource }) => resource);
+    const [first, second, third] = ['172.16.0.2', '172.16.0.3', '172.16.0.4'];
+    assert.deepEqual(of('default'), [first, first, first, second, third]);
+    assert.deepEqual(of(other.id), ['10.1.0.1', '10.1.0.2', '10.1.0.3']);
+    const last = received.findLastIndex((each) => each.network_id === other.id);
+    assert.ok(last < received.findLastIndex((each) => each.resource === first), 'the other network did not wait');
+  });
+
+  it('give an event up after a day, list it, and send it again on request', async (t) => {
+    const { give, hook, pass, get, post } = await start(t);
+    let isDown = true;
+    const { url, received, until } = await startReceiver(t, (_, response) =>
+      response.writeHead(isDown ? 503 : 200).end(),
+    );
+    const { id } = await hook(url, { types: ['ip_allocated'] });
+    await give({ network: 'default', vm_id: 'vm-1' });
+    await until(() => received.length === 2);
+    assert.equal((await get<Webhook[]>('/webhooks')).body[0]?.problem, 'it responded with 503');
+    assert.deepEqual((await get<FailedEvent[]>(`/webhooks/${id}/failed`)).body, []);
+    pass(25 * 3_600_000);
+    const failed = async () => (await get<FailedEvent[]>(`/webhooks/${id}/failed`)).body;
+    while ((await failed()).length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
+    assert.deepEqual(
+      [(await failed())[0]?.id, (await failed())[0]?.reason],
+      [received[0]?.id, 'it responded with 503'],
+    );
+    const resend = async () => (await post<Resent>(`/webhooks/${id}/resend`)).body;
+    assert.deepEqual(await resend(), { sent: 0, left: 1, problem: 'it responded with 503' });
+    isDown = false;
+    assert.deepEqual(await resend(), { sent: 1, left: 0, problem: null });
+    assert.deepEqual(received.at(-1), received[0]);
+  });
+
+  it('do not delay an allocation while they hang', async (t) => {
+    const { give, hook } = await start(t);
+    const { url, received, until } = await startReceiver(t, () => undefined);
+    await hook(url);
+    await give({ network: 'default', vm_id: 'first' });
+    await until(() => received.length > 0);
+    const started = performance.now();
+    for (let n = 0; n < 50; n++) await give({ network: 'default', vm_id: `vm-${n}` });
+    assert.ok(performance.now() - started < 5000);
+  });
+
+  it('wait while the service is busy, and come when it is not', async (t) => {
+    const { post, hook } = await start(t, { cidr: '10.0.0.0/16' });
+    const { url, received, until } = await startReceiver(t);
+    await hook(url, { types: ['ip_allocated'] });
+    const requests = Array.from({ length: 300 }, (_, n) => ({ network: 'default', vm_id: `vm-${n}` }));
+    assert.equal((await post('/allocations/bulk', { requests })).status, 200);
+    await until(() => received.length > 0);
+    const spin = async (ms: number) => {
+      for (const end = performance.now() + ms; performance.now() < end;) {
+        for (const next = performance.now() + 1; performance.now() < next;);
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    };
+    await spin(200); // what was permitted before
+    const before = received.length;
+    await spin(500);
+    assert.ok(received.length - before < 20, `${received.length - before} messages within 0.5 s`);
+    await until(() => received.length === 300);
+  });
+
+  it('can be tried with a ping', async (t) => {
+    const { hook, post } = await start(t);
+    const { url, received } = await startReceiver(t);
+    const { id } = await hook(url);
+    const test = async (webhook: string) => (await post<WebhookTest>(`/webhooks/${webhook}/test`)).body;
+    assert.deepEqual(await test(id), { delivered: true, problem: null });
+    assert.equal(received[0]?.type, 'ping');
+    const { id: wrong } = await hook('http://127.0.0.1:1/');
+    assert.match((await test(wrong)).problem ?? '', /ECONNREFUSED/);
+  });
+
+  it('refuse a URL that cannot be one, and a second webhook with another secret', async (t) => {
+    const { hook, post } = await start(t);
+    const url = 'https://example.com/hook';
+    await hook(url);
+    await hook(url);
+    assertError(await post('/webhooks', { url }), 409, 'webhook_exists', 'url');
+    for (const wrong of ['ftp://example.com/', 'https://', 'https://a:b@example.com/'])
+      assertError(await post('/webhooks', { url: wrong }), 400, 'invalid_request', 'url');
+    assertError(await post('/webhooks', { url, secret: 'short' }), 400, 'invalid_request', 'secret');
+  });
+});
