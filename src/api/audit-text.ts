@@ -1,4 +1,4 @@
-import type { AuditEntry } from './history.ts';
+import type { AuditEntry } from './schemas/history.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 

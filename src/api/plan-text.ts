@@ -1,5 +1,5 @@
 import { guarded } from './csv-cell.ts';
-import type { Plan, PlannedBlock } from './plans.ts';
+import type { Plan, PlannedBlock } from './schemas/plans.ts';
 
 // Plans as text, for people and for other programs.
 

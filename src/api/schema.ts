@@ -1,7 +1,7 @@
 import type { Static, TSchema } from 'typebox';
 import * as Type from 'typebox';
 import { WAIT_LIMIT } from './limits.ts';
-import { GUEST_METADATA } from './metadata.ts';
+import { GUEST_METADATA } from './schemas/metadata.ts';
 
 // The single source of types, validation (validate.ts), and the OpenAPI document (openapi.ts). The description of a request
 // field states its rule, because error messages contain it: "vm_id is invalid: it must be …".

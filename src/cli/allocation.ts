@@ -1,7 +1,7 @@
 import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { metadataFacts } from './metadata.ts';
-import type { Listed } from './table.ts';
+import type { Listed } from './output/table.ts';
 
 // How the command line shows an allocation.
 

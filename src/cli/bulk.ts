@@ -1,4 +1,4 @@
-import type { BulkItem, BulkResponse } from '../api/allocations.ts';
+import type { BulkItem, BulkResponse } from '../api/schemas/allocations.ts';
 import { BULK_LIMIT } from '../api/limits.ts';
 import { ApiError, type Client } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
@@ -7,8 +7,8 @@ import type { Context } from './command.ts';
 import { warnOfColumns } from './exchange/headings.ts';
 import { readImportFile } from './exchange/import-file.ts';
 import { EXIT_REFUSED } from './exit.ts';
-import { startProgress } from './progress.ts';
-import { printable } from './printable.ts';
+import { startProgress } from './output/progress.ts';
+import { printable } from './output/printable.ts';
 
 /** Requests of one call: enough to share a write to the disk, few enough for a progress bar that moves. */
 const SLICE = 500;

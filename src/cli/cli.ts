@@ -1,14 +1,14 @@
 import type { LazyOutput } from 'sade';
 import type { Raw } from '../config/setting-values.ts';
-import { normalize } from './argv.ts';
+import { normalize } from './parse/argv.ts';
 import { type Command, flagsOf } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { help, version } from './commands/help.ts';
-import { serve } from './commands/serve.ts';
+import { serve } from './commands/operate/serve.ts';
 import { exitCodeOf, printError } from './exit.ts';
-import { findCommand, isHelp, unknownCommand } from './find-command.ts';
-import { Input } from './input.ts';
-import { programOf } from './program.ts';
+import { findCommand, isHelp, unknownCommand } from './parse/find-command.ts';
+import { Input } from './parse/input.ts';
+import { programOf } from './parse/program.ts';
 import { runCommand } from './run-command.ts';
 
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */

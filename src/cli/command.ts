@@ -1,7 +1,7 @@
 import type { Client } from '../client/client.ts';
-import type { Completed, Flag } from './flag.ts';
-import type { Input } from './input.ts';
-import type { Output } from './output.ts';
+import type { Completed, Flag } from './parse/flag.ts';
+import type { Input } from './parse/input.ts';
+import type { Output } from './output/output.ts';
 
 /** In the order of the help text. */
 export type Group = 'Addresses' | 'Networks' | 'Discovery' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Config } from '../config/config.ts';
-import type { Flag } from './flag.ts';
-import { defined, type Input } from './input.ts';
+import type { Flag } from './parse/flag.ts';
+import { defined, type Input } from './parse/input.ts';
 
 /** Settings of `serve` that say how to reach a database. */
 export const DATABASE_FLAGS: readonly Flag[] = [

@@ -1,8 +1,8 @@
 import { DRIFT_KINDS } from '../api/drift-words.ts';
 import type { DriftFilter } from '../client/client.ts';
 import { NETWORK_FLAG } from './command.ts';
-import type { Flag } from './flag.ts';
-import type { Input } from './input.ts';
+import type { Flag } from './parse/flag.ts';
+import type { Input } from './parse/input.ts';
 
 /** The flags that select drift, to show it or to remedy it. */
 export const DRIFT_FILTER_FLAGS: readonly Flag[] = [

@@ -1,5 +1,5 @@
-import type { Flag } from './flag.ts';
-import { type Input, refused } from './input.ts';
+import type { Flag } from './parse/flag.ts';
+import { type Input, refused } from './parse/input.ts';
 
 export const IF_MATCH_FLAG: Flag = {
   name: 'if-match',

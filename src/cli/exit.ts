@@ -1,6 +1,6 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
-import { printable } from './printable.ts';
+import { printable } from './output/printable.ts';
 
 /**
  * Exit codes, after sysexits.h where it has one. They depend on the fault alone, not on whether the command line, a data

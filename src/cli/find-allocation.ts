@@ -4,7 +4,7 @@ import { PoolError } from '../errors.ts';
 import { contains, parseCidr } from '../net/cidr.ts';
 import { parseAddress } from '../net/address.ts';
 import { spanOf } from './allocation.ts';
-import type { Input } from './input.ts';
+import type { Input } from './parse/input.ts';
 
 /** What the search for an allocation is limited to. */
 export interface Place {

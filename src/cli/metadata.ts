@@ -1,6 +1,6 @@
 import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
-import type { Flag } from './flag.ts';
-import { type Input, refused } from './input.ts';
+import type { Flag } from './parse/flag.ts';
+import { type Input, refused } from './parse/input.ts';
 
 // Metadata as text: in flags, in columns of CSV files, and for people.
 

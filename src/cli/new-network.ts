@@ -1,5 +1,5 @@
-import type { Flag } from './flag.ts';
-import { defined, type Input } from './input.ts';
+import type { Flag } from './parse/flag.ts';
+import { defined, type Input } from './parse/input.ts';
 
 /** Of networks that are added or carved, whatever their CIDR. */
 export const NEW_NETWORK_FLAGS: readonly Flag[] = [

@@ -1,6 +1,6 @@
-import type { Flag } from './flag.ts';
-import type { Input } from './input.ts';
-import type { Column } from './table.ts';
+import type { Flag } from './parse/flag.ts';
+import type { Input } from './parse/input.ts';
+import type { Column } from './output/table.ts';
 
 interface Quota {
   readonly addresses: number | null;

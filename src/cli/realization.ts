@@ -1,8 +1,8 @@
 import type { Realization } from '../client/client.ts';
-import type { Flag } from './flag.ts';
-import { defined, type Input, refused } from './input.ts';
-import { type Output, plural } from './output.ts';
-import { printable } from './printable.ts';
+import type { Flag } from './parse/flag.ts';
+import { defined, type Input, refused } from './parse/input.ts';
+import { type Output, plural } from './output/output.ts';
+import { printable } from './output/printable.ts';
 
 export const APPLY_FLAGS: readonly Flag[] = [
   { name: 'apply', kind: 'switch', help: 'Make the proposal; without it, whatever would make one is a dry run' },

@@ -1,7 +1,7 @@
 import { ApiError } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
-import type { Flag } from './flag.ts';
+import type { Flag } from './parse/flag.ts';
 import { exitCodeOf, printError } from './exit.ts';
 
 export const IGNORE_FLAG: Flag = {

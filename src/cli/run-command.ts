@@ -1,9 +1,9 @@
 import type { Command } from './command.ts';
-import type { Connection } from './connection.ts';
+import type { Connection } from './connect/connection.ts';
 import { exitCodeOf, printError, printWarning } from './exit.ts';
-import type { Input } from './input.ts';
-import { Output } from './output.ts';
-import { viewOf } from './view.ts';
+import type { Input } from './parse/input.ts';
+import { Output } from './output/output.ts';
+import { viewOf } from './output/view.ts';
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
 export async function runCommand(command: Command, input: Input, commands: readonly Command[]): Promise<number> {
@@ -22,7 +22,7 @@ export async function runCommand(command: Command, input: Input, commands: reado
     warnings.add(text);
   };
   const client = async () => {
-    const { connect } = await import('./connection.ts');
+    const { connect } = await import('./connect/connection.ts');
     const { missingFolder } = command;
     const isUnchanged = missingFolder === 'create' && input.on('dry-run');
     connection ??= await connect(input, isUnchanged ? 'empty' : missingFolder, fatal, warn);

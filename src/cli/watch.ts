@@ -2,8 +2,8 @@ import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '../client/errors.ts';
 import { printError } from './exit.ts';
-import { Output, type Sink } from './output.ts';
-import type { View } from './view.ts';
+import { Output, type Sink } from './output/output.ts';
+import type { View } from './output/view.ts';
 
 const INTERVAL_MS = 2000;
 /** Cursor to the top left; what is below is cleared. */

@@ -1,4 +1,4 @@
-import type { Account, AccountRequest } from '../api/accounts.ts';
+import type { Account, AccountRequest } from '../api/schemas/accounts.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/accounts';

@@ -6,7 +6,7 @@ import type {
   NetworkAllocation,
   ReleasePreview,
   RenewRequest,
-} from '../api/allocations.ts';
+} from '../api/schemas/allocations.ts';
 import type { Page, Query, Transport } from './transport.ts';
 
 const PATH = '/api/v1/allocations';

@@ -1,11 +1,11 @@
-import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/history.ts';
-import type { Activity } from '../api/activity.ts';
-import type { Event } from '../api/events.ts';
-import type { SearchResult } from '../api/search.ts';
-import type { Summary, SummaryForecast } from '../api/summary.ts';
-import type { UseOfGroup } from '../api/usage.ts';
-import type { CheckReport, Finding } from '../api/check.ts';
-import type { Verified } from '../api/verify.ts';
+import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/schemas/history.ts';
+import type { Activity } from '../api/schemas/activity.ts';
+import type { Event } from '../api/schemas/events.ts';
+import type { SearchResult } from '../api/schemas/search.ts';
+import type { Summary, SummaryForecast } from '../api/schemas/summary.ts';
+import type { UseOfGroup } from '../api/schemas/usage.ts';
+import type { CheckReport, Finding } from '../api/schemas/check.ts';
+import type { Verified } from '../api/schemas/verify.ts';
 import type { HealthReport } from '../api/schema.ts';
 import { AccountsClient } from './accounts.ts';
 import { Addresses } from './addresses.ts';
@@ -31,7 +31,7 @@ export type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 export type { ClientOptions, Page, Tagged } from './transport.ts';
 export type { AllocationFilter } from './allocations.ts';
 export type { DriftFilter } from './drift.ts';
-export type { Realization } from '../api/realization.ts';
+export type { Realization } from '../api/schemas/realization.ts';
 export type {
   Drift,
   DriftProposalReport,
@@ -41,33 +41,33 @@ export type {
   Mapping,
   RemedyReport,
   RemedyResult,
-} from '../api/drift.ts';
+} from '../api/schemas/drift.ts';
 export type { ProposalFilter } from './proposals.ts';
-export type { Freeze, LimitsRequest } from '../api/execution.ts';
-export type { Policy, Proposal, ProposalRequest, Proposed } from '../api/proposals.ts';
+export type { Freeze, LimitsRequest } from '../api/schemas/execution.ts';
+export type { Policy, Proposal, ProposalRequest, Proposed } from '../api/schemas/proposals.ts';
 export type { EventFilter, WatchOptions } from './events.ts';
-export type { Activity, Change } from '../api/activity.ts';
-export type { Event } from '../api/events.ts';
+export type { Activity, Change } from '../api/schemas/activity.ts';
+export type { Event } from '../api/schemas/events.ts';
 export type { AuditFilter, HistoryQuery, ImportResult, ImportRefusal, ImportRequest, SummaryQuery } from './records.ts';
-export type * from '../api/allocations.ts';
-export type { CarveRequest, ContainerBlock } from '../api/carving.ts';
-export type { ClusterStatus, NodeRequest } from '../api/cluster.ts';
-export type { CheckReport, Finding, Recommendation } from '../api/check.ts';
-export type { Conflict, Verified } from '../api/verify.ts';
-export type { Job, JobResult, UseOfNetwork } from '../api/jobs.ts';
-export type { NetworkForecast } from '../api/forecast.ts';
-export type { NetworkUse } from '../api/usage.ts';
-export type * from '../api/history.ts';
-export type { NetworkMap } from '../api/map.ts';
-export type { NetworkSummary } from '../api/network-summary.ts';
-export type * from '../api/networks.ts';
-export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/reshaping.ts';
-export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/plans.ts';
-export type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/renumberings.ts';
-export type * from '../api/reservations.ts';
-export type { Summary, SummaryForecast } from '../api/summary.ts';
-export type { UseOfGroup } from '../api/usage.ts';
-export type { Account, AccountRequest } from '../api/accounts.ts';
+export type * from '../api/schemas/allocations.ts';
+export type { CarveRequest, ContainerBlock } from '../api/schemas/carving.ts';
+export type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';
+export type { CheckReport, Finding, Recommendation } from '../api/schemas/check.ts';
+export type { Conflict, Verified } from '../api/schemas/verify.ts';
+export type { Job, JobResult, UseOfNetwork } from '../api/schemas/jobs.ts';
+export type { NetworkForecast } from '../api/schemas/forecast.ts';
+export type { NetworkUse } from '../api/schemas/usage.ts';
+export type * from '../api/schemas/history.ts';
+export type { NetworkMap } from '../api/schemas/map.ts';
+export type { NetworkSummary } from '../api/schemas/network-summary.ts';
+export type * from '../api/schemas/networks.ts';
+export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/schemas/reshaping.ts';
+export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/schemas/plans.ts';
+export type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/schemas/renumberings.ts';
+export type * from '../api/schemas/reservations.ts';
+export type { Summary, SummaryForecast } from '../api/schemas/summary.ts';
+export type { UseOfGroup } from '../api/schemas/usage.ts';
+export type { Account, AccountRequest } from '../api/schemas/accounts.ts';
 export type {
   Provider,
   ProviderListing,
@@ -75,12 +75,12 @@ export type {
   ProviderTest,
   ProviderTypeHelp,
   Sync,
-} from '../api/providers.ts';
-export type { DiscoveredResource, ObservationRequest, Resource } from '../api/discovery.ts';
+} from '../api/schemas/providers.ts';
+export type { DiscoveredResource, ObservationRequest, Resource } from '../api/schemas/discovery.ts';
 export type { ResourceFilter } from './discovery.ts';
-export type { AddressReport, SearchResult } from '../api/search.ts';
-export type { NewToken, Tenant, Token, TokenRequest } from '../api/tokens.ts';
-export type { FailedEvent, Webhook } from '../api/webhooks.ts';
+export type { AddressReport, SearchResult } from '../api/schemas/search.ts';
+export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
+export type { FailedEvent, Webhook } from '../api/schemas/webhooks.ts';
 export type { Allocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';
 
 /** Maximum number of entries in a page. */

@@ -1,4 +1,4 @@
-import type { ClusterStatus, NodeRequest } from '../api/cluster.ts';
+import type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';
 import type { Transport } from './transport.ts';
 
 /** The members of a cluster. A single node responds with `route_not_found`. */

@@ -1,5 +1,5 @@
-import type { DiscoveredResource, ObservationRequest, Resource } from '../api/discovery.ts';
-import type { Sync } from '../api/providers.ts';
+import type { DiscoveredResource, ObservationRequest, Resource } from '../api/schemas/discovery.ts';
+import type { Sync } from '../api/schemas/providers.ts';
 import type { Page, Transport } from './transport.ts';
 
 const RESOURCES = '/api/v1/discovery/resources';

@@ -11,7 +11,7 @@ import type {
   MappingRequest,
   RemedyReport,
   RemedyRequest,
-} from '../api/drift.ts';
+} from '../api/schemas/drift.ts';
 import type { Page, Transport } from './transport.ts';
 
 const PATH = '/api/v1/drift';

@@ -1,5 +1,5 @@
-import type { Activity } from '../api/activity.ts';
-import type { Event } from '../api/events.ts';
+import type { Activity } from '../api/schemas/activity.ts';
+import type { Event } from '../api/schemas/events.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';

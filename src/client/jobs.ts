@@ -1,4 +1,4 @@
-import type { Job, JobResult, UseOfNetwork } from '../api/jobs.ts';
+import type { Job, JobResult, UseOfNetwork } from '../api/schemas/jobs.ts';
 import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
 

@@ -1,13 +1,13 @@
-import type { CarveRequest, ContainerBlock } from '../api/carving.ts';
-import type { NetworkForecast } from '../api/forecast.ts';
-import type { NetworkMap } from '../api/map.ts';
-import type { NetworkSummary } from '../api/network-summary.ts';
-import type { ListedNetwork, Network, NetworkChange, NetworkRequest, NetworkStats } from '../api/networks.ts';
-import type { DecommissionRequest } from '../api/realization.ts';
-import type { AddressReport } from '../api/search.ts';
-import type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/reshaping.ts';
-import type { Reservation, ReservationRequest } from '../api/reservations.ts';
-import type { NetworkUse } from '../api/usage.ts';
+import type { CarveRequest, ContainerBlock } from '../api/schemas/carving.ts';
+import type { NetworkForecast } from '../api/schemas/forecast.ts';
+import type { NetworkMap } from '../api/schemas/map.ts';
+import type { NetworkSummary } from '../api/schemas/network-summary.ts';
+import type { ListedNetwork, Network, NetworkChange, NetworkRequest, NetworkStats } from '../api/schemas/networks.ts';
+import type { DecommissionRequest } from '../api/schemas/realization.ts';
+import type { AddressReport } from '../api/schemas/search.ts';
+import type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/schemas/reshaping.ts';
+import type { Reservation, ReservationRequest } from '../api/schemas/reservations.ts';
+import type { NetworkUse } from '../api/schemas/usage.ts';
 import { type Repeatable, repeatable } from './allocations.ts';
 import type { Page, Tagged, Transport } from './transport.ts';
 

@@ -1,4 +1,4 @@
-import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/plans.ts';
+import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/schemas/plans.ts';
 import type { Query, Transport } from './transport.ts';
 
 const PATH = '/api/v1/plans';

@@ -1,4 +1,4 @@
-import type { Policy, Proposal, ProposalRequest, Proposed } from '../api/proposals.ts';
+import type { Policy, Proposal, ProposalRequest, Proposed } from '../api/schemas/proposals.ts';
 import type { OfNetworks } from './drift.ts';
 import type { Page, Transport } from './transport.ts';
 

@@ -1,4 +1,4 @@
-import type { Freeze, FreezeRequest, LimitsRequest, ProviderLimits } from '../api/execution.ts';
+import type { Freeze, FreezeRequest, LimitsRequest, ProviderLimits } from '../api/schemas/execution.ts';
 import type {
   Provider,
   ProviderListing,
@@ -6,7 +6,7 @@ import type {
   ProviderTest,
   ProviderTypeHelp,
   Sync,
-} from '../api/providers.ts';
+} from '../api/schemas/providers.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/providers';

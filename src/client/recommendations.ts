@@ -1,4 +1,4 @@
-import type { Recommendation } from '../api/check.ts';
+import type { Recommendation } from '../api/schemas/check.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/recommendations';

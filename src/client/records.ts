@@ -1,6 +1,6 @@
-import type { BulkItem } from '../api/allocations.ts';
-import type { ImportResponse } from '../api/imports.ts';
-import type { NetworkRequest } from '../api/networks.ts';
+import type { BulkItem } from '../api/schemas/allocations.ts';
+import type { ImportResponse } from '../api/schemas/imports.ts';
+import type { NetworkRequest } from '../api/schemas/networks.ts';
 
 /** Selects the entries of a list by their addresses. */
 export interface PlacementQuery {

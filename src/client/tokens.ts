@@ -1,4 +1,4 @@
-import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/tokens.ts';
+import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/schemas/tokens.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/tokens';

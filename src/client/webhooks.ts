@@ -1,4 +1,4 @@
-import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookRequest, WebhookTest } from '../api/webhooks.ts';
+import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookRequest, WebhookTest } from '../api/schemas/webhooks.ts';
 import type { Transport } from './transport.ts';
 
 const PATH = '/api/v1/webhooks';

@@ -1,7 +1,7 @@
 import type { Address } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
-import type { StrategyName } from '../pool/strategy.ts';
+import type { StrategyName } from '../pool/space/strategy.ts';
 import { type CallerSettings, LOCAL_CALLERS } from './callers.ts';
 import type { LimitSettings } from './limit-settings.ts';
 import type { MemberSettings } from './member-settings.ts';

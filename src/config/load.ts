@@ -12,7 +12,7 @@ import { monitoringSettings } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
 import { nodeFolder } from './node-folder.ts';
 import { PoolError } from '../errors.ts';
-import { STRATEGY_NAMES } from '../pool/strategy.ts';
+import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
 import { SETTINGS } from './settings.ts';
 import { completedUrl, parsePostgres, platformUrl, POSTGRES_RULE } from './postgres-url.ts';
 import { parseSchema, placeSetting, SCHEMA_RULE } from './shared-place.ts';

@@ -1,9 +1,9 @@
 import type { Context } from 'koa';
 import type { OperationId } from '../access/rules.ts';
-import type { NetworkAllocation } from '../api/allocations.ts';
-import type { Network as NetworkBody, NetworkStats } from '../api/networks.ts';
-import type { Reservation } from '../api/reservations.ts';
-import type { AddressReport } from '../api/search.ts';
+import type { NetworkAllocation } from '../api/schemas/allocations.ts';
+import type { Network as NetworkBody, NetworkStats } from '../api/schemas/networks.ts';
+import type { Reservation } from '../api/schemas/reservations.ts';
+import type { AddressReport } from '../api/schemas/search.ts';
 import { countOf } from '../net/count.ts';
 import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
 import type { Listing } from '../service/allocations/listing.ts';

@@ -1,10 +1,10 @@
 import { invalid } from '../api/fields.ts';
-import type { Network as NetworkBody } from '../api/networks.ts';
+import type { Network as NetworkBody } from '../api/schemas/networks.ts';
 import type {
   Confirmation,
   Realization as RealizationBody,
   RealizationRequest as Requested,
-} from '../api/realization.ts';
+} from '../api/schemas/realization.ts';
 import type { Block } from '../service/networks/containers.ts';
 import {
   type Proposing,

@@ -1,5 +1,5 @@
 import { type Cidr, lastAddress, sizeOf } from '../net/cidr.ts';
-import type { Container } from '../pool/container.ts';
+import type { Container } from '../pool/tree/container.ts';
 import type { Network } from '../pool/network.ts';
 import type { Pool } from '../pool/pool.ts';
 

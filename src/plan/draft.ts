@@ -1,10 +1,10 @@
 import { PoolError } from '../errors.ts';
 import { type Cidr, sizeOf } from '../net/cidr.ts';
-import type { Container } from '../pool/container.ts';
+import type { Container } from '../pool/tree/container.ts';
 import { decideAddContainer } from '../pool/decide/container.ts';
 import { decideAddNetwork } from '../pool/decide/network.ts';
 import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events.ts';
-import { FreeBlocks } from '../pool/free-blocks.ts';
+import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { refuseInactive } from '../pool/network-status.ts';
 import type { Pool } from '../pool/pool.ts';
 import { place, type PlanStrategy, type Shortage, type Space, type Unplaced } from './place.ts';

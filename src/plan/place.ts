@@ -1,6 +1,6 @@
 import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
-import { FreeBlocks } from '../pool/free-blocks.ts';
+import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { outline, type Part } from './outline.ts';
 import { invalid, type Requirement } from './requirement.ts';
 

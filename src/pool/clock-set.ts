@@ -2,7 +2,7 @@ import { AllocationIds } from './allocation-id.ts';
 import type { Origin, PoolEvent } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import type { Network } from './network.ts';
-import { coolingAt } from './network-pools.ts';
+import { coolingAt } from './space/network-pools.ts';
 import { snapshotPartsOf } from './snapshot.ts';
 
 /** How long released addresses cool and are sticky. */

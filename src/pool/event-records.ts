@@ -1,7 +1,7 @@
 import { parseAddress } from '../net/address.ts';
 import { parseRange } from '../net/range.ts';
 import { Allocation } from './allocation.ts';
-import type { CoolingSpan } from './cooling-span.ts';
+import type { CoolingSpan } from './space/cooling-span.ts';
 import type { IpCooling, IpReleased, Owner, PoolEvent, ReservationAdded } from './events.ts';
 import type { Network } from './network.ts';
 import type { Reservation } from './reservation.ts';

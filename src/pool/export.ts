@@ -1,9 +1,9 @@
 import { attributesOf } from './allocation.ts';
 import { AllocationIds } from './allocation-id.ts';
-import type { Container } from './container.ts';
+import type { Container } from './tree/container.ts';
 import type { Deletion } from './deleted.ts';
 import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from './events.ts';
-import { byPosition } from './network-order.ts';
+import { byPosition } from './tree/network-order.ts';
 import { type Pool } from './pool.ts';
 import { settingsOf } from './network-settings.ts';
 import { snapshotPartsOf, stateOf } from './snapshot.ts';

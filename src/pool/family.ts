@@ -1,16 +1,16 @@
 import type { Requirements } from '../claim.ts';
 import { findSameId } from './allocation-id.ts';
-import { ClaimedPool } from './claimed-pool.ts';
-import type { LimitsOf } from './claim-keys.ts';
-import { requirementsOf } from './claims.ts';
+import { ClaimedPool } from './rules/claimed-pool.ts';
+import type { LimitsOf } from './rules/claim-keys.ts';
+import { requirementsOf } from './rules/claims.ts';
 import { notAfter } from './clock-set.ts';
 import { SNAPSHOT_ACTOR } from './creator.ts';
 import { isDeletion } from './deleted.ts';
 import type { PoolEvent } from './events.ts';
 import { type ExportFilter, exportOf } from './export.ts';
-import { violation } from './invariants.ts';
+import { violation } from './rules/invariants.ts';
 import { Pool } from './pool.ts';
-import { coolingAt } from './network-pools.ts';
+import { coolingAt } from './space/network-pools.ts';
 import { snapshotOf } from './snapshot.ts';
 
 /** The kind under which a summary counts an event of a snapshot. The compiler requires exactly the event types. */

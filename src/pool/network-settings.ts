@@ -1,7 +1,7 @@
 import type { Metadata } from './metadata.ts';
 import type { Lifecycle } from './network-status.ts';
 import type { PoolSettings } from './pool-settings.ts';
-import type { StrategyName } from './strategy.ts';
+import type { StrategyName } from './space/strategy.ts';
 
 export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
 /** When only cooling addresses are left: allocate none, or the one that has been cooling longest. */

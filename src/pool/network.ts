@@ -2,22 +2,22 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
-import type { Sieve } from './glance.ts';
-import { AllocationTable } from './allocation-table.ts';
+import type { Sieve } from './table/glance.ts';
+import { AllocationTable } from './table/allocation-table.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
-import { Assignable } from './assignable.ts';
+import { Assignable } from './space/assignable.ts';
 import { formatGateway, hasSameAssignable, type NetworkShape } from './network-shape.ts';
-import type { CoolingSpan } from './cooling-span.ts';
-import { Cooldown } from './cooldown.ts';
+import type { CoolingSpan } from './space/cooling-span.ts';
+import { Cooldown } from './space/cooldown.ts';
 import type { Offsets } from '../collections/offsets.ts';
-import type { AllocationRecords } from './allocation-records.ts';
-import { PendingMacs } from './pending-macs.ts';
+import type { AllocationRecords } from './table/allocation-records.ts';
+import { PendingMacs } from './table/pending-macs.ts';
 import type { Reservation } from './reservation.ts';
-import { SearchCursor } from './search-cursor.ts';
+import { SearchCursor } from './space/search-cursor.ts';
 import { type Span, subtractSpans } from '../collections/span.ts';
-import { FreeSpace } from './free-space.ts';
-import { type NetworkPools, poolsOf } from './network-pools.ts';
+import { FreeSpace } from './space/free-space.ts';
+import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 
 /**
  * The addresses of one network, as offsets from its origin: which are allocated, cooling, and free.

@@ -1,5 +1,5 @@
 import { parseRange } from '../net/range.ts';
-import type { StrategyName } from './strategy.ts';
+import type { StrategyName } from './space/strategy.ts';
 
 /** A pool in a network: a named range with a purpose. What is absent is as in the network. */
 export interface PoolSettings {

@@ -7,16 +7,16 @@ import type { NetworkPart, PoolEvent } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './event-records.ts';
 import { settingsOf } from './network-settings.ts';
-import type { MetadataFilter } from './metadata-index.ts';
+import type { MetadataFilter } from './tree/metadata-index.ts';
 import { Network } from './network.ts';
-import { cursorAt } from './network-pools.ts';
-import { NetworkIndex } from './network-index.ts';
+import { cursorAt } from './space/network-pools.ts';
+import { NetworkIndex } from './tree/network-index.ts';
 import { moveContents } from './reshape.ts';
-import { AllocationRecords } from './allocation-records.ts';
-import type { Amount } from './amount.ts';
-import type { TallyFact } from './tally.ts';
+import { AllocationRecords } from './table/allocation-records.ts';
+import type { Amount } from './table/amount.ts';
+import type { TallyFact } from './table/tally.ts';
 import { TimedNetworks } from './timed-networks.ts';
-import { isContainerEvent, Tree } from './tree.ts';
+import { isContainerEvent, Tree } from './tree/tree.ts';
 
 /** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
 export class Pool {

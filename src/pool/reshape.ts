@@ -2,11 +2,11 @@ import type { Cidr } from '../net/cidr.ts';
 import { lastAddress } from '../net/cidr.ts';
 import { Allocation, ownerKey, ownerOf } from './allocation.ts';
 import { AllocationIds } from './derived-id.ts';
-import { Assignable } from './assignable.ts';
-import type { CoolingSpan } from './cooling-span.ts';
+import { Assignable } from './space/assignable.ts';
+import type { CoolingSpan } from './space/cooling-span.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
-import { cursorAt, regionsOf } from './network-pools.ts';
+import { cursorAt, regionsOf } from './space/network-pools.ts';
 import { foldVm } from './spelling.ts';
 
 /** A network that takes the place of another one, or of a part of it. */

@@ -1,6 +1,6 @@
 import { formatAddress } from '../net/address.ts';
 import { type Allocation, identityOf, ownerKey, ownerOf } from './allocation.ts';
-import type { Container } from './container.ts';
+import type { Container } from './tree/container.ts';
 import type {
   ContainerChanged,
   InNetwork,
@@ -12,13 +12,13 @@ import type {
   PoolEvent,
   ReservationAdded,
 } from './events.ts';
-import type { CoolingSpan } from './cooling-span.ts';
+import type { CoolingSpan } from './space/cooling-span.ts';
 import { SNAPSHOT_ACTOR } from './creator.ts';
 import type { Network } from './network.ts';
-import { regionsOf } from './network-pools.ts';
+import { regionsOf } from './space/network-pools.ts';
 import { Pool } from './pool.ts';
 import type { Reservation } from './reservation.ts';
-import type { Block } from './tree.ts';
+import type { Block } from './tree/tree.ts';
 
 const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import Type from 'typebox';
-import { NodeRequest } from '../../src/api/cluster.ts';
+import { NodeRequest } from '../../src/api/schemas/cluster.ts';
 import { AllocateRequest, ROUTE_WORDS, VM_ID_RULE, VmId } from '../../src/api/schema.ts';
 import { checker } from '../../src/api/validate.ts';
 

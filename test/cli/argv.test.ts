@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { normalize } from '../../src/cli/argv.ts';
+import { normalize } from '../../src/cli/parse/argv.ts';
 import type { Command } from '../../src/cli/command.ts';
-import { findCommand } from '../../src/cli/find-command.ts';
+import { findCommand } from '../../src/cli/parse/find-command.ts';
 
 const run = () => Promise.resolve(0);
 const COMMANDS: readonly Command[] = [

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
-import { Output, plural } from '../../src/cli/output.ts';
-import type { Listed } from '../../src/cli/table.ts';
-import type { View } from '../../src/cli/view.ts';
+import { Output, plural } from '../../src/cli/output/output.ts';
+import type { Listed } from '../../src/cli/output/table.ts';
+import type { View } from '../../src/cli/output/view.ts';
 
 interface Thing {
   readonly name: string;

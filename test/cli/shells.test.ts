@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { manualPage } from '../../src/cli/manual.ts';
+import { manualPage } from '../../src/cli/help/manual.ts';
 import { MAIN } from '../support/server.ts';
 
 // Completion and the manual page, in the real programs that read them.

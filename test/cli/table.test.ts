@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cellOf, fit } from '../../src/cli/table.ts';
+import { cellOf, fit } from '../../src/cli/output/table.ts';
 
 describe('fit', () => {
   const columns = [{ rank: 1 }, { rank: 3 }, { rank: 2, shrinksTo: 4 }];

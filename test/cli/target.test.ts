@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { targetOf } from '../../src/cli/target.ts';
+import { targetOf } from '../../src/cli/connect/target.ts';
 import { loadConfig } from '../../src/config/load.ts';
 
 describe('targetOf', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { wrap } from '../../src/cli/wrap.ts';
+import { wrap } from '../../src/cli/help/wrap.ts';
 
 describe('wrap', () => {
   it('breaks between words, and indents what follows', () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { loadConfig, SETTINGS } from '../../src/config/load.ts';
-import { STRATEGY_NAMES } from '../../src/pool/strategy.ts';
+import { STRATEGY_NAMES } from '../../src/pool/space/strategy.ts';
 import { startServer } from '../support/server.ts';
 
 const FILE = fileURLToPath(new URL('../../config/default.json', import.meta.url));

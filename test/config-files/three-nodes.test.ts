@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { ClusterStatus } from '../../src/api/cluster.ts';
+import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { missingEtcd } from '../support/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/machine.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ClusterStatus } from '../../src/api/cluster.ts';
+import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { missingEtcd } from '../support/etcd-binary.ts';
 import { Machine, missingMachine } from '../support/machine.ts';
 import { shellBlocks } from '../support/page.ts';

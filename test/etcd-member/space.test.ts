@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterStatus } from '../../src/api/cluster.ts';
+import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/etcd-binary.ts';
 import { EtcdGateway } from '../support/etcd-gateway.ts';

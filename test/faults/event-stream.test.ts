@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Event } from '../../src/api/events.ts';
+import type { Event } from '../../src/api/schemas/events.ts';
 import { Client } from '../../src/client/client.ts';
 import { SECRET, startReceiver } from '../webhooks/receiver.ts';
 import { startServer } from '../support/server.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NetworkAllocation } from '../../src/api/allocations.ts';
-import type { Network } from '../../src/api/networks.ts';
+import type { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
+import type { Network } from '../../src/api/schemas/networks.ts';
 import { logged, scratch, serve } from './serving.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DiscoveredResource } from '../../src/api/discovery.ts';
-import type { Event } from '../../src/api/events.ts';
-import type { AuditEntry } from '../../src/api/history.ts';
-import type { Provider, ProviderTest, Sync } from '../../src/api/providers.ts';
+import type { DiscoveredResource } from '../../src/api/schemas/discovery.ts';
+import type { Event } from '../../src/api/schemas/events.ts';
+import type { AuditEntry } from '../../src/api/schemas/history.ts';
+import type { Provider, ProviderTest, Sync } from '../../src/api/schemas/providers.ts';
 import { AMS, startLab, subnet } from '../service/cloud/discovery/lab.ts';
 import { NOW } from '../support/app.ts';
 import { assertError } from '../support/error-response.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { type Cidr, formatCidr, overlaps } from '../../src/net/cidr.ts';
 import { PLAN_STRATEGIES, place, type PlanStrategy } from '../../src/plan/place.ts';
 import type { Requirement } from '../../src/plan/requirement.ts';
-import { FreeBlocks } from '../../src/pool/free-blocks.ts';
+import { FreeBlocks } from '../../src/pool/tree/free-blocks.ts';
 
 // All requirements of up to four networks in 16 addresses of which some are in use, compared with a search that tries every place.
 

@@ -16,7 +16,7 @@ import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { storedOwner } from '../../src/pool/spelling.ts';
-import { lowest, randomStrategy } from '../../src/pool/strategy.ts';
+import { lowest, randomStrategy } from '../../src/pool/space/strategy.ts';
 import type { Random } from '../faults/random.ts';
 
 const VMS = [

@@ -5,7 +5,7 @@ import { parseCidr } from '../../src/net/cidr.ts';
 import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../src/pool/decide/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
-import { lowest } from '../../src/pool/strategy.ts';
+import { lowest } from '../../src/pool/space/strategy.ts';
 import { rangesOf } from './setting.ts';
 
 const origin = { at: 1, actor: 'test', request_id: 'r' };

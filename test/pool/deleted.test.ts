@@ -7,10 +7,10 @@ import { decideAddNetwork, decideRemoveNetwork } from '../../src/pool/decide/net
 import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { decideRestoreDeleted } from '../../src/pool/decide/restore-deleted.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { admit } from '../../src/pool/invariants.ts';
+import { admit } from '../../src/pool/rules/invariants.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
-import type { Block } from '../../src/pool/tree.ts';
+import type { Block } from '../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../faults/random.ts';
 
 const CIDRS = ['10.0.0.0/24', '10.0.0.0/25', '10.0.0.128/25', '10.0.1.0/24', 'fd00::/64', 'fd00::/72'];

@@ -1,7 +1,7 @@
 import { BITS } from '../../src/net/address.ts';
 import { lastAddress, sizeOf } from '../../src/net/cidr.ts';
 import type { ErrorCode } from '../../src/errors.ts';
-import { strategyNamed } from '../../src/pool/strategy.ts';
+import { strategyNamed } from '../../src/pool/space/strategy.ts';
 import type { Former, ModelNetwork } from './model.ts';
 import { includes } from './model.ts';
 

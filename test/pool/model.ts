@@ -1,7 +1,7 @@
 import { type Cidr, lastAddress, sizeOf } from '../../src/net/cidr.ts';
 import type { Range } from '../../src/net/range.ts';
 import type { CooldownPolicy } from '../../src/pool/network-settings.ts';
-import type { StrategyName } from '../../src/pool/strategy.ts';
+import type { StrategyName } from '../../src/pool/space/strategy.ts';
 import { addressesOf } from './places.ts';
 
 /** An allocation as the model sees it. */

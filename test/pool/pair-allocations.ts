@@ -6,7 +6,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import { ownerKey } from '../../src/pool/allocation.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { strategyNamed } from '../../src/pool/strategy.ts';
+import { strategyNamed } from '../../src/pool/space/strategy.ts';
 import type { Allocate, Fate } from './commands.ts';
 import type { Given, ModelNetwork } from './model.ts';
 import { choose } from './model-choice.ts';

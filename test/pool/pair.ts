@@ -5,7 +5,7 @@ import { ownerKey } from '../../src/pool/allocation.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import { PoolError } from '../../src/errors.ts';
-import { violation } from '../../src/pool/invariants.ts';
+import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';

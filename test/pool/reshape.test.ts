@@ -12,11 +12,11 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { decideSplit } from '../../src/pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../src/pool/events.ts';
-import { violation } from '../../src/pool/invariants.ts';
+import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
-import { randomStrategy } from '../../src/pool/strategy.ts';
+import { randomStrategy } from '../../src/pool/space/strategy.ts';
 import { Random, SEED } from '../faults/random.ts';
 
 /** Of both families, and in two VRFs. */

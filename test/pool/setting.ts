@@ -8,10 +8,10 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { PoolError } from '../../src/errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
-import { admit } from '../../src/pool/invariants.ts';
+import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
-import { lowest } from '../../src/pool/strategy.ts';
+import { lowest } from '../../src/pool/space/strategy.ts';
 
 export function rangesOf(texts: readonly string[]): Range[] {
   return texts.map((text) => parseRange(text)!);

@@ -5,11 +5,11 @@ import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { admit } from '../../src/pool/invariants.ts';
+import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
-import { roundRobin } from '../../src/pool/strategy.ts';
+import { roundRobin } from '../../src/pool/space/strategy.ts';
 
 const origin = { at: 1_700_000_000_000, actor: 'test', request_id: 'r' };
 

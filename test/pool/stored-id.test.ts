@@ -6,10 +6,10 @@ import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
-import { admit, contradictionOf, violation } from '../../src/pool/invariants.ts';
+import { admit, contradictionOf, violation } from '../../src/pool/rules/invariants.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
-import { roundRobin } from '../../src/pool/strategy.ts';
+import { roundRobin } from '../../src/pool/space/strategy.ts';
 
 const origin = { at: 5000, actor: 'test', request_id: 'r' };
 const NETWORKS = { default: 'default', blue: 'blue' } as const;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { admit } from '../../src/pool/invariants.ts';
+import { admit } from '../../src/pool/rules/invariants.ts';
 import { Pool } from '../../src/pool/pool.ts';
 
 export const origin = { at: 1, actor: 'test', request_id: 'r' };

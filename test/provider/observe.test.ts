@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { DiscoveredResource } from '../../src/api/discovery.ts';
+import type { DiscoveredResource } from '../../src/api/schemas/discovery.ts';
 import { runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { FakeProxmox } from './proxmox/fake.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Drift } from '../../src/api/drift.ts';
-import type { Network } from '../../src/api/networks.ts';
+import type { Drift } from '../../src/api/schemas/drift.ts';
+import type { Network } from '../../src/api/schemas/networks.ts';
 import { LISTING_LAG_MS } from '../../src/drift/realizations/realization.ts';
 import type { ProviderType } from '../../src/provider/provider.ts';
 import { RecordingStore } from '../service/cloud/discovery/lab.ts';

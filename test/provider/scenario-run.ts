@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Drift, RemedyReport } from '../../src/api/drift.ts';
+import type { Drift, RemedyReport } from '../../src/api/schemas/drift.ts';
 import { ProviderError } from '../../src/provider/error.ts';
 import type { ProviderContext, ProviderSettings, ProviderType } from '../../src/provider/provider.ts';
 import { RecordingStore } from '../service/cloud/discovery/lab.ts';

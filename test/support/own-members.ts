@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterStatus } from '../../src/api/cluster.ts';
+import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { runCli } from './cli.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';

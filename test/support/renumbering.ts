@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import type { Renumbering } from '../../src/api/renumberings.ts';
+import type { Renumbering } from '../../src/api/schemas/renumberings.ts';
 import type { Client } from '../../src/client/client.ts';
 import type { AppOptions } from './app.ts';
 import { startSite } from './site.ts';

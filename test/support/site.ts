@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import request, { type Response } from 'supertest';
-import type { NetworkAllocation } from '../../src/api/allocations.ts';
-import type { Network, NetworkStats } from '../../src/api/networks.ts';
+import type { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
+import type { Network, NetworkStats } from '../../src/api/schemas/networks.ts';
 import { type AppOptions, createTestApp } from './app.ts';
 
 export const V1 = '/api/v1';

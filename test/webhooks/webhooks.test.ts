@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { AuditEntry } from '../../src/api/history.ts';
-import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookTest } from '../../src/api/webhooks.ts';
+import type { AuditEntry } from '../../src/api/schemas/history.ts';
+import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookTest } from '../../src/api/schemas/webhooks.ts';
 import type { AppOptions } from '../support/app.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';

@@ -1,4 +1,4 @@
-import { Account, AccountList, AccountRequest } from '../accounts.ts';
+import { Account, AccountList, AccountRequest } from '../schemas/accounts.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 

@@ -8,7 +8,7 @@ import {
   NetworkAllocationList,
   ReleasePreview,
   RenewRequest,
-} from '../allocations.ts';
+} from '../schemas/allocations.ts';
 import {
   ACTOR,
   CHANGE,

@@ -1,5 +1,5 @@
-import { CheckReport, DismissRequest, Recommendation, RecommendationList } from '../check.ts';
-import { Verified } from '../verify.ts';
+import { CheckReport, DismissRequest, Recommendation, RecommendationList } from '../schemas/check.ts';
+import { Verified } from '../schemas/verify.ts';
 import { ACTOR, CHANGE, type Operations, VRF_QUERY } from './operation.ts';
 import { NAME, oneOf, path, query, TEXT } from './parameter.ts';
 

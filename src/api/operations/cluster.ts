@@ -1,4 +1,4 @@
-import { ClusterStatus, NodeRequest } from '../cluster.ts';
+import { ClusterStatus, NodeRequest } from '../schemas/cluster.ts';
 import { ACTOR, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 

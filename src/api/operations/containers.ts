@@ -1,5 +1,5 @@
-import { CarvedList, CarveRequest, ContainerBlock, ContainerBlockList } from '../carving.ts';
-import { ListedNetwork, NetworkList } from '../networks.ts';
+import { CarvedList, CarveRequest, ContainerBlock, ContainerBlockList } from '../schemas/carving.ts';
+import { ListedNetwork, NetworkList } from '../schemas/networks.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
 import { header, integer, oneOf, query } from './parameter.ts';

@@ -15,7 +15,7 @@ import {
   MappingRequest,
   RemedyReport,
   RemedyRequest,
-} from '../drift.ts';
+} from '../schemas/drift.ts';
 import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../drift-words.ts';
 import {
   ACTOR,

@@ -1,5 +1,5 @@
-import { Activity } from '../activity.ts';
-import { Event, EVENT_TYPE_LIST, EventList } from '../events.ts';
+import { Activity } from '../schemas/activity.ts';
+import { Event, EVENT_TYPE_LIST, EventList } from '../schemas/events.ts';
 import { type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
 

@@ -6,8 +6,8 @@ import {
   ProviderLimits,
   RetryRequest,
   UnfreezeRequest,
-} from '../execution.ts';
-import { Proposed } from '../proposals.ts';
+} from '../schemas/execution.ts';
+import { Proposed } from '../schemas/proposals.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 

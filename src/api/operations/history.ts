@@ -1,5 +1,5 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
-import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../history.ts';
+import { AuditEntry, AuditList, ReconcileResponse, ReconcileRequest, Tenure, TenureList } from '../schemas/history.ts';
 import {
   ACTOR,
   CHANGE,

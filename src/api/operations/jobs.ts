@@ -1,4 +1,4 @@
-import { Job, JobList, JobRequest, JobResult, UseOfNetwork, UtilizationReport } from '../jobs.ts';
+import { Job, JobList, JobRequest, JobResult, UseOfNetwork, UtilizationReport } from '../schemas/jobs.ts';
 import { ACTOR, CHANGE, type Operations, PLACEMENT } from './operation.ts';
 import { oneOf, path } from './parameter.ts';
 

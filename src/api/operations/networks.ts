@@ -1,6 +1,6 @@
 import { SORT_FIELDS } from '../network-order.ts';
-import { ListedNetwork, Network, NetworkChange, NetworkList, NetworkRequest, NetworkStats } from '../networks.ts';
-import { DecommissionRequest } from '../realization.ts';
+import { ListedNetwork, Network, NetworkChange, NetworkList, NetworkRequest, NetworkStats } from '../schemas/networks.ts';
+import { DecommissionRequest } from '../schemas/realization.ts';
 import {
   ACTOR,
   CHANGE,

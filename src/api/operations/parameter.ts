@@ -1,7 +1,7 @@
 import type { TSchema } from 'typebox';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../fields.ts';
-import { Vrf } from '../networks.ts';
+import { Vrf } from '../schemas/networks.ts';
 import { VmId } from '../schema.ts';
 
 // Parameters of operations. Requests are parsed by them, and the OpenAPI document is made from them.

@@ -1,6 +1,6 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import { PLAN_FORMATS } from '../plan-text.ts';
-import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../plans.ts';
+import { SavedPlan, ListedPlan, Plan, PlanApplication, PlanList, PlanRequest } from '../schemas/plans.ts';
 import { ACTOR, CHANGE, METADATA_QUERY, NETWORK_METADATA_QUERY, type Operations, PLACEMENT } from './operation.ts';
 import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
 

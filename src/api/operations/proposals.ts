@@ -8,7 +8,7 @@ import {
   ProposalRequest,
   Proposed,
   ReasonRequest,
-} from '../proposals.ts';
+} from '../schemas/proposals.ts';
 import {
   ACTOR,
   CHANGE,

@@ -1,4 +1,4 @@
-import { DiscoveredResource, DiscoveredResourceList, ObservationRequest } from '../discovery.ts';
+import { DiscoveredResource, DiscoveredResourceList, ObservationRequest } from '../schemas/discovery.ts';
 import { BULK_BODY_LIMIT } from '../limits.ts';
 import {
   Provider,
@@ -12,7 +12,7 @@ import {
   RESOURCE_KINDS,
   Sync,
   SyncList,
-} from '../providers.ts';
+} from '../schemas/providers.ts';
 import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT } from './operation.ts';
 import { NAME, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 

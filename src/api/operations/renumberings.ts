@@ -6,7 +6,7 @@ import {
   RenumberingChange,
   RenumberingList,
   RenumberingRequest,
-} from '../renumberings.ts';
+} from '../schemas/renumberings.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, type Operations, VRF_QUERY } from './operation.ts';
 

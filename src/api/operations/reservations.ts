@@ -1,4 +1,4 @@
-import { Reservation, ReservationList, ReservationRequest } from '../reservations.ts';
+import { Reservation, ReservationList, ReservationRequest } from '../schemas/reservations.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, IF_MATCH, type Operations, PLACEMENT, VRF_QUERY } from './operation.ts';
 import { path, TEXT } from './parameter.ts';

@@ -1,5 +1,5 @@
 import type { TSchema } from 'typebox';
-import { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../reshaping.ts';
+import { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../schemas/reshaping.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, IF_MATCH, type Operations, VRF_QUERY } from './operation.ts';
 

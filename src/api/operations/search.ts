@@ -1,5 +1,5 @@
-import { MOST_CELLS, NetworkMap, SUBJECT } from '../map.ts';
-import { AddressReport, SearchResult } from '../search.ts';
+import { MOST_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
+import { AddressReport, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { NAMES_QUERY, type Operations, VRF_QUERY } from './operation.ts';
 import { CIDR, integer, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';

@@ -1,6 +1,6 @@
 import { BULK_BODY_LIMIT } from '../limits.ts';
-import { Export } from '../exports.ts';
-import { ImportResponse, ImportBody } from '../imports.ts';
+import { Export } from '../schemas/exports.ts';
+import { ImportResponse, ImportBody } from '../schemas/imports.ts';
 import { HealthReport, Liveness, Readiness } from '../schema.ts';
 import { ACTOR, CHANGE, type Operations, VRF_QUERY } from './operation.ts';
 import { FLAG, NAME, query } from './parameter.ts';

@@ -1,5 +1,5 @@
-import { NetworkSummary } from '../network-summary.ts';
-import { Summary, SummaryForecast } from '../summary.ts';
+import { NetworkSummary } from '../schemas/network-summary.ts';
+import { Summary, SummaryForecast } from '../schemas/summary.ts';
 import type { Operations } from './operation.ts';
 import { NAME, oneOf, query, VRF } from './parameter.ts';
 import { MAP_PARAMETERS } from './search.ts';

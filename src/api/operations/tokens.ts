@@ -7,7 +7,7 @@ import {
   Token,
   TokenList,
   TokenRequest,
-} from '../tokens.ts';
+} from '../schemas/tokens.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 

@@ -1,6 +1,6 @@
 import { invalid } from '../fields.ts';
-import { NetworkForecast } from '../forecast.ts';
-import { NetworkUse, UseOfGroup, UseOfGroups } from '../usage.ts';
+import { NetworkForecast } from '../schemas/forecast.ts';
+import { NetworkUse, UseOfGroup, UseOfGroups } from '../schemas/usage.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { type Operations, VRF_QUERY } from './operation.ts';
 import { oneOf, type ParameterType, query, TIME } from './parameter.ts';

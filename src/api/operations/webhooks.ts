@@ -7,7 +7,7 @@ import {
   WebhookList,
   WebhookRequest,
   WebhookTest,
-} from '../webhooks.ts';
+} from '../schemas/webhooks.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, TEXT } from './parameter.ts';
 

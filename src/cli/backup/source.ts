@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import type { Receive } from '../../migration/backup.ts';
 import type { Context } from '../command.ts';
 import { configOf, type Place, placesOf } from '../database.ts';
-import { targetOf } from '../target.ts';
+import { targetOf } from '../connect/target.ts';
 
 /** The flags that name a database; the same for backup and restore. */
 export const DATABASES = { etcd: 'etcd', postgres: 'postgres' } as const;

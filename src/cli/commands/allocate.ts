@@ -2,8 +2,8 @@ import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
 import { addressesOf, ALLOCATIONS, factsOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import type { Flag } from '../flag.ts';
-import { defined, type Input, refused } from '../input.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input, refused } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
 
 const DEFAULT_NETWORK = 'default';

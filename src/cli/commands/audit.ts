@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
 import { secondOf } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { newIn, summaryOf } from '../details.ts';
-import { refused } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { newIn, summaryOf } from '../output/details.ts';
+import { refused } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const DEFAULT_ENTRIES = 100;
 /** Entries that --follow shows first. */

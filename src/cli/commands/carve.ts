@@ -1,9 +1,9 @@
 import { CARVE_LIMIT } from '../../api/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { defined, missing } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { defined, missing } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
 import { confirm, REALIZATION_FLAGS, realizationIn } from '../realization.ts';

@@ -1,8 +1,8 @@
 import type { Finding } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { plural } from '../output.ts';
-import type { Color, Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { plural } from '../output/output.ts';
+import type { Color, Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const SEVERITIES = ['error', 'warning', 'info'] as const;
 const COLORS: Readonly<Record<Finding['severity'], Color>> = { error: 'red', warning: 'yellow', info: 'dim' };

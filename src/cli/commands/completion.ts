@@ -1,5 +1,5 @@
 import type { Command, Context } from '../command.ts';
-import type { Completion } from '../complete.ts';
+import type { Completion } from '../help/complete.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 /** Nobody waits longer for the names of networks after a Tab. */
@@ -14,7 +14,7 @@ export const completion: Command = {
   flags: [],
   examples: ['completion bash', 'completion fish > ~/.config/fish/completions/ippool.fish'],
   run: async ({ input, out }) => {
-    const { scriptFor } = await import('../completion-scripts.ts');
+    const { scriptFor } = await import('../help/completion-scripts.ts');
     await out.write(scriptFor(input.operand ?? ''));
     return 0;
   },
@@ -31,7 +31,7 @@ export const completeLine: Command = {
   help: 'Complete a line',
   flags: [],
   run: async (context) => {
-    const { complete } = await import('../complete.ts');
+    const { complete } = await import('../help/complete.ts');
     const visible = context.commands.filter(({ isHidden }) => isHidden !== true);
     const found = complete(context.input.operands, visible);
     await context.out.write(await linesOf(found, context));

@@ -1,6 +1,6 @@
 import { type Command, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
-import { defined } from '../input.ts';
+import { defined } from '../parse/input.ts';
 import { APPLY_FLAGS, confirm } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 

@@ -1,5 +1,5 @@
 import { type Command, NETWORK_FLAG } from '../command.ts';
-import { refused } from '../input.ts';
+import { refused } from '../parse/input.ts';
 
 const FORMATS = ['csv', 'json'] as const;
 

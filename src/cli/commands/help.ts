@@ -1,8 +1,8 @@
 import { packageVersion } from '../../host/version.ts';
 import { type Command, flagsOf } from '../command.ts';
-import { commandNamed, unknownCommand } from '../find-command.ts';
-import { overview } from '../overview.ts';
-import { programOf } from '../program.ts';
+import { commandNamed, unknownCommand } from '../parse/find-command.ts';
+import { overview } from '../help/overview.ts';
+import { programOf } from '../parse/program.ts';
 
 export const version: Command = {
   words: 'version',

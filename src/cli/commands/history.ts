@@ -1,9 +1,9 @@
 import type { Tenure } from '../../client/client.ts';
 import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { missing, refused } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { missing, refused } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const MAX_ENTRIES = 10_000;
 

@@ -1,7 +1,7 @@
 import type { Command } from '../command.ts';
 import type { ImportPart } from '../exchange/parts.ts';
 import { warnOfColumns } from '../exchange/headings.ts';
-import { startProgress } from '../progress.ts';
+import { startProgress } from '../output/progress.ts';
 
 const FORMATS = ['csv', 'json'] as const;
 

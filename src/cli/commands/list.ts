@@ -1,6 +1,6 @@
 import { ALLOCATIONS } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { viewFlags } from '../view.ts';
+import { viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;
 

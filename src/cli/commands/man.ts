@@ -8,7 +8,7 @@ export const man: Command = {
   flags: [],
   examples: ['man | man -l -'],
   run: async ({ out, commands }) => {
-    const { manualPage } = await import('../manual.ts');
+    const { manualPage } = await import('../help/manual.ts');
     const visible = commands.filter(({ isHidden }) => isHidden !== true);
     await out.write(manualPage(visible, packageVersion()));
     return 0;

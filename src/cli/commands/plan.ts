@@ -2,11 +2,11 @@ import { formatPlan, PLAN_FORMATS } from '../../api/plan-text.ts';
 import type { ListedPlan, Plan } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
-import { defined } from '../input.ts';
+import { defined } from '../parse/input.ts';
 import { confirm, PLACEMENT_FLAGS, placementIn } from '../realization.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const FORMAT_FLAG = {
   name: 'format',

@@ -1,11 +1,11 @@
 import { ApiError, type Client, type Network, type NetworkChange } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import type { Flag } from '../flag.ts';
-import { defined, type Input } from '../input.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 /** How often a change is repeated because somebody else has changed the network meanwhile. */

@@ -2,9 +2,9 @@ import type { Recommendation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import type { Command } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
-import { missing } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { missing } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const RECOMMENDATIONS: Listed<Recommendation> = {
   none: 'Nothing to recommend.',

@@ -2,9 +2,9 @@ import type { ReconcileResponse } from '../../client/client.ts';
 import { ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readText } from '../file.ts';
-import { defined, missing } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import { defined, missing } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 type Missing = ReconcileResponse['missing'][number];
 

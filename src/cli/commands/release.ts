@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { spanOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findWhole, type Place, placeOf } from '../find-allocation.ts';
-import { missing, refused } from '../input.ts';
+import { missing, refused } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
 export const release: Command = {

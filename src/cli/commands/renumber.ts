@@ -1,9 +1,9 @@
 import type { Client, RenumberedAddress, Renumbering } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import type { Flag } from '../flag.ts';
-import { defined, type Input, missing } from '../input.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input, missing } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const OF_NETWORK = { group: 'Networks', operand: '<network>', operandCompletes: 'network' } as const;
 const DATE_FLAG: Flag = {

@@ -4,10 +4,10 @@ import { contains, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { minuteOf, ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
-import { defined, type Input, refused } from '../input.ts';
+import { defined, type Input, refused } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 /** A reservation as the command line shows it. */
 type Row = Reservation & { readonly network: string };

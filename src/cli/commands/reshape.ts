@@ -1,9 +1,9 @@
 import type { Reshaped } from '../../client/client.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
-import type { Flag } from '../flag.ts';
-import { defined, type Input, missing } from '../input.ts';
-import type { Listed } from '../table.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input, missing } from '../parse/input.ts';
+import type { Listed } from '../output/table.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
 const COMMON: readonly Flag[] = [

@@ -2,7 +2,7 @@ import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { ALLOCATIONS, factsOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { missing } from '../input.ts';
+import { missing } from '../parse/input.ts';
 import { TREE } from './tree.ts';
 
 export const search: Command = {

@@ -1,7 +1,7 @@
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 /** Percent of a network in use from which its line is yellow, and red. */
 const HIGH = 80;

@@ -1,10 +1,10 @@
-import type { Tenant } from '../../api/tokens.ts';
+import type { Tenant } from '../../api/schemas/tokens.ts';
 import type { Command } from '../command.ts';
-import { defined } from '../input.ts';
+import { defined } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { QUOTA_FLAGS, quotaColumns, quotaOf, quotaText, REQUESTS_FLAG, requestsOf } from '../quota.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const TENANTS: Listed<Tenant> = {
   none: 'No tenants found.',

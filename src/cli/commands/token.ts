@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
-import type { Token } from '../../api/tokens.ts';
+import type { Token } from '../../api/schemas/tokens.ts';
 import { environment, setIn } from '../../config/environment.ts';
 import { minuteOf } from '../allocation.ts';
 import type { Command, Context } from '../command.ts';
-import type { Flag } from '../flag.ts';
-import { defined, type Input, refused } from '../input.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, type Input, refused } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { QUOTA_FLAGS, quotaColumns, quotaOf, quotaText, REQUESTS_FLAG, requestsOf } from '../quota.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const TOKENS: Listed<Token> = {
   none: 'No tokens found: nobody needs one.',

@@ -1,7 +1,7 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 /** Networks and containers, each indented by what it lies in. */
 export const TREE: Listed<ListedNetwork> = {

@@ -1,9 +1,9 @@
 import type { Event } from '../../client/client.ts';
 import { secondOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
-import { newIn, summaryOf } from '../details.ts';
+import { newIn, summaryOf } from '../output/details.ts';
 import { printError } from '../exit.ts';
-import { printable } from '../printable.ts';
+import { printable } from '../output/printable.ts';
 
 /** `reservation_removed` */
 const TYPE_WIDTH = 19;

@@ -1,10 +1,10 @@
-import type { FailedEvent, Webhook } from '../../api/webhooks.ts';
+import type { FailedEvent, Webhook } from '../../api/schemas/webhooks.ts';
 import { minuteOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
-import { defined } from '../input.ts';
+import { defined } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
-import type { Listed } from '../table.ts';
-import { viewFlags } from '../view.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
 
 const WEBHOOKS: Listed<Webhook> = {
   none: 'No webhooks found.',

@@ -1,5 +1,5 @@
 import type { Config } from '../../config/config.ts';
-import { sizeText } from '../size.ts';
+import { sizeText } from '../output/size.ts';
 import { type Finding, ok, problem, warning } from './finding.ts';
 
 /** The share of the quota of etcd from which on its own node warns, too. */

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sizeText } from '../size.ts';
+import { sizeText } from '../output/size.ts';
 import { type Finding, ok, problem, unknown, warning } from './finding.ts';
 
 const GB = 1e9;

@@ -1,7 +1,7 @@
 import colors from 'picocolors';
-import { type Output, plural } from '../output.ts';
-import { printable } from '../printable.ts';
-import { wrap } from '../wrap.ts';
+import { type Output, plural } from '../output/output.ts';
+import { printable } from '../output/printable.ts';
+import { wrap } from '../help/wrap.ts';
 import type { Finding, Level } from './finding.ts';
 
 const LEVEL_WIDTH = 'warning'.length;

@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { plural } from '../output.ts';
+import { plural } from '../output/output.ts';
 import { type Finding, ok, problem, unknown, warning } from './finding.ts';
 import { processUsing } from './folder.ts';
 

@@ -1,6 +1,6 @@
 import { EXIT_REFUSED } from '../exit.ts';
-import { type Output, plural } from '../output.ts';
-import type { Listed } from '../table.ts';
+import { type Output, plural } from '../output/output.ts';
+import type { Listed } from '../output/table.ts';
 import { LISTS, type ListName } from './export-file.ts';
 import type { RowNote, Totals } from './totals.ts';
 

@@ -13,7 +13,7 @@ export interface ImportPart {
 
 /** Bytes of the rows of a request. */
 const MAX_BYTES = BULK_BODY_LIMIT - 512 * 1024;
-/** Below the limits of api/imports.ts, which would load the schema library. */
+/** Below the limits of api/schemas/imports.ts, which would load the schema library. */
 const MAX_ROWS = 40_000;
 const MAX_NETWORKS = 1000;
 

@@ -2,7 +2,7 @@ import { MARK_TAG } from '../action.ts';
 import { digestOf } from '../digest.ts';
 import type { Observation, Resource } from '../resource.ts';
 
-// The names and labels of the plan have stricter rules than those of providers; see api/schema.ts and api/metadata.ts.
+// The names and labels of the plan have stricter rules than those of providers; see api/schema.ts and api/schemas/metadata.ts.
 
 const NAME_LENGTH = 64;
 const SUFFIX_LENGTH = 6;

@@ -1,11 +1,11 @@
-import type { AllocationChange, AllocationRequest as AllocationBody, BulkItem } from '../../api/allocations.ts';
+import type { AllocationChange, AllocationRequest as AllocationBody, BulkItem } from '../../api/schemas/allocations.ts';
 import { PoolError } from '../../errors.ts';
 import type { HostReport } from '../../service/allocations/allocation-request.ts';
 import type { AllocationRequest } from '../../service/allocations/allocations.ts';
 import type { AllocationRow } from '../../service/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../service/networks/networks.ts';
 import { macField, timeField } from '../../api/fields.ts';
-import type { AllocationRow as AllocationRowBody } from '../../api/imports.ts';
+import type { AllocationRow as AllocationRowBody } from '../../api/schemas/imports.ts';
 import { tagsAndLabels } from './own-names.ts';
 import { blockOf, type RequestedBlock } from './requested-block.ts';
 

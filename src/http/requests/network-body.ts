@@ -1,6 +1,6 @@
 import { addressField, cidrField, rangeField, rangesField } from '../../api/fields.ts';
-import type { NetworkRequest } from '../../api/networks.ts';
-import type { PoolRequests } from '../../api/pools.ts';
+import type { NetworkRequest } from '../../api/schemas/networks.ts';
+import type { PoolRequests } from '../../api/schemas/pools.ts';
 import { PoolError } from '../../errors.ts';
 import type { Address } from '../../net/address.ts';
 import { takeMetadata } from './metadata.ts';

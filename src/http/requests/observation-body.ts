@@ -1,4 +1,4 @@
-import type { ObservationRequest, Resource as ResourceBody } from '../../api/discovery.ts';
+import type { ObservationRequest, Resource as ResourceBody } from '../../api/schemas/discovery.ts';
 import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';

@@ -1,4 +1,4 @@
-import type { NetworkRequest } from '../../api/networks.ts';
+import type { NetworkRequest } from '../../api/schemas/networks.ts';
 
 /** What a request for a network may set. */
 export type NetworkNames = Partial<Omit<NetworkRequest, 'cidr'>>;

@@ -1,6 +1,6 @@
 import { cidrField, invalid } from '../../api/fields.ts';
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/limits.ts';
-import type { PlanRequest, Requirement } from '../../api/plans.ts';
+import type { PlanRequest, Requirement } from '../../api/schemas/plans.ts';
 import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../../service/planning/plans.ts';
 import type { PlanSpec } from '../../service/planning/plan-draft.ts';
 import { containerSpecOf } from './container-spec.ts';

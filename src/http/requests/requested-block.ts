@@ -1,4 +1,4 @@
-import type { BulkItem } from '../../api/allocations.ts';
+import type { BulkItem } from '../../api/schemas/allocations.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { COUNT_LIMIT } from '../../api/limits.ts';
 import { formatAddress } from '../../net/address.ts';

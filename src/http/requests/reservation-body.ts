@@ -1,5 +1,5 @@
 import { invalid, rangeField, timeField } from '../../api/fields.ts';
-import type { ReservationRequest as ReservationBody } from '../../api/reservations.ts';
+import type { ReservationRequest as ReservationBody } from '../../api/schemas/reservations.ts';
 import { PoolError } from '../../errors.ts';
 import type { ReservationRequest } from '../../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';

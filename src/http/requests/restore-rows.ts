@@ -1,4 +1,4 @@
-import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../../api/exports.ts';
+import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../../api/schemas/exports.ts';
 import { checker } from '../../api/validate.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { RestoreRow } from '../../service/transfer/imports.ts';

@@ -1,4 +1,4 @@
-import { Template } from '../../api/networks.ts';
+import { Template } from '../../api/schemas/networks.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 

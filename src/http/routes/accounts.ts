@@ -1,4 +1,4 @@
-import type { Account, AccountRecord, AccountRequest } from '../../api/accounts.ts';
+import type { Account, AccountRecord, AccountRequest } from '../../api/schemas/accounts.ts';
 import { timeField } from '../../api/fields.ts';
 import type { ACCOUNT_OPERATIONS } from '../../api/operations/accounts.ts';
 import type { AccountSet, AccountSpec } from '../../service/access/accounts.ts';

@@ -1,4 +1,4 @@
-import type { NetworkAllocation } from '../../api/allocations.ts';
+import type { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import type { InputOf } from '../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts';
 import { PoolError } from '../../errors.ts';

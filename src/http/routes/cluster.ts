@@ -1,7 +1,7 @@
 import type { CLUSTER_OPERATIONS } from '../../api/operations/cluster.ts';
 import type { Handlers } from '../endpoints.ts';
 import { crc32 } from 'node:zlib';
-import { type ClusterStatus } from '../../api/cluster.ts';
+import { type ClusterStatus } from '../../api/schemas/cluster.ts';
 import { PoolError } from '../../errors.ts';
 import type { Cluster, ClusterState } from '../../service/cluster/cluster.ts';
 import type { ClusterLog } from '../../service/cluster/cluster-log.ts';

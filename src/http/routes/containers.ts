@@ -1,4 +1,4 @@
-import type { CarveRequest, ContainerBlock } from '../../api/carving.ts';
+import type { CarveRequest, ContainerBlock } from '../../api/schemas/carving.ts';
 import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';

@@ -1,4 +1,4 @@
-import type { Freeze as FreezeResponse, ProviderLimits as LimitsResponse } from '../../api/execution.ts';
+import type { Freeze as FreezeResponse, ProviderLimits as LimitsResponse } from '../../api/schemas/execution.ts';
 import type { EXECUTION_OPERATIONS } from '../../api/operations/execution.ts';
 import type { Freeze, ProviderLimits } from '../../service/cloud/execution/interventions.ts';
 import type { UseCases } from '../../service/use-cases.ts';

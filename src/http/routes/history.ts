@@ -1,7 +1,7 @@
 import type { HISTORY_OPERATIONS } from '../../api/operations/history.ts';
 import type { Handlers } from '../endpoints.ts';
-import type { AuditEntry } from '../../api/history.ts';
-import { type ReconcileResponse } from '../../api/history.ts';
+import type { AuditEntry } from '../../api/schemas/history.ts';
+import { type ReconcileResponse } from '../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../service/core/located-allocation.ts';

@@ -1,9 +1,9 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import type { Handlers } from '../endpoints.ts';
-import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/imports.ts';
-import { NetworkAllocation } from '../../api/allocations.ts';
+import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
+import { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import { rowChecker } from '../../api/names.ts';
-import { Network } from '../../api/networks.ts';
+import { Network } from '../../api/schemas/networks.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
 import type { ImportRow, ImportSummary } from '../../service/transfer/imports.ts';

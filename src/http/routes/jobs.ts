@@ -1,4 +1,4 @@
-import type { Job, JobResult, UseOfNetwork } from '../../api/jobs.ts';
+import type { Job, JobResult, UseOfNetwork } from '../../api/schemas/jobs.ts';
 import type { JOB_OPERATIONS } from '../../api/operations/jobs.ts';
 import type { JobStatus } from '../../service/reports/jobs.ts';
 import type { NetworkReport } from '../../service/reports/reports.ts';

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import type { PLAN_OPERATIONS } from '../../api/operations/plans.ts';
 import { formatPlan, type PlanFormat } from '../../api/plan-text.ts';
-import type { SavedPlan as PlanView, ListedPlan, Plan, PlannedBlock } from '../../api/plans.ts';
+import type { SavedPlan as PlanView, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
 import type { SavedPlan, Planned } from '../../service/planning/plans.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';

@@ -1,6 +1,6 @@
 import { invalid } from '../../api/fields.ts';
 import type { PROVIDER_OPERATIONS } from '../../api/operations/providers.ts';
-import type { ProviderRequest } from '../../api/providers.ts';
+import type { ProviderRequest } from '../../api/schemas/providers.ts';
 import { type Discovered, positionOf } from '../../service/cloud/discovery/discovery.ts';
 import { inOrder, type ProviderSpec, PUSH } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';

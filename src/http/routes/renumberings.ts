@@ -1,6 +1,6 @@
 import { timeField } from '../../api/fields.ts';
 import type { RENUMBERING_OPERATIONS } from '../../api/operations/renumberings.ts';
-import type { RenumberedAddress, Renumbering } from '../../api/renumberings.ts';
+import type { RenumberedAddress, Renumbering } from '../../api/schemas/renumberings.ts';
 import type { Progress } from '../../service/planning/renumberings.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import { addressField, cidrField } from '../../api/fields.ts';
 import type { RESHAPING_OPERATIONS } from '../../api/operations/reshaping.ts';
-import type { Reshaped } from '../../api/reshaping.ts';
+import type { Reshaped } from '../../api/schemas/reshaping.ts';
 import type { ReshapedNetworks, ReshapeOptions } from '../../service/planning/reshaping.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';

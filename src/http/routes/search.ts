@@ -1,4 +1,4 @@
-import { MOST_CELLS } from '../../api/map.ts';
+import { MOST_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';

@@ -1,7 +1,7 @@
-import { MOST_CELLS } from '../../api/map.ts';
-import { MOST_RESERVATIONS, type NetworkSummary } from '../../api/network-summary.ts';
+import { MOST_CELLS } from '../../api/schemas/map.ts';
+import { MOST_RESERVATIONS, type NetworkSummary } from '../../api/schemas/network-summary.ts';
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
-import type { Summary, SummaryForecast } from '../../api/summary.ts';
+import type { Summary, SummaryForecast } from '../../api/schemas/summary.ts';
 import { PoolError } from '../../errors.ts';
 import type { Cluster } from '../../service/cluster/cluster.ts';
 import { labelKeysOf } from '../../service/networks/network-map.ts';

@@ -1,5 +1,5 @@
 import type { TOKEN_OPERATIONS } from '../../api/operations/tokens.ts';
-import type { Tenant as TenantResponse, Token as TokenResponse } from '../../api/tokens.ts';
+import type { Tenant as TenantResponse, Token as TokenResponse } from '../../api/schemas/tokens.ts';
 import type { CallerQuota } from '../../access/quota.ts';
 import { timeField } from '../../api/fields.ts';
 import type { TenantSet, Token } from '../../service/access/tokens.ts';

@@ -1,5 +1,5 @@
 import type { USAGE_OPERATIONS } from '../../api/operations/usage.ts';
-import type { StepOfUse } from '../../api/usage.ts';
+import type { StepOfUse } from '../../api/schemas/usage.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import type { UseOfStep } from '../../service/reports/usage.ts';
 import { scopeOf } from '../access.ts';

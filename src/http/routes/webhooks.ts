@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { WEBHOOK_OPERATIONS } from '../../api/operations/webhooks.ts';
-import type { Webhook as WebhookResponse } from '../../api/webhooks.ts';
+import type { Webhook as WebhookResponse } from '../../api/schemas/webhooks.ts';
 import { urlOf } from '../../webhooks/target.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import type { Webhook } from '../../service/history/webhooks.ts';

@@ -1,6 +1,6 @@
 import type { OperationId } from '../../access/rules.ts';
-import type { Activity } from '../../api/activity.ts';
-import { EVENT_TYPES } from '../../api/events.ts';
+import type { Activity } from '../../api/schemas/activity.ts';
+import { EVENT_TYPES } from '../../api/schemas/events.ts';
 import type { Events } from '../../service/history/events.ts';
 import type { Subscription } from '../../service/core/feed.ts';
 import { hasSameRights, type Scope } from '../../service/core/scope.ts';

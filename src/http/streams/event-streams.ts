@@ -1,4 +1,4 @@
-import { isEventType } from '../../api/events.ts';
+import { isEventType } from '../../api/schemas/events.ts';
 import type { EventFilter, Events, EventStart, Selects } from '../../service/history/events.ts';
 import type { Subscription } from '../../service/core/feed.ts';
 import type { Recorded } from '../../service/history/history.ts';

@@ -1,4 +1,4 @@
-import { type Change, MOST_CHANGES, MOST_LATEST } from '../../api/activity.ts';
+import { type Change, MOST_CHANGES, MOST_LATEST } from '../../api/schemas/activity.ts';
 import type { Recorded } from '../../service/history/history.ts';
 
 /** Events, counted by network and type. It needs the same memory for any number of them. */

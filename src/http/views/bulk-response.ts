@@ -1,4 +1,4 @@
-import type { BulkResponse } from '../../api/allocations.ts';
+import type { BulkResponse } from '../../api/schemas/allocations.ts';
 import type { AllocationResult, Outcome } from '../../service/allocations/allocations.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import type { PoolError } from '../../errors.ts';

@@ -4,7 +4,7 @@ import type {
   Link,
   Mapping as MappingBody,
   ObservedSide,
-} from '../../api/drift.ts';
+} from '../../api/schemas/drift.ts';
 import { type Drift, type Drifts, type Observation, problemOf } from '../../service/cloud/drift/drifts.ts';
 import type { LocatedLink, Mapping } from '../../service/cloud/drift/links.ts';
 import type { DriftProposalResult, Prospects } from '../../service/cloud/realization/drift-proposals.ts';

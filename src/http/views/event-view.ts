@@ -1,5 +1,5 @@
 import type { Since } from '../../access/events.ts';
-import type { Event, EventType } from '../../api/events.ts';
+import type { Event, EventType } from '../../api/schemas/events.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds } from '../../service/core/located-allocation.ts';
 import { statusOf } from '../../service/networks/networks.ts';

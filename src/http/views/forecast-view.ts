@@ -1,4 +1,4 @@
-import type { NetworkForecast as Body } from '../../api/forecast.ts';
+import type { NetworkForecast as Body } from '../../api/schemas/forecast.ts';
 import { LEAST_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

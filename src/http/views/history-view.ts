@@ -1,4 +1,4 @@
-import type { Tenure as TenureResponse } from '../../api/history.ts';
+import type { Tenure as TenureResponse } from '../../api/schemas/history.ts';
 import type { Tenure } from '../../service/history/history.ts';
 
 const time = (at: number) => new Date(at).toISOString();

@@ -1,4 +1,4 @@
-import type { NetworkMap } from '../../api/map.ts';
+import type { NetworkMap } from '../../api/schemas/map.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Finding } from '../../service/search/finding.ts';
 

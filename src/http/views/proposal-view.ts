@@ -1,4 +1,4 @@
-import type { Proposal as ProposalResponse, Proposed } from '../../api/proposals.ts';
+import type { Proposal as ProposalResponse, Proposed } from '../../api/schemas/proposals.ts';
 import type { ProposalResult } from '../../service/cloud/proposals/proposals.ts';
 import { endOf, eventsOf, type Proposal, type Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Scope } from '../../service/core/scope.ts';

@@ -1,5 +1,5 @@
-import type { DiscoveredResource } from '../../api/discovery.ts';
-import type { Provider, ProviderListing, Sync } from '../../api/providers.ts';
+import type { DiscoveredResource } from '../../api/schemas/discovery.ts';
+import type { Provider, ProviderListing, Sync } from '../../api/schemas/providers.ts';
 import type { Discovered } from '../../service/cloud/discovery/discovery.ts';
 import {
   type KnownListing,

@@ -1,4 +1,4 @@
-import type { NetworkStats as StatsResponse } from '../../api/networks.ts';
+import type { NetworkStats as StatsResponse } from '../../api/schemas/networks.ts';
 import { countOf } from '../../net/count.ts';
 import type { NetworkStats } from '../../service/networks/network-stats.ts';
 

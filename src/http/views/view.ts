@@ -1,6 +1,6 @@
-import type { NetworkAllocation } from '../../api/allocations.ts';
-import type { ListedNetwork, Network as NetworkResponse } from '../../api/networks.ts';
-import type { Reservation as ReservationResponse } from '../../api/reservations.ts';
+import type { NetworkAllocation } from '../../api/schemas/allocations.ts';
+import type { ListedNetwork, Network as NetworkResponse } from '../../api/schemas/networks.ts';
+import type { Reservation as ReservationResponse } from '../../api/schemas/reservations.ts';
 import { formatRange } from '../../net/range.ts';
 import type { Allocation } from '../../api/schema.ts';
 import { parseAddress } from '../../net/address.ts';

@@ -1,7 +1,7 @@
 import { BITS } from '../../net/address.ts';
 import { contains, lastAddress, sizeOf } from '../../net/cidr.ts';
-import type { Container } from '../../pool/container.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Container } from '../../pool/tree/container.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { type Finding, findingOf, subjectOf } from './finding.ts';
 
 /** The free space of a container could be a block this many times as large as the largest one. */

@@ -1,5 +1,5 @@
 import type { Network } from '../../pool/network.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 
 /** The most severe first. */
 export const SEVERITIES = ['error', 'warning', 'info'] as const;

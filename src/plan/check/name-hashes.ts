@@ -1,9 +1,9 @@
 import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import { factsOf, type Glance } from '../../pool/glance.ts';
+import { factsOf, type Glance } from '../../pool/table/glance.ts';
 import type { Network } from '../../pool/network.ts';
-import { NUMBER_OF, WIDE } from '../../pool/record-format.ts';
+import { NUMBER_OF, WIDE } from '../../pool/table/record-format.ts';
 
 const HOSTNAME = factsOf('hostname');
 const DOT = 0x2e;

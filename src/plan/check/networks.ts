@@ -1,7 +1,7 @@
 import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { findRegisteredUse } from '../../net/special-use.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 import { amount, capacityOf, DAY_MS, type Finding, findingOf, type Subject, subjectOf } from './finding.ts';

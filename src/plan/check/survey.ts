@@ -1,5 +1,5 @@
 import type { Span } from '../../collections/span.ts';
-import { factsOf, type Glance } from '../../pool/glance.ts';
+import { factsOf, type Glance } from '../../pool/table/glance.ts';
 import type { Network } from '../../pool/network.ts';
 import { MOST_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 

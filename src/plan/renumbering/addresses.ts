@@ -5,10 +5,10 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
-import { strategyIn } from '../../pool/network-pools.ts';
+import { strategyIn } from '../../pool/space/network-pools.ts';
 import type { Pool } from '../../pool/pool.ts';
 import { storedOwner } from '../../pool/spelling.ts';
-import { strategyNamed } from '../../pool/strategy.ts';
+import { strategyNamed } from '../../pool/space/strategy.ts';
 
 /** Of an old address: its VM is `waiting` for a new one, or holds `both`; a `manual` one is left to the operator. */
 export type Stage = 'waiting' | 'both' | 'manual';

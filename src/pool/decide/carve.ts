@@ -1,12 +1,12 @@
 import { invalid, PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
-import type { Container } from '../container.ts';
+import type { Container } from '../tree/container.ts';
 import type { Origin, PoolEvent } from '../events.ts';
-import type { CarveStrategy, FreeBlocks } from '../free-blocks.ts';
+import type { CarveStrategy, FreeBlocks } from '../tree/free-blocks.ts';
 import { refuseInactive } from '../network-status.ts';
 import type { Pool } from '../pool.ts';
-import type { Block } from '../tree.ts';
+import type { Block } from '../tree/tree.ts';
 import { decideAddContainer } from './container.ts';
 import { decideAddNetwork, type NetworkSpec } from './network.ts';
 

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../net/vrf.ts';
-import type { Container } from '../container.ts';
+import type { Container } from '../tree/container.ts';
 import type { ContainerEvent, Origin } from '../events.ts';
 import type { ContainerSettings } from '../network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';

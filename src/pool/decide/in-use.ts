@@ -3,7 +3,7 @@ import type { Allocation } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import { orphansOf } from '../orphans.ts';
+import { orphansOf } from '../rules/orphans.ts';
 
 /** How many allocations an error names at most. */
 export const NAMED = 100;

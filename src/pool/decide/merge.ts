@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { type Cidr, formatCidr, lastAddress, sizeOf } from '../../net/cidr.ts';
 import { formatAddress } from '../../net/address.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
-import { blockAt } from '../blocks.ts';
+import { blockAt } from '../tree/blocks.ts';
 import type { NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';

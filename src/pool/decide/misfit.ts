@@ -4,7 +4,7 @@ import { findSpecialUse } from '../../net/special-use.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import type { Pool } from '../pool.ts';
-import type { Block } from '../tree.ts';
+import type { Block } from '../tree/tree.ts';
 
 /** Prefix lengths of networks: from the largest to the smallest. */
 export const PREFIX_LENGTHS = { 4: [8, 32], 6: [8, 128] } as const;

@@ -2,13 +2,13 @@ import { ownerKey, sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
-import type { AssignableTo } from '../assignable.ts';
-import type { CoolingSpan } from '../cooling-span.ts';
+import type { AssignableTo } from '../space/assignable.ts';
+import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
-import type { NetworkPool, Region } from '../network-pools.ts';
+import type { NetworkPool, Region } from '../space/network-pools.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
-import { pickOne, pickRun, pickWithin, type Strategy } from '../strategy.ts';
+import { pickOne, pickRun, pickWithin, type Strategy } from '../space/strategy.ts';
 
 /** What an owner needs. */
 interface Need {

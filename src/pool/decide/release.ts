@@ -1,7 +1,7 @@
 import { type Allocation, identityOf, ownerOf } from '../allocation.ts';
 import type { Origin, PoolEvent, ReleaseReason } from '../events.ts';
 import type { Network } from '../network.ts';
-import { coolingAt, poolField } from '../network-pools.ts';
+import { coolingAt, poolField } from '../space/network-pools.ts';
 
 /** Releases an allocation. Its addresses then cool and are sticky as the settings of the network say. */
 export function decideRelease(

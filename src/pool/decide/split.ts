@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { type Address, formatAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, sizeOf } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import { blockAt } from '../blocks.ts';
+import { blockAt } from '../tree/blocks.ts';
 import type { NetworkPart, NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';

@@ -1,5 +1,5 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
-import { factsOf, type Sieve } from '../../pool/glance.ts';
+import { factsOf, type Sieve } from '../../pool/table/glance.ts';
 import type { MetadataQuery } from '../../pool/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 

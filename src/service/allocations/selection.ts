@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
-import type { MetadataFilter } from '../../pool/metadata-index.ts';
+import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network.ts';
-import { byPosition } from '../../pool/network-order.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
 import { type AllocationRequest, type AllocationResult, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationsOptions } from './allocations.ts';
 import type { Outcomes } from './outcomes.ts';

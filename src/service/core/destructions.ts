@@ -4,7 +4,7 @@ import { termsOf } from '../../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
 import { PoolError } from '../../errors.ts';
 import type { Deletion } from '../../pool/deleted.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { newId, newUuid } from './id.ts';
 import { isLimited, peopleOf, type Scope } from './scope.ts';
 import type { ProposalOptions } from '../cloud/proposals/options.ts';

@@ -1,4 +1,4 @@
-import { coolingAt } from '../../pool/network-pools.ts';
+import { coolingAt } from '../../pool/space/network-pools.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Transactions } from './transactions.ts';
 

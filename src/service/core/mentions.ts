@@ -2,7 +2,7 @@ import { parseAddress } from '../../net/address.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Metadata } from '../../pool/metadata.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { isDescribedBy } from './network-filter.ts';
 
 /** Returns the test of whether a search for a text finds a network or a container. */

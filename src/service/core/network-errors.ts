@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { Container } from '../../pool/container.ts';
+import type { Container } from '../../pool/tree/container.ts';
 
 /** For a request that needs addresses. */
 export function isContainer({ id, cidrText }: Container): PoolError {

@@ -1,7 +1,7 @@
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/metadata.ts';
 import { statusOf } from '../../pool/network-status.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 
 /** Selects by the metadata of a network. */
 export interface MetadataFilter extends MetadataQuery {

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 
 /** How many networks an `ambiguous_vrf` error lists at most. */
 const MAX_CANDIDATES = 100;

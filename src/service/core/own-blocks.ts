@@ -4,9 +4,9 @@ import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Metadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
-import { byPosition } from '../../pool/network-order.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Pool } from '../../pool/pool.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';
 

@@ -3,7 +3,7 @@ import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { Amount } from '../../pool/amount.ts';
+import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Pool } from '../../pool/pool.ts';

@@ -1,7 +1,7 @@
 import type { PoolEvent } from '../../pool/events.ts';
-import { cursorAt, regionsOf } from '../../pool/network-pools.ts';
+import { cursorAt, regionsOf } from '../../pool/space/network-pools.ts';
 import type { Pool } from '../../pool/pool.ts';
-import { randomStrategy } from '../../pool/strategy.ts';
+import { randomStrategy } from '../../pool/space/strategy.ts';
 
 /** In addresses: another node that allocates this close behind our search would soon collide with it. */
 const NEAR = 256n;

@@ -1,6 +1,6 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
-import { contradictionOf } from '../../pool/invariants.ts';
+import { contradictionOf } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Pool } from '../../pool/pool.ts';
 import type { Store } from '../../store/store.ts';

@@ -1,5 +1,5 @@
 import type { Placement } from '../../net/placement.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import type { Recorded } from '../../store/history.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import { isPlacedRecord } from './past-filter.ts';

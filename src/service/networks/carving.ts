@@ -1,12 +1,12 @@
 import { invalid, PoolError } from '../../errors.ts';
 import { contains, formatCidr, sizeOf } from '../../net/cidr.ts';
 import { isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
-import { type BlockFilter, type BlockState, blocksOf } from '../../pool/blocks.ts';
-import type { Container } from '../../pool/container.ts';
+import { type BlockFilter, type BlockState, blocksOf } from '../../pool/tree/blocks.ts';
+import type { Container } from '../../pool/tree/container.ts';
 import { type CarveSpec, type ChildName, decideCarve, prefixLengthFor, refuseLength } from '../../pool/decide/carve.ts';
 import type { Origin } from '../../pool/events.ts';
 import { stateOf } from '../../pool/snapshot.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';

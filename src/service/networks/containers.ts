@@ -1,7 +1,7 @@
 import { type Cidr, contains } from '../../net/cidr.ts';
 import { compareVrfs } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
-import type { Container } from '../../pool/container.ts';
+import type { Container } from '../../pool/tree/container.ts';
 import {
   type ContainerSpec,
   decideAddContainer,
@@ -9,10 +9,10 @@ import {
   decideUpdateContainer,
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
-import { byPosition } from '../../pool/network-order.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Pool } from '../../pool/pool.ts';
 import { stateOf } from '../../pool/snapshot.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';

@@ -1,4 +1,4 @@
-import type { Container } from '../../pool/container.ts';
+import type { Container } from '../../pool/tree/container.ts';
 import type { Deletion } from '../../pool/deleted.ts';
 import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';

@@ -1,5 +1,5 @@
-import type { Container } from '../../pool/container.ts';
-import type { Tree } from '../../pool/tree.ts';
+import type { Container } from '../../pool/tree/container.ts';
+import type { Tree } from '../../pool/tree/tree.ts';
 
 /** Children between two turns of the event loop: about a millisecond of work where each has a gap before it. */
 const SLICE = 500;

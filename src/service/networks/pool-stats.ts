@@ -1,5 +1,5 @@
 import type { Network } from '../../pool/network.ts';
-import type { NetworkPool } from '../../pool/network-pools.ts';
+import type { NetworkPool } from '../../pool/space/network-pools.ts';
 
 /** How full a pool of a network is. What is left of the total is reserved, excluded, or the gateway. */
 export interface PoolStats {

@@ -1,7 +1,7 @@
 import { FirstFew } from '../../collections/first-few.ts';
 import { capacityOf } from '../../plan/check/finding.ts';
 import { statusOf } from '../../pool/network-status.ts';
-import type { Block } from '../../pool/tree.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import type { TreeEntry } from './containers.ts';
 
 type Key = string | number | bigint;

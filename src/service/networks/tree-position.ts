@@ -1,6 +1,6 @@
 import { lastAddress } from '../../net/cidr.ts';
 import { compareVrfs, isVrfName } from '../../net/vrf.ts';
-import { type Block, placeAfter, type TreePlace } from '../../pool/tree.ts';
+import { type Block, placeAfter, type TreePlace } from '../../pool/tree/tree.ts';
 
 /** Where a list of networks and containers continues. Its text is such as `default 4 167772160 9`. */
 export interface TreePosition extends TreePlace {

@@ -1,7 +1,7 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { FirstFew } from '../../collections/first-few.ts';
 import { sizeOf } from '../../net/cidr.ts';
-import type { Container } from '../../pool/container.ts';
+import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Containers } from '../networks/containers.ts';

@@ -1,6 +1,6 @@
 import { DAY_MS, type Subject, subjectOf } from '../../plan/check/finding.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import { checkConsistency } from '../../pool/consistency.ts';
+import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/spelling.ts';

@@ -1,5 +1,5 @@
 import type { Allocation } from '../../pool/allocation.ts';
-import type { Amount } from '../../pool/amount.ts';
+import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';

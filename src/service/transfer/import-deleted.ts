@@ -5,7 +5,7 @@ import type { Deletion } from '../../pool/deleted.ts';
 import { decideAddContainer } from '../../pool/decide/container.ts';
 import { type NetworkToRestore, restoreNetwork, restoreReservation } from '../../pool/decide/restore.ts';
 import type { Restorable } from '../../pool/events.ts';
-import { violation } from '../../pool/invariants.ts';
+import { violation } from '../../pool/rules/invariants.ts';
 import { Pool } from '../../pool/pool.ts';
 import type { ImportContainerOptions } from './import-container.ts';
 

@@ -8,7 +8,7 @@ import { type NetworkToRestore, restoreNetwork } from '../../pool/decide/restore
 import type { Deletion } from '../../pool/deleted.ts';
 import { findSameId } from '../../pool/allocation-id.ts';
 import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
-import { violation } from '../../pool/invariants.ts';
+import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import { Pool } from '../../pool/pool.ts';
 import { settingsOf } from '../../pool/network-settings.ts';

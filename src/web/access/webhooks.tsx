@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { EVENT_TYPES } from '../../api/events.ts';
+import type { EVENT_TYPES } from '../../api/schemas/events.ts';
 import type { FailedEvent, Webhook } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';

@@ -5,7 +5,7 @@ import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { Pool } from '../../../src/pool/pool.ts';
-import { roundRobin } from '../../../src/pool/strategy.ts';
+import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import type { Options } from '../options.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
 import type { Table } from '../table.ts';

@@ -5,10 +5,10 @@ import { decideCarve, PendingBlocks } from '../../../src/pool/decide/carve.ts';
 import { decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
-import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/free-blocks.ts';
+import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import type { Metadata } from '../../../src/pool/metadata.ts';
 import { Pool } from '../../../src/pool/pool.ts';
-import { roundRobin } from '../../../src/pool/strategy.ts';
+import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 
 const BATCH = 100;

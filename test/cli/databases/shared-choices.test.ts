@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import type { AllocationRequest, NetworkAllocation } from '../../../src/api/allocations.ts';
+import type { AllocationRequest, NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { fillForRenumbering, untilRenumbering } from '../../support/renumbering.ts';

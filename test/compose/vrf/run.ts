@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { Tenure } from '../../../src/api/history.ts';
-import type { Network } from '../../../src/api/networks.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { Tenure } from '../../../src/api/schemas/history.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import { type Cidr, formatCidr } from '../../../src/net/cidr.ts';
 import { type Api, expect, query } from './api.ts';

@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { type Role, TOKEN_ROLES } from '../../../src/access/roles.ts';
 import { type OperationId, type Rule, RULES } from '../../../src/access/rules.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { byToken } from '../../../src/http/access.ts';
 import { digestOf, newIdKey } from '../../../src/http/secret.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Event } from '../../../src/api/events.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { Event } from '../../../src/api/schemas/events.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { CallerIds } from '../../../src/http/caller-ids.ts';
 import type { AppOptions } from '../../support/app.ts';
 import { startSite } from '../../support/site.ts';

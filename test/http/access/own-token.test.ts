@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NewToken } from '../../../src/api/tokens.ts';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { startSite } from '../../support/site.ts';
 
 /** Two hypervisors with tokens of their own, each with a VM, and a VM on neither of them. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
 import { People } from '../../../src/oidc/people.ts';
 import { Provider } from '../../../src/oidc/provider.ts';

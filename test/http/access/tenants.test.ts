@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Network } from '../../../src/api/networks.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { startSite } from '../../support/site.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { startSite } from '../../support/site.ts';
 
 async function start() {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AuditEntry, Tenure } from '../../../src/api/history.ts';
+import type { AuditEntry, Tenure } from '../../../src/api/schemas/history.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startHistorySite } from '../../support/history-site.ts';
 

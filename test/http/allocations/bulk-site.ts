@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { BulkResponse } from '../../../src/api/allocations.ts';
+import type { BulkResponse } from '../../../src/api/schemas/allocations.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import type { AppOptions } from '../../support/app.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { BulkResponse } from '../../../src/api/allocations.ts';
+import type { BulkResponse } from '../../../src/api/schemas/allocations.ts';
 import { assertError } from '../../support/error-response.ts';
 import { V1 } from '../../support/site.ts';
 import { start, NET, vms, ipsOf, outcomes, countsOf } from './bulk-site.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { BulkResponse } from '../../../src/api/allocations.ts';
-import type { Network } from '../../../src/api/networks.ts';
+import type { BulkResponse } from '../../../src/api/schemas/allocations.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

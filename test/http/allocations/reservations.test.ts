@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Reservation } from '../../../src/api/reservations.ts';
+import type { Reservation } from '../../../src/api/schemas/reservations.ts';
 import { assertError } from '../../support/error-response.ts';
 import { NOW } from '../../support/app.ts';
 import { startSite } from '../../support/site.ts';

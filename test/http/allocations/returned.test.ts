@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { BulkResponse, NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { ImportResponse } from '../../../src/api/imports.ts';
-import type { Network } from '../../../src/api/networks.ts';
-import type { Reservation } from '../../../src/api/reservations.ts';
+import type { BulkResponse, NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { Reservation } from '../../../src/api/schemas/reservations.ts';
 import { seededRandom, startSite } from '../../support/site.ts';
 
 // The API accepts whatever it returns: a program may read an object, and send it back later, or after a change of one member.

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { BulkResponse, NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { ReconcileResponse, Tenure } from '../../../src/api/history.ts';
-import type { ImportResponse } from '../../../src/api/imports.ts';
+import type { BulkResponse, NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { ReconcileResponse, Tenure } from '../../../src/api/schemas/history.ts';
+import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

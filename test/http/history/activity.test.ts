@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { Compile } from 'typebox/compile';
-import { Activity } from '../../../src/api/activity.ts';
+import { Activity } from '../../../src/api/schemas/activity.ts';
 import { Client, type Fetch } from '../../../src/client/client.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { METADATA_FIELDS } from '../../../src/api/metadata-fields.ts';
-import { Network } from '../../../src/api/networks.ts';
-import { REALIZATION } from '../../../src/api/realization.ts';
-import { TenantRequest, TokenRequest } from '../../../src/api/tokens.ts';
+import { Network } from '../../../src/api/schemas/networks.ts';
+import { REALIZATION } from '../../../src/api/schemas/realization.ts';
+import { TenantRequest, TokenRequest } from '../../../src/api/schemas/tokens.ts';
 import { EventViews } from '../../../src/http/views/event-view.ts';
 import type { DomainEvent } from '../../../src/store/families.ts';
 

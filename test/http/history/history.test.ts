@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { Tenure } from '../../../src/api/history.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { Tenure } from '../../../src/api/schemas/history.ts';
 import { assertError } from '../../support/error-response.ts';
 import { NOW } from '../../support/app.ts';
 import { after, startHistorySite } from '../../support/history-site.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { anonymous, type Identify } from '../../../src/http/access.ts';
 import { localCounter } from '../../../src/http/limits/counter.ts';
 import { PROFILES, type Quotas } from '../../../src/http/limits/profiles.ts';

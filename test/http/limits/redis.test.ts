@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TokenTable } from '../../../src/access/token-table.ts';
-import type { NewToken } from '../../../src/api/tokens.ts';
+import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { rateLimits } from '../../../src/compose/limits.ts';
 import { PROFILES } from '../../../src/http/limits/profiles.ts';
 import { LIMIT_MS } from '../../support/limit.ts';

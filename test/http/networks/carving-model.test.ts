@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Network } from '../../../src/api/networks.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { BITS } from '../../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../../../src/net/cidr.ts';
 import { Random, SEED } from '../../faults/random.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ContainerBlock } from '../../../src/api/carving.ts';
-import type { Network } from '../../../src/api/networks.ts';
+import type { ContainerBlock } from '../../../src/api/schemas/carving.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { assertError } from '../../support/error-response.ts';

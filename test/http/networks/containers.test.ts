@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
-import type { AuditEntry } from '../../../src/api/history.ts';
-import type { ListedNetwork, Network } from '../../../src/api/networks.ts';
+import type { AuditEntry } from '../../../src/api/schemas/history.ts';
+import type { ListedNetwork, Network } from '../../../src/api/schemas/networks.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Network } from '../../../src/api/networks.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { runCli } from '../../support/cli.ts';
 import { startServer } from '../../support/server.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AuditEntry } from '../../../src/api/history.ts';
-import type { ListedNetwork, Network } from '../../../src/api/networks.ts';
+import type { AuditEntry } from '../../../src/api/schemas/history.ts';
+import type { ListedNetwork, Network } from '../../../src/api/schemas/networks.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { assertError } from '../../support/error-response.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ListedNetwork, NetworkStats } from '../../../src/api/networks.ts';
+import type { ListedNetwork, NetworkStats } from '../../../src/api/schemas/networks.ts';
 import { startSite } from '../../support/site.ts';
 
 const PARTS = ['allocated_ips', 'available_ips', 'reserved_ips', 'cooling_ips'] as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Event } from '../../../src/api/events.ts';
-import type { ListedNetwork, Network } from '../../../src/api/networks.ts';
+import type { Event } from '../../../src/api/schemas/events.ts';
+import type { ListedNetwork, Network } from '../../../src/api/schemas/networks.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkSummary } from '../../../src/api/network-summary.ts';
-import type { ListedNetwork } from '../../../src/api/networks.ts';
-import type { Summary } from '../../../src/api/summary.ts';
-import type { NetworkUse } from '../../../src/api/usage.ts';
+import type { NetworkSummary } from '../../../src/api/schemas/network-summary.ts';
+import type { ListedNetwork } from '../../../src/api/schemas/networks.ts';
+import type { Summary } from '../../../src/api/schemas/summary.ts';
+import type { NetworkUse } from '../../../src/api/schemas/usage.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { Plan } from '../../../src/api/plans.ts';
+import type { Plan } from '../../../src/api/schemas/plans.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import { Templates } from '../../../src/http/requests/templates.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { Network } from '../../../src/api/networks.ts';
-import type { RenumberedAddress, Renumbering } from '../../../src/api/renumberings.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { RenumberedAddress, Renumbering } from '../../../src/api/schemas/renumberings.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { assertError } from '../../support/error-response.ts';

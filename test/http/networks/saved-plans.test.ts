@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { AuditEntry } from '../../../src/api/history.ts';
-import type { Network } from '../../../src/api/networks.ts';
-import type { SavedPlan, ListedPlan } from '../../../src/api/plans.ts';
+import type { AuditEntry } from '../../../src/api/schemas/history.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { SavedPlan, ListedPlan } from '../../../src/api/schemas/plans.ts';
 import { MOST_PLANS } from '../../../src/plan/plan-table.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';

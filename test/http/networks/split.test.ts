@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AuditEntry, Tenure } from '../../../src/api/history.ts';
-import type { Reshaped } from '../../../src/api/reshaping.ts';
+import type { AuditEntry, Tenure } from '../../../src/api/schemas/history.ts';
+import type { Reshaped } from '../../../src/api/schemas/reshaping.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { AuditEntry, ReconcileResponse, Tenure } from '../../../src/api/history.ts';
-import type { ImportResponse } from '../../../src/api/imports.ts';
-import type { Network } from '../../../src/api/networks.ts';
-import type { Reservation } from '../../../src/api/reservations.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { AuditEntry, ReconcileResponse, Tenure } from '../../../src/api/schemas/history.ts';
+import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { Reservation } from '../../../src/api/schemas/reservations.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startHistorySite } from '../../support/history-site.ts';
 import { pagesOf } from '../../support/site.ts';

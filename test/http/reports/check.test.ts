@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { CheckReport } from '../../../src/api/check.ts';
+import type { CheckReport } from '../../../src/api/schemas/check.ts';
 import { flagsOf } from '../../../src/cli/command.ts';
 import { COMMANDS } from '../../../src/cli/commands.ts';
 import { RULE_NAMES, RULE_SEVERITIES } from '../../../src/plan/check/finding.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkForecast } from '../../../src/api/forecast.ts';
+import type { NetworkForecast } from '../../../src/api/schemas/forecast.ts';
 import { FullDates } from '../../../src/service/reports/full-dates.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AddressReport, SearchResult } from '../../../src/api/search.ts';
+import type { AddressReport, SearchResult } from '../../../src/api/schemas/search.ts';
 import { assertError } from '../../support/error-response.ts';
 import { seededRandom, startSite } from '../../support/site.ts';
 

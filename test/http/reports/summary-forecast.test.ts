@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { SummaryForecast } from '../../../src/api/summary.ts';
+import type { SummaryForecast } from '../../../src/api/schemas/summary.ts';
 import { startSite } from '../../support/site.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

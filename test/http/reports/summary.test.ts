@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Summary } from '../../../src/api/summary.ts';
+import type { Summary } from '../../../src/api/schemas/summary.ts';
 import { startSite } from '../../support/site.ts';
 
 describe('GET /api/v1/summary', () => {

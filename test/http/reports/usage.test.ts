@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { UseOfGroup } from '../../../src/api/usage.ts';
+import type { UseOfGroup } from '../../../src/api/schemas/usage.ts';
 import { startSite } from '../../support/site.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Logger } from 'pino';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { cellsOf, COLUMNS, itemOf } from '../../../src/cli/exchange/columns.ts';
 import { logReady } from '../../../src/compose/startup-log.ts';
 import { loadConfig } from '../../../src/config/load.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Network } from '../../../src/api/networks.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { Templates } from '../../../src/http/requests/templates.ts';
 import { refusalOf } from '../../pool/setting.ts';
 import { assertError } from '../../support/error-response.ts';

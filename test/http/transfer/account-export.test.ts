@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Account } from '../../../src/api/accounts.ts';
-import type { ImportResponse } from '../../../src/api/imports.ts';
+import type { Account } from '../../../src/api/schemas/accounts.ts';
+import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { Network } from '../../../src/api/networks.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { at, startIntake } from './imports.ts';
 
 describe('POST /api/v1/import', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
-import type { AuditEntry } from '../../../src/api/history.ts';
-import type { ImportResponse } from '../../../src/api/imports.ts';
-import type { Network } from '../../../src/api/networks.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import type { AuditEntry } from '../../../src/api/schemas/history.ts';
+import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
+import type { Network } from '../../../src/api/schemas/networks.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startHistorySite } from '../../support/history-site.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { NetworkAllocation } from '../../../src/api/allocations.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { violation } from '../../../src/pool/invariants.ts';
+import { violation } from '../../../src/pool/rules/invariants.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';

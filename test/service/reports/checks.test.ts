@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { nameOf } from '../../../src/plan/check/name-hashes.ts';
 import type { Allocation } from '../../../src/pool/allocation.ts';
-import { AllocationRecords } from '../../../src/pool/allocation-records.ts';
+import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import type { IpAllocated } from '../../../src/pool/events.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';

@@ -16,11 +16,11 @@ import { decideRelease } from '../../../src/pool/decide/release.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../../src/pool/events.ts';
-import { admit } from '../../../src/pool/invariants.ts';
+import { admit } from '../../../src/pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../src/pool/metadata.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { Pool } from '../../../src/pool/pool.ts';
-import { STRATEGY_NAMES, strategyNamed } from '../../../src/pool/strategy.ts';
+import { STRATEGY_NAMES, strategyNamed } from '../../../src/pool/space/strategy.ts';
 import { Dice } from './dice.ts';
 
 /** A state that a service may be in, and its time. */

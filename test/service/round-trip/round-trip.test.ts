@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Export } from '../../../src/api/exports.ts';
+import { Export } from '../../../src/api/schemas/exports.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';

@@ -11,7 +11,7 @@ import { decideRelease } from '../../../src/pool/decide/release.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { lowest } from '../../../src/pool/strategy.ts';
+import { lowest } from '../../../src/pool/space/strategy.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
 import { UnitLog } from './unit-log.ts';

@@ -13,7 +13,7 @@ import { decideUpdate } from '../../../pool/decide/update.ts';
 import type { Origin, Owner } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../../pool/spelling.ts';
-import { strategyNamed } from '../../../pool/strategy.ts';
+import { strategyNamed } from '../../../pool/space/strategy.ts';
 import type { Affected } from '../../core/decision.ts';
 import { ownerSubject } from '../../core/inflight.ts';
 import { type Change, exclusionsOf, toRange } from './decide-link.ts';

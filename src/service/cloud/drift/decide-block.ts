@@ -8,10 +8,10 @@ import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from
 import { findNamesake } from '../../../pool/decide/misfit.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
-import { violation } from '../../../pool/invariants.ts';
+import { violation } from '../../../pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../pool/metadata.ts';
 import { Pool } from '../../../pool/pool.ts';
-import type { Block } from '../../../pool/tree.ts';
+import type { Block } from '../../../pool/tree/tree.ts';
 import { newId } from '../../core/id.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import {

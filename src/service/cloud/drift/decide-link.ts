@@ -7,7 +7,7 @@ import { parseRange, type Range } from '../../../net/range.ts';
 import { decideUpdateNetwork } from '../../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
-import type { Block } from '../../../pool/tree.ts';
+import type { Block } from '../../../pool/tree/tree.ts';
 import type { DriftOptions } from './options.ts';
 
 export type Linkable = Observation<ObservedNetwork | ObservedSubnet>;

@@ -3,7 +3,7 @@ import { blockKindOf } from '../../../drift/diff/drift.ts';
 import type { Link } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
 import { parseCidr } from '../../../net/cidr.ts';
-import type { Block } from '../../../pool/tree.ts';
+import type { Block } from '../../../pool/tree/tree.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
 import { slicesOf } from './drifts.ts';

@@ -5,7 +5,7 @@ import type { Remedy } from '../../../drift/kind.ts';
 import { type ErrorCode, PoolError } from '../../../errors.ts';
 import { formatAddress } from '../../../net/address.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
-import { violation } from '../../../pool/invariants.ts';
+import { violation } from '../../../pool/rules/invariants.ts';
 import { Pool } from '../../../pool/pool.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../core/destructions.ts';

@@ -3,7 +3,7 @@ import { decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/netw
 import type { NetworkAdded, Origin, PoolEvent } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
 import { networkAdded, stateOf } from '../../../pool/snapshot.ts';
-import type { Block } from '../../../pool/tree.ts';
+import type { Block } from '../../../pool/tree/tree.ts';
 import type { Decision } from '../../core/decision.ts';
 import type { Precondition } from '../../core/precondition.ts';
 import { isLimited, requireWholeSite, type Scope } from '../../core/scope.ts';

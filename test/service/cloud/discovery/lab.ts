@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ProviderRequest } from '../../../../src/api/providers.ts';
+import type { ProviderRequest } from '../../../../src/api/schemas/providers.ts';
 import { isProviderEvent } from '../../../../src/drift/observed/family.ts';
 import type { Resource } from '../../../../src/drift/resource.ts';
 import { PoolError } from '../../../../src/errors.ts';

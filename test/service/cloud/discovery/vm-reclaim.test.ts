@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Sync } from '../../../../src/api/providers.ts';
+import type { Sync } from '../../../../src/api/schemas/providers.ts';
 import type { Resource } from '../../../../src/drift/resource.ts';
 import { AMS, FRA, RecordingStore, startLab } from './lab.ts';
 

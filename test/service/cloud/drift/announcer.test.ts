@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Event } from '../../../../src/api/events.ts';
+import type { Event } from '../../../../src/api/schemas/events.ts';
 import { address, NORTH, startDriftSite, subnet } from './site.ts';
 
 async function start() {

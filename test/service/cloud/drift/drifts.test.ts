@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Drift, DriftSummary, Mapping } from '../../../../src/api/drift.ts';
-import type { Summary } from '../../../../src/api/summary.ts';
+import type { Drift, DriftSummary, Mapping } from '../../../../src/api/schemas/drift.ts';
+import type { Summary } from '../../../../src/api/schemas/summary.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet, vpc } from './site.ts';
 

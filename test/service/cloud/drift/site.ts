@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Drift, RemedyReport } from '../../../../src/api/drift.ts';
+import type { Drift, RemedyReport } from '../../../../src/api/schemas/drift.ts';
 import type { ProviderEvent } from '../../../../src/drift/observed/events.ts';
 import { observationKey } from '../../../../src/drift/observed/key.ts';
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../../../src/drift/resource.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Summary } from '../../../../src/api/summary.ts';
+import type { Summary } from '../../../../src/api/schemas/summary.ts';
 import type { Scope } from '../../../../src/service/core/scope.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { address, keyOf, NORTH, startDriftSite, subnet } from './site.ts';

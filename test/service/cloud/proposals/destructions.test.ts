@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Response } from 'supertest';
-import type { Event } from '../../../../src/api/events.ts';
-import type { AuditEntry, ReconcileResponse } from '../../../../src/api/history.ts';
-import type { Proposal } from '../../../../src/api/proposals.ts';
+import type { Event } from '../../../../src/api/schemas/events.ts';
+import type { AuditEntry, ReconcileResponse } from '../../../../src/api/schemas/history.ts';
+import type { Proposal } from '../../../../src/api/schemas/proposals.ts';
 import { decideAfterRestore } from '../../../../src/drift/execution/decide-control.ts';
 import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
 import type { Scope } from '../../../../src/service/core/scope.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Event } from '../../../../src/api/events.ts';
-import type { AuditEntry } from '../../../../src/api/history.ts';
-import type { Proposal, Proposed } from '../../../../src/api/proposals.ts';
-import type { Summary } from '../../../../src/api/summary.ts';
+import type { Event } from '../../../../src/api/schemas/events.ts';
+import type { AuditEntry } from '../../../../src/api/schemas/history.ts';
+import type { Proposal, Proposed } from '../../../../src/api/schemas/proposals.ts';
+import type { Summary } from '../../../../src/api/schemas/summary.ts';
 import { NOW } from '../../../support/app.ts';
 import { assertError } from '../../../support/error-response.ts';
 import { AMS, subnet } from '../discovery/lab.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Network } from '../../../../src/api/networks.ts';
-import type { SavedPlan } from '../../../../src/api/plans.ts';
+import type { Network } from '../../../../src/api/schemas/networks.ts';
+import type { SavedPlan } from '../../../../src/api/schemas/plans.ts';
 import { MARK_TAG } from '../../../../src/drift/action.ts';
 import { anonymous } from '../../../../src/http/access.ts';
 import type { Scope } from '../../../../src/service/core/scope.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { RemedyReport } from '../../../../src/api/drift.ts';
-import type { Network } from '../../../../src/api/networks.ts';
+import type { RemedyReport } from '../../../../src/api/schemas/drift.ts';
+import type { Network } from '../../../../src/api/schemas/networks.ts';
 import { FORGET_MS } from '../../../../src/drift/observed/reading.ts';
 import { NOW } from '../../../support/app.ts';
 import { LAB, type Lab, REALIZE, refused, startLab } from './site.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Drift, DriftProposalReport } from '../../../../src/api/drift.ts';
-import type { Network } from '../../../../src/api/networks.ts';
+import type { Drift, DriftProposalReport } from '../../../../src/api/schemas/drift.ts';
+import type { Network } from '../../../../src/api/schemas/networks.ts';
 import type { ProposalEvent } from '../../../../src/drift/proposals/events.ts';
 import { LISTING_LAG_MS } from '../../../../src/drift/realizations/realization.ts';
 import { PoolError } from '../../../../src/errors.ts';

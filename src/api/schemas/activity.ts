@@ -1,0 +1,28 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { Event } from './events.ts';
+import { nullable } from '../schema.ts';
+
+// What changes, in brief: for programs that show the present state, and need to know when to read it again.
+
+/** Entries of `changes` in one message. */
+export const MOST_CHANGES = 100;
+/** Events in one message. */
+export const MOST_LATEST = 8;
+
+const Change = Type.Object({
+  type: Event.properties.type,
+  network_id: nullable(Type.String(), 'null: they belong to no network'),
+  count: Type.Integer({ description: 'events of this type in this network' }),
+});
+export type Change = Static<typeof Change>;
+
+export const Activity = Type.Object({
+  count: Type.Integer({ description: 'events since the message before' }),
+  changes: Type.Array(Change, { description: `these events by type and network; at most ${MOST_CHANGES}` }),
+  has_more: Type.Boolean({ description: 'whether changes is incomplete, so that anything may have changed' }),
+  latest: Type.Optional(
+    Type.Array(Event, { description: `the last ${MOST_LATEST} of them, oldest first; for roles that may read events` }),
+  ),
+});
+export type Activity = Static<typeof Activity>;

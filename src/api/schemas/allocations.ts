@@ -1,0 +1,212 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { BULK_LIMIT, COUNT_LIMIT } from '../limits.ts';
+import { ALLOCATION_METADATA, GUEST_METADATA, METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
+import { Description, Nic, RequestedTags, TagValue, Vrf } from './networks.ts';
+import {
+  ErrorBody,
+  HOST_REPORT,
+  Hostname,
+  HOSTNAME_RULE,
+  nullable,
+  PoolOfRequest,
+  VM_ID_RULE,
+  VmId,
+  WaitOfRequest,
+} from '../schema.ts';
+
+// Allocations in any network: requests and responses.
+
+/** Any common notation; parsed by net/mac.ts. */
+const MacText = Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' });
+const NetworkRef = Type.String({ minLength: 1, maxLength: 64, description: 'the id, name, or CIDR of a network' });
+const Ttl = Type.Integer({ minimum: 1, maximum: 315_360_000, description: 'whole seconds from 1 to 315360000' });
+/** go-ipam's struct has no `omitempty`, so its clients send "" and 0 for absent values of exactly these members. */
+const GoNetworkRef = Type.String({ maxLength: 64, description: 'the id, name, or CIDR of a network' });
+const GoTtlHours = Type.Number({ minimum: 0, maximum: 87_600, description: 'hours, more than 0 and at most 87600' });
+export const TtlHours = Type.Number({
+  exclusiveMinimum: 0,
+  maximum: 87_600,
+  description: 'hours, more than 0 and at most 87600',
+});
+
+/** At most {@link COUNT_LIMIT}, except for a prefix that a response describes: its count may be text. */
+const RequestedCount = Type.Union([Type.Integer({ minimum: 0 }), Type.String({ pattern: '^[1-9]\\d{15,38}$' })]);
+
+const ATTRIBUTES = {
+  hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
+  mac: Type.Optional(nullable(MacText, 'a unicast MAC address such as 52:54:00:12:34:56, or auto')),
+  description: Type.Optional(nullable(Description)),
+  tags: RequestedTags,
+  ...REQUESTED_ALLOCATION_METADATA,
+} as const;
+
+/** DotMac's names. */
+const ALIASES = {
+  assigned_to: Type.Optional(nullable(VmId, `the same as vm_id: ${VM_ID_RULE}`)),
+  mac_address: Type.Optional(nullable(MacText, 'the same as mac: a unicast MAC address such as 52:54:00:12:34:56')),
+  ip_address: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'the same as ip: an address of the network')),
+  lease_time: Type.Optional(nullable(Ttl, 'the same as ttl: whole seconds from 1 to 315360000')),
+  allocation_type: Type.Optional(nullable(TagValue, 'a type such as static, which becomes the tag type:static')),
+  tenant_id: Type.Optional(nullable(TagValue, 'a tenant such as acme, which becomes the tag tenant:acme')),
+  assigned_resource_id: Type.Optional(nullable(TagValue, 'an id such as 42, which becomes the tag resource:42')),
+  assigned_resource_type: Type.Optional(
+    nullable(TagValue, 'a type such as router, which becomes the tag resource-type:router'),
+  ),
+} as const;
+
+const REQUESTED = {
+  network_id: Type.Optional(nullable(GoNetworkRef)),
+  network: Type.Optional(nullable(NetworkRef)),
+  cidr: Type.Optional(nullable(GoNetworkRef)),
+  vrf: Type.Optional(nullable(Vrf)),
+  vm_id: Type.Optional(nullable(VmId)),
+  nic: Type.Optional(nullable(Nic)),
+  ...HOST_REPORT,
+  migrating_to: Type.Optional(nullable(Type.String({ maxLength: 255 }), 'as responses have it; ignored, and host too')),
+  ...ATTRIBUTES,
+  pool: PoolOfRequest,
+  ip: Type.Optional(nullable(Type.String({ maxLength: 64, description: 'an address of the network' }))),
+  end_ip: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'with ip: the last address of a range')),
+  count: Type.Optional(nullable(RequestedCount, `a whole number from 1 to ${COUNT_LIMIT}`)),
+  prefix: Type.Optional(
+    nullable(Type.String({ maxLength: 64 }), 'the prefix to delegate, such as fd00:1::/64; instead of prefix_length'),
+  ),
+  prefix_length: Type.Optional(
+    nullable(Type.Integer({ minimum: 0, maximum: 128 }), 'the length of the prefix to delegate, such as 64'),
+  ),
+  ttl: Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: 315_360_000 }), 'whole seconds from 1 to 315360000')),
+  ttl_hours: Type.Optional(nullable(GoTtlHours)),
+  expires_at: Type.Optional(
+    nullable(Type.String({ maxLength: 40 }), 'instead of ttl: a time of RFC 3339 with an offset, or a date'),
+  ),
+  floating: Type.Optional(
+    nullable(Type.Boolean(), 'true or false; true allocates ip for several VMs: another one takes it over for its nic'),
+  ),
+  ...ALIASES,
+} as const;
+
+const Select = Type.Object(
+  {
+    labels: METADATA.labels,
+    site: METADATA.site,
+    role: METADATA.role,
+    family: Type.Optional(Type.Union([Type.Literal(4), Type.Literal(6)], { description: '4 or 6' })),
+  },
+  { description: 'instead of a network: what it must have, such as {"site":"ams1","labels":{"team":"web"}}' },
+);
+export type Select = Static<typeof Select>;
+
+export const AllocationRequest = Type.Object(
+  {
+    ...REQUESTED,
+    id: Type.Optional(
+      nullable(Type.String({ maxLength: 128 }), 'as responses have it: the id of the allocation at ip'),
+    ),
+    contiguous: Type.Optional(nullable(Type.Boolean(), 'true or false')),
+    claim: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true takes over the allocation at ip if no VM has it'),
+    ),
+    select: Type.Optional(nullable(Select)),
+    wait: WaitOfRequest,
+    networks: Type.Optional(
+      nullable(
+        Type.Array(NetworkRef, { minItems: 1, maxItems: 16 }),
+        'a list of 1 to 16 networks, each by id, name, or CIDR',
+      ),
+    ),
+  },
+  { description: 'a JSON object such as {"network":"vms","vm_id":"vm-4711"}' },
+);
+export type AllocationRequest = Static<typeof AllocationRequest>;
+
+export const BulkItem = Type.Object(REQUESTED);
+export type BulkItem = Static<typeof BulkItem>;
+
+export const BulkRequest = Type.Object(
+  {
+    requests: Type.Array(BulkItem, {
+      minItems: 1,
+      maxItems: BULK_LIMIT,
+      description: `a list of 1 to ${BULK_LIMIT} requests`,
+    }),
+    atomic: Type.Optional(nullable(Type.Boolean(), 'true or false')),
+  },
+  { description: 'a JSON object such as {"requests":[{"network":"vms","vm_id":"vm-1"}],"atomic":false}' },
+);
+export type BulkRequest = Static<typeof BulkRequest>;
+
+export const AllocationChange = Type.Object(
+  {
+    ...ATTRIBUTES,
+    vm_id: Type.Optional(nullable(VmId, VM_ID_RULE)),
+    nic: Type.Optional(nullable(Nic)),
+    force: Type.Optional(nullable(Type.Boolean(), 'true or false; true moves an allocation from another VM')),
+  },
+  { description: 'a JSON object with what to change, such as {"hostname":"web-1"}, or {"vm_id":"vm-1"}' },
+);
+export type AllocationChange = Static<typeof AllocationChange>;
+
+export const RenewRequest = Type.Object(
+  { ttl: Type.Optional(nullable(Ttl)), ttl_hours: Type.Optional(nullable(TtlHours)) },
+  { description: 'a JSON object such as {"ttl":3600}, or no body to renew for the previous duration' },
+);
+export type RenewRequest = Static<typeof RenewRequest>;
+
+const Time = Type.String({ format: 'date-time', description: 'RFC 3339, UTC' });
+
+export const NetworkAllocation = Type.Object({
+  id: Type.String({ description: 'opaque; never changes' }),
+  network_id: Type.String(),
+  vrf: Type.String(),
+  network: Type.String({ description: 'the CIDR of the network' }),
+  pool: Type.Optional(Type.String({ description: 'the pool of the network that the address is in, if any' })),
+  ip: Type.String(),
+  end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
+  count: Type.Union([Type.Integer(), Type.String()]),
+  prefix: Type.Optional(Type.String({ description: 'the delegated prefix, if this is one' })),
+  prefix_length: Type.Integer({ description: 'the length of the delegated prefix, or else of the network' }),
+  gateway: Type.Union([Type.String(), Type.Null()]),
+  ...GUEST_METADATA,
+  vm_id: Type.Union([Type.String(), Type.Null()]),
+  nic: Type.String(),
+  hostname: Type.String(),
+  mac: Type.Union([Type.String(), Type.Null()]),
+  description: Type.String(),
+  tags: Type.Array(Type.String()),
+  ...ALLOCATION_METADATA,
+  host: Type.Optional(Type.String({ description: 'the hypervisor that runs the VM, if it reports that' })),
+  migrating_to: Type.Optional(Type.String({ description: 'the target, during a live migration' })),
+  floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over for the same nic' })),
+  status: Type.Union([Type.Literal('allocated'), Type.Literal('released'), Type.Literal('expired')]),
+  allocated_at: Time,
+  expires_at: Type.Union([Time, Type.Null()]),
+  limited_ttl: Type.Optional(
+    Type.Integer({ description: 'the lease in seconds, if the pool does not permit the requested one' }),
+  ),
+  released_at: Type.Union([Time, Type.Null()]),
+});
+export type NetworkAllocation = Static<typeof NetworkAllocation>;
+export const NetworkAllocationList = Type.Array(NetworkAllocation);
+
+export const ReleasePreview = Type.Object({
+  dry_run: Type.Literal(true),
+  allocation: NetworkAllocation,
+  cooldown_seconds: Type.Integer({ description: 'for how long no other owner would get its addresses' }),
+});
+export type ReleasePreview = Static<typeof ReleasePreview>;
+
+export const BulkResponse = Type.Object({
+  created: Type.Integer(),
+  existing: Type.Integer(),
+  failed: Type.Integer(),
+  results: Type.Array(
+    Type.Object({
+      status: Type.Integer({ description: '201 if allocated, 200 if it existed, or the status of the error' }),
+      allocation: Type.Optional(NetworkAllocation),
+      error: Type.Optional(ErrorBody),
+    }),
+    { description: 'one result per request, in the same order' },
+  ),
+});
+export type BulkResponse = Static<typeof BulkResponse>;

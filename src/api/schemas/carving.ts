@@ -1,0 +1,78 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { CARVE_LIMIT } from '../limits.ts';
+import { REQUESTED_METADATA } from './metadata.ts';
+import { CidrText, Description, Kind, Name, NAME_RULE, Network, NEW_NETWORK, Tags } from './networks.ts';
+import { REALIZATION_REQUEST } from './realization.ts';
+import { nullable } from '../schema.ts';
+
+// Networks and containers that are carved from a container.
+
+export const CarveStrategy = Type.Union(
+  [
+    Type.Literal('best'),
+    Type.Literal('first'),
+    Type.Literal('largest'),
+    Type.Literal('sparse'),
+    Type.Literal('random'),
+  ],
+  {
+    description:
+      'best: from the smallest free block that has room; first: at the lowest address; largest: where most is free; sparse: with room to grow beside each; random',
+  },
+);
+
+export const CarveRequest = Type.Object(
+  {
+    prefix_length: Type.Optional(
+      nullable(Type.Integer({ minimum: 0, maximum: 128 }), 'the prefix length of each network, such as 24'),
+    ),
+    hosts: Type.Optional(
+      nullable(
+        Type.Integer({ minimum: 1, maximum: 2 ** 32 }),
+        'the least number of hosts in each network, from 1 to 2^32, instead of prefix_length; in IPv6, a /64 is the smallest',
+      ),
+    ),
+    cidr: Type.Optional(
+      nullable(CidrText, 'this block, such as 10.1.4.0/24, instead of one that the strategy chooses'),
+    ),
+    count: Type.Optional(
+      nullable(
+        Type.Integer({ minimum: 1, maximum: CARVE_LIMIT }),
+        `a number of networks from 1 to ${CARVE_LIMIT}; all of them are carved, or none`,
+      ),
+    ),
+    kind: Type.Optional(Kind),
+    name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, followed by -1, -2 …`)),
+    strategy: Type.Optional(CarveStrategy),
+    description: Type.Optional(nullable(Description)),
+    tags: Type.Optional(nullable(Tags)),
+    gateway: Type.Optional(
+      nullable(
+        Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')]),
+        'first or last, for the first or last host address of each network, or none',
+      ),
+    ),
+    ...NEW_NETWORK,
+    ...REQUESTED_METADATA,
+    ...REALIZATION_REQUEST,
+  },
+  { description: 'a JSON object such as {"prefix_length":24,"name":"web"}' },
+);
+export type CarveRequest = Static<typeof CarveRequest>;
+
+export const CarvedList = Type.Array(Network);
+
+export const BlockStatus = Type.Union([Type.Literal('free'), Type.Literal('partial'), Type.Literal('used')], {
+  description: 'free; partial, if only smaller blocks in it are free; or used',
+});
+
+export const ContainerBlock = Type.Object({
+  cidr: Type.String(),
+  status: BlockStatus,
+  used_by: Type.Array(Type.Object({ id: Type.String(), kind: Kind, cidr: Type.String(), name: Type.String() }), {
+    description: 'the first ten networks and containers that have addresses of it, as far as the caller may see them',
+  }),
+});
+export type ContainerBlock = Static<typeof ContainerBlock>;
+export const ContainerBlockList = Type.Array(ContainerBlock);

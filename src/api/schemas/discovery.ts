@@ -1,0 +1,95 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { AccountRequest } from './accounts.ts';
+import { CidrText, Text, Time } from './networks.ts';
+import { ResourceKind } from './providers.ts';
+import { Name } from '../schema.ts';
+
+// Discovery: the resources that providers report, and that programs elsewhere push.
+
+const Id = Type.String({
+  pattern: '^[^\\u0000-\\u001f\\u007f]{1,512}$',
+  description: "the provider's id: 1 to 512 characters, without control characters",
+});
+const ShortText = Text(255, 'a text');
+const Address = Type.String({ maxLength: 64, description: 'an address such as 10.1.0.1 or fd00:1::1' });
+const { Optional } = Type;
+
+/** The members of all kinds; docs/clouds.md says which kind has which. */
+export const Resource = Type.Object({
+  kind: ResourceKind,
+  id: Id,
+  name: Optional(ShortText),
+  tags: Optional(
+    Type.Record(Type.String(), Text(1024, 'a text'), {
+      maxProperties: 100,
+      // The value of a name with a line break would not be checked: a record's pattern for names is `^.*$`.
+      propertyNames: { maxLength: 255, pattern: '^[^\\u0000-\\u001f\\u007f\\u2028\\u2029]*$' },
+      description:
+        'an object with at most 100 names of up to 255 characters, each with a text of up to 1024, all without control characters',
+    }),
+  ),
+  cidrs: Optional(Type.Array(CidrText, { maxItems: 256, description: 'a list of at most 256 CIDRs' })),
+  is_default: Optional(Type.Boolean({ description: 'true or false: whether the provider made it by itself' })),
+  is_pool: Optional(Type.Boolean({ description: 'true or false: whether it only plans addresses' })),
+  network: Optional(Id),
+  gateway: Optional(Address),
+  reserved: Optional(Type.Array(Address, { maxItems: 256, description: 'a list of at most 256 addresses' })),
+  zone: Optional(ShortText),
+  ip: Optional(Address),
+  source: Optional(
+    Type.Enum(['interface', 'lease', 'neighbor', 'static'], {
+      description: 'one of interface, lease, neighbor, static',
+    }),
+  ),
+  network_account: Optional(AccountRequest.properties.key),
+  subnet: Optional(Id),
+  mac: Optional(Type.String({ maxLength: 17, description: 'a MAC address such as 52:54:00:12:34:56' })),
+  vm: Optional(Id),
+  hostname: Optional(ShortText),
+});
+export type Resource = Static<typeof Resource>;
+
+export const DiscoveredResource = Type.Object({
+  key: Type.String({ description: 'names it in this API' }),
+  provider: Type.String(),
+  account: Type.String(),
+  region: Type.String({ description: 'empty: none, or all' }),
+  status: Type.Enum(['active', 'stale']),
+  first_seen: Time,
+  last_seen: Time,
+  stale_since: Type.Union([Time, Type.Null()], { description: 'when a complete listing first missed it' }),
+  // What a provider reports need not be within the bounds of a push.
+  resource: Type.Unsafe<Resource>({
+    type: 'object',
+    required: ['kind', 'id'],
+    properties: Object.fromEntries(
+      Object.entries(Resource.properties).map(([name, schema]) => {
+        const { type = 'string' } = schema as { type?: string };
+        return [name, { type, ...(type === 'array' && { items: { type: 'string' } }) }];
+      }),
+    ),
+  }),
+});
+export type DiscoveredResource = Static<typeof DiscoveredResource>;
+export const DiscoveredResourceList = Type.Array(DiscoveredResource);
+
+const Listing = Type.Object({
+  account: Optional(AccountRequest.properties.key),
+  region: Optional(Type.String({ pattern: '^[\\w.-]{0,64}$', description: 'at most 64 letters, digits, and . _ -' })),
+  kind: ResourceKind,
+  complete: Type.Boolean({ description: 'true or false: whether these are all, so that the others become stale' }),
+  resources: Type.Array(Resource, { maxItems: 50_000, description: 'a list of at most 50,000 resources of that kind' }),
+});
+
+export const ObservationRequest = Type.Object(
+  {
+    provider: Name,
+    listings: Type.Array(Listing, { minItems: 1, maxItems: 1000, description: 'a list of 1 to 1000 listings' }),
+  },
+  {
+    description:
+      'a JSON object such as {"provider":"hv-7","listings":[{"kind":"vm","complete":true,"resources":[{"kind":"vm","id":"vm-1"}]}]}',
+  },
+);
+export type ObservationRequest = Static<typeof ObservationRequest>;

@@ -1,0 +1,114 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { EVENT_TYPES } from './events.ts';
+import { VRF_RULE } from '../../net/vrf.ts';
+import { Vrf } from './networks.ts';
+
+// The audit log, the history of addresses and VMs, and the reclaiming of addresses of deleted VMs.
+
+const Time = Type.String({ format: 'date-time', description: 'RFC 3339, UTC' });
+
+const auditFields = {
+  id: Type.String(),
+  timestamp: Time,
+  action: Type.String({
+    description: EVENT_TYPES.join(', '),
+  }),
+  resource: Type.String({
+    description:
+      'the address, range, network, token, tenant, person, webhook, plan, provider, proposal, policy, or node',
+  }),
+  user: Type.String(),
+  request_id: Type.String(),
+} as const;
+export const AuditEntry = Type.Object({ ...auditFields, details: Type.Record(Type.String(), Type.Unknown()) });
+export type AuditEntry = Static<typeof AuditEntry>;
+const Details = Type.Union([Type.String(), Type.Record(Type.String(), Type.Unknown())], {
+  description: 'text, such as: Allocated 192.168.1.10 to web-server-01; with ?details=object, an object',
+});
+export const AuditList = Type.Array(Type.Object({ ...auditFields, details: Details }));
+
+export const Tenure = Type.Object({
+  network_id: Type.String(),
+  vrf: Type.String(),
+  ip: Type.String(),
+  end_ip: Type.Optional(Type.String()),
+  vm_id: Type.Union([Type.String(), Type.Null()]),
+  nic: Type.String(),
+  hostname: Type.String(),
+  mac: Type.Union([Type.String(), Type.Null()]),
+  from: Time,
+  until: Type.Union([Time, Type.Null()], { description: 'null if still allocated' }),
+  reason: Type.Union([Type.String(), Type.Null()], {
+    description: 'why it ended: released, expired, reconciled, renumbered, or network_removed',
+  }),
+  allocated_by: Type.Union([Type.String(), Type.Null()]),
+  released_by: Type.Union([Type.String(), Type.Null()]),
+});
+export type Tenure = Static<typeof Tenure>;
+export const TenureList = Type.Array(Tenure);
+
+export const ReconcileRequest = Type.Object(
+  {
+    network: Type.Optional(
+      Type.Union([Type.String({ minLength: 1, maxLength: 64 }), Type.Null()], {
+        description: 'the id, name, or CIDR of a network',
+      }),
+    ),
+    vrf: Type.Optional(Type.Union([Vrf, Type.Null()], { description: `the name of a VRF: ${VRF_RULE}` })),
+    scope: Type.Optional(
+      Type.Union(
+        [
+          Type.Object({
+            vm_id_prefix: Type.Optional(
+              Type.String({ minLength: 1, maxLength: 128, description: 'a text that is not empty' }),
+            ),
+            tag: Type.Optional(Type.String({ minLength: 1, maxLength: 64, description: 'a text that is not empty' })),
+          }),
+          Type.Null(),
+        ],
+        { description: 'an object with vm_id_prefix, tag, or both' },
+      ),
+    ),
+    live: Type.Array(Type.String({ minLength: 1, maxLength: 128 }), {
+      maxItems: 200_000,
+      description: 'a list of the vm_id of every existing VM',
+    }),
+    grace_seconds: Type.Optional(
+      Type.Integer({ minimum: 0, maximum: 31_536_000, description: 'whole seconds; default 600' }),
+    ),
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default true' })),
+    force: Type.Optional(Type.Boolean({ description: 'true or false; default false' })),
+  },
+  {
+    description: 'a JSON object such as {"scope":{"tag":"host-7"},"live":["vm-1"],"grace_seconds":600,"dry_run":true}',
+  },
+);
+export type ReconcileRequest = Static<typeof ReconcileRequest>;
+
+export const ReconcileResponse = Type.Object({
+  dry_run: Type.Boolean(),
+  checked: Type.Integer({ description: 'number of allocations in the scope' }),
+  missing: Type.Array(
+    Type.Object({
+      id: Type.String(),
+      network_id: Type.String(),
+      vrf: Type.String(),
+      ip: Type.String(),
+      vm_id: Type.String(),
+      nic: Type.String(),
+      missing_since: Time,
+      due: Type.Boolean({
+        description: 'whether it may be released: first reported as missing at least grace_seconds ago',
+      }),
+      released: Type.Boolean(),
+    }),
+  ),
+  released: Type.Integer(),
+  unsafe: Type.Optional(
+    Type.String({
+      description: 'only in a dry run: why this list needs force to be applied; the run has recorded nothing',
+    }),
+  ),
+});
+export type ReconcileResponse = Static<typeof ReconcileResponse>;

@@ -1,0 +1,97 @@
+import * as Type from 'typebox';
+import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata-fields.ts';
+
+// The schemas of metadata, made of the table of its fields.
+
+type Fields = typeof METADATA_FIELDS;
+interface KindValues {
+  readonly text: string;
+  readonly domain: string;
+  readonly whole: number;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly addresses: readonly string[];
+  readonly routes: readonly { readonly to: string; readonly via: string }[];
+}
+type Schemas<Value extends Record<MetadataName, unknown>> = Readonly<{
+  [Name in MetadataName]: Type.TOptional<Type.TUnsafe<Value[Name]>>;
+}>;
+type Values = { readonly [Name in MetadataName]: KindValues[Fields[Name]['kind']] };
+
+const FIELDS: readonly [string, MetadataField][] = Object.entries(METADATA_FIELDS);
+const CONTROL = '\\u0000-\\u001f\\u007f';
+
+const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => object>> = {
+  text: ({ choices }) =>
+    choices ? { type: 'string', enum: choices } : { type: 'string', maxLength: 64, pattern: `^[^${CONTROL}]*$` },
+  whole: ({ min, max }) => ({ type: 'integer', minimum: min, maximum: max }),
+  domain: () => ({ type: 'string', pattern: '^(?:(?!-)[A-Za-z0-9-]{1,63}(?<!-)(?:\\.(?!$)|$)){1,32}$' }),
+  addresses: () => ({ type: 'array', maxItems: 16, items: { type: 'string', maxLength: 64 } }),
+  routes: () => ({
+    type: 'array',
+    maxItems: 64,
+    items: {
+      type: 'object',
+      properties: { to: { type: 'string', maxLength: 64 }, via: { type: 'string', maxLength: 64 } },
+      required: ['to', 'via'],
+      additionalProperties: false,
+    },
+  }),
+  labels: () => ({
+    type: 'object',
+    maxProperties: 32,
+    patternProperties: {
+      '^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$': {
+        type: 'string',
+        pattern: `^[^${CONTROL}]{0,255}$`,
+      },
+    },
+    additionalProperties: false,
+  }),
+};
+
+function schemaOf(field: MetadataField): Type.TSchema {
+  return Type.Unsafe({ ...KINDS[field.kind](field), description: field.rule });
+}
+
+function requested(field: MetadataField, description: string): Type.TSchema {
+  return Type.Optional(Type.Union([schemaOf(field), Type.Null()], { description }));
+}
+
+/** In responses: absent if not set. */
+export const METADATA = Object.fromEntries(
+  FIELDS.map(([name, field]) => [name, Type.Optional(schemaOf(field))]),
+) as unknown as Schemas<Values>;
+
+/** CloudPAM and DotMac call them tags. */
+export const LABELS = Type.Unsafe<KindValues['labels']>(schemaOf(METADATA_FIELDS.labels));
+
+/** The part of it that a VM gets together with its address. */
+export const GUEST_METADATA = {
+  dns_servers: METADATA.dns_servers,
+  domain: METADATA.domain,
+  mtu: METADATA.mtu,
+  routes: METADATA.routes,
+} as const;
+
+/** What an allocation may have of it. */
+export const ALLOCATION_METADATA = {
+  role: METADATA.role,
+  purpose: METADATA.purpose,
+  environment: METADATA.environment,
+  labels: METADATA.labels,
+} as const;
+
+/** In requests, also by the names of other products. Null: none. */
+export const REQUESTED_METADATA = Object.fromEntries(
+  FIELDS.flatMap(([name, field]) => [
+    [name, requested(field, field.rule)],
+    ...(field.aliases ?? []).map((alias) => [alias, requested(field, `the same as ${name}: ${field.rule}`)]),
+  ]),
+) as unknown as Schemas<{ readonly [Name in MetadataName]: Values[Name] | null }>;
+
+export const REQUESTED_ALLOCATION_METADATA = {
+  role: REQUESTED_METADATA.role,
+  purpose: REQUESTED_METADATA.purpose,
+  environment: REQUESTED_METADATA.environment,
+  labels: REQUESTED_METADATA.labels,
+} as const;

@@ -1,0 +1,250 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { VRF_PATTERN, VRF_RULE } from '../../net/vrf.ts';
+import { LABELS, METADATA, REQUESTED_METADATA } from './metadata.ts';
+import { Pool, PoolRequests } from './pools.ts';
+import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
+import { Name, NAME_RULE, nullable, Strategy } from '../schema.ts';
+
+export { Name, NAME_RULE, Strategy };
+
+// Networks and their statistics.
+
+export const Text = (max: number, rule: string) =>
+  Type.String({
+    maxLength: max,
+    pattern: '^[^\\u0000-\\u001f\\u007f]*$',
+    description: `${rule} of at most ${max} characters, without control characters`,
+  });
+
+export const Vrf = Type.String({ pattern: VRF_PATTERN, description: `the name of a VRF: ${VRF_RULE}` });
+export const Description = Text(1024, 'a text');
+const TAGS_RULE = 'a list of at most 32 tags, each of 1 to 64 letters, digits, and . _ : / = @ -';
+export const Tags = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:/=@-]{0,62}[A-Za-z0-9])?$' }), {
+  maxItems: 32,
+  description: TAGS_RULE,
+});
+/** Other products call labels so. */
+export const RequestedTags = Type.Optional(
+  nullable(Type.Union([Tags, LABELS]), `${TAGS_RULE}; or labels such as {"team":"web"}`),
+);
+const Seconds = (rule: string) => Type.Integer({ minimum: 0, maximum: 31_536_000, description: rule });
+/** An address, a range `a-b`, or a CIDR; parsed by net/range.ts. */
+const RangeText = Type.String({ maxLength: 96 });
+const Ranges = Type.Array(RangeText, {
+  maxItems: 1000,
+  description: 'a list of at most 1000 addresses, ranges a-b, or CIDRs',
+});
+export const CidrText = Type.String({ maxLength: 64, description: 'a network such as 10.1.0.0/16 or fd00:1::/64' });
+export const GatewayText = Type.String({
+  maxLength: 64,
+  description: 'a host address of the network, first or last for its first or last one, or none',
+});
+export const CooldownPolicy = Type.Union([Type.Literal('refuse'), Type.Literal('oldest')], {
+  description: 'one of refuse, oldest',
+});
+
+export const NetworkStatus = Type.Union(
+  [
+    Type.Literal('planned'),
+    Type.Literal('active'),
+    Type.Literal('reserved'),
+    Type.Literal('blocked'),
+    Type.Literal('deprecated'),
+  ],
+  { description: 'one of planned, active, reserved, blocked, deprecated; only active gives anything new' },
+);
+
+/** A quota in a request. */
+export const Most = (description: string) =>
+  Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }), description));
+export const PREFIXES_RULE = 'any number, or none if the number of addresses is limited';
+
+const SETTINGS = {
+  gateway: Type.Optional(nullable(GatewayText)),
+  name: Type.Optional(nullable(Type.Union([Name, Type.Literal('')]), `${NAME_RULE}, or "" for none`)),
+  network_name: Type.Optional(nullable(Name, `the same as name: ${NAME_RULE}`)),
+  description: Type.Optional(nullable(Description)),
+  tags: RequestedTags,
+  strategy: Type.Optional(Strategy),
+  cooldown_seconds: Type.Optional(
+    Seconds('whole seconds from 0 to 31536000 during which a released address is not allocated again'),
+  ),
+  sticky_seconds: Type.Optional(
+    Seconds('whole seconds from 0 to 31536000 during which a released address is kept for its previous owner'),
+  ),
+  cooldown_policy: Type.Optional(CooldownPolicy),
+  status: Type.Optional(NetworkStatus),
+  drain: Type.Optional(Type.Boolean({ description: 'true, for status deprecated, or false, for active' })),
+  is_active: Type.Optional(nullable(Type.Boolean(), 'true or false, the opposite of drain')),
+  unique_mac: Type.Optional(
+    Type.Boolean({ description: 'true or false; true refuses a MAC that another VM of the network has' }),
+  ),
+  max_addresses: Most('how many addresses are allocated at most; null: any number'),
+  max_prefixes: Most(`how many prefixes are delegated at most; null: ${PREFIXES_RULE}`),
+  special: Type.Optional(
+    Type.Boolean({
+      description: 'true or false; true accepts a CIDR whose addresses no VM can use, such as 127.0.0.0/8',
+    }),
+  ),
+  ranges: Type.Optional(nullable(Ranges)),
+  excluded: Type.Optional(nullable(Ranges)),
+  ...REQUESTED_METADATA,
+  pools: Type.Optional(nullable(PoolRequests)),
+} as const;
+
+const Ends = (which: string) =>
+  Type.Optional(
+    nullable(
+      Type.Integer({ minimum: 0, maximum: 65_536 }),
+      `how many of the ${which} host addresses are excluded: a whole number from 0 to 65536`,
+    ),
+  );
+
+/** For networks that are new, whatever their CIDR. */
+export const NEW_NETWORK = {
+  reserve_first: Ends('first'),
+  reserve_last: Ends('last'),
+  template: Type.Optional(nullable(Name, 'a template of the service, for what the request leaves out')),
+} as const;
+
+/** What a template says about networks. */
+export const Template = Type.Object(
+  (({ name: _, special: __, ...settings }) => ({
+    ...settings,
+    reserve_first: NEW_NETWORK.reserve_first,
+    reserve_last: NEW_NETWORK.reserve_last,
+  }))(SETTINGS),
+  { additionalProperties: false, description: 'an object such as {"reserve_first":10,"gateway":"first"}' },
+);
+export type Template = Static<typeof Template>;
+
+/** The part of a tag after the colon, such as `acme` in `tenant:acme`. */
+export const TagValue = Type.String({
+  pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:/=@-]{0,54}[A-Za-z0-9])?$',
+  description: '1 to 56 letters, digits, and . _ : / = @ -, with a letter or digit first and last',
+});
+
+export const Kind = Type.Union([Type.Literal('network'), Type.Literal('container')], {
+  description: 'network, which gives addresses, or container, which gives networks',
+});
+
+/** The names of DotMac and CloudPAM that become tags. */
+const ALIASES = {
+  network_type: Type.Optional(nullable(TagValue, 'a type such as customer, which becomes the tag type:customer')),
+  type: Type.Optional(
+    nullable(TagValue, 'the same as network_type; with supernet, region, environment, or vpc, it is a container'),
+  ),
+  source: Type.Optional(nullable(TagValue, 'a source such as imported, which becomes the tag source:imported')),
+  dhcp_enabled: Type.Optional(nullable(Type.Boolean(), 'true or false; true becomes the tag dhcp')),
+  tenant_id: Type.Optional(nullable(TagValue, 'a tenant such as acme, which becomes the tag tenant:acme')),
+} as const;
+
+const PLACE = { cidr: CidrText, vrf: Type.Optional(nullable(Vrf)), kind: Type.Optional(Kind) } as const;
+const EXAMPLE = {
+  description: 'a JSON object such as {"cidr":"10.1.0.0/16","gateway":"10.1.0.1","name":"vms"}',
+} as const;
+/** A network that is only in the plan, as those of an import are. */
+export const PlainNetworkRequest = Type.Object({ ...PLACE, ...SETTINGS, ...NEW_NETWORK, ...ALIASES }, EXAMPLE);
+export const NetworkRequest = Type.Object({ ...PlainNetworkRequest.properties, ...REALIZATION_REQUEST }, EXAMPLE);
+export type NetworkRequest = Static<typeof NetworkRequest>;
+
+export const NetworkChange = Type.Object(
+  { cidr: Type.Optional(CidrText), vrf: Type.Optional(nullable(Vrf)), ...SETTINGS, ...REALIZATION_REQUEST },
+  { description: 'a JSON object with the settings to change, such as {"status":"deprecated"}' },
+);
+export type NetworkChange = Static<typeof NetworkChange>;
+
+export const Time = Type.String({ format: 'date-time', description: 'RFC 3339, UTC' });
+
+const NETWORK = {
+  id: Type.String(),
+  kind: Kind,
+  vrf: Type.String({ description: 'the routing domain' }),
+  cidr: Type.String(),
+  family: Type.Union([Type.Literal(4), Type.Literal(6)]),
+  gateway: Type.Union([Type.String(), Type.Null()]),
+  name: Type.String(),
+  description: Type.String(),
+  tags: Type.Array(Type.String()),
+  strategy: Type.String(),
+  cooldown_seconds: Type.Integer(),
+  sticky_seconds: Type.Integer(),
+  cooldown_policy: Type.String(),
+  status: NetworkStatus,
+  drain: Type.Boolean({ description: 'whether it gives nothing new: false only if status is active' }),
+  unique_mac: Type.Boolean(),
+  max_addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'null: any number' }),
+  max_prefixes: Type.Union([Type.Integer(), Type.Null()], { description: `null: ${PREFIXES_RULE}` }),
+  special: Type.Optional(Type.Literal(true, { description: 'only if a request for this CIDR needs it' })),
+  ranges: Type.Array(Type.String(), { description: 'empty if the whole network is used' }),
+  excluded: Type.Array(Type.String()),
+  ...METADATA,
+  pools: Type.Optional(Type.Array(Pool, { description: 'only if there are any' })),
+  created_at: Time,
+  created_by: Type.Optional(Type.String({ description: 'only for callers that see all networks, and for itself' })),
+  updated_at: Time,
+  ...REALIZATION,
+} as const;
+export const Network = Type.Object(NETWORK);
+export type Network = Static<typeof Network>;
+/** A number up to 2^53, and a string of digits beyond; there, a member with the suffix `_float` is added. */
+export const Count = Type.Union([Type.Integer(), Type.String()]);
+
+export const NetworkStats = Type.Object({
+  network_id: Type.String(),
+  cidr: Type.String(),
+  total_ips: Count,
+  allocated_ips: Count,
+  available_ips: Count,
+  reserved_ips: Count,
+  cooling_ips: Count,
+  total_ips_float: Type.Optional(Type.Number()),
+  allocated_ips_float: Type.Optional(Type.Number()),
+  available_ips_float: Type.Optional(Type.Number()),
+  reserved_ips_float: Type.Optional(Type.Number()),
+  cooling_ips_float: Type.Optional(Type.Number()),
+  utilization_percent: Type.Number({
+    description: 'allocated addresses in percent of allocated, available, and cooling addresses',
+  }),
+  first_available: Type.Union([Type.String(), Type.Null()]),
+  last_allocated: Type.Union([Type.String(), Type.Null()]),
+  pools: Type.Optional(
+    Type.Array(
+      Type.Object({
+        name: Type.String(),
+        total_ips: Count,
+        allocated_ips: Count,
+        available_ips: Count,
+        cooling_ips: Count,
+      }),
+      { description: 'only if there are any' },
+    ),
+  ),
+  free_ranges: Type.Optional(
+    Type.Array(Type.String(), { description: 'the first 10,000 free ranges; only with ?free_ranges=true' }),
+  ),
+  cooling_ranges: Type.Optional(Type.Array(Type.String(), { description: 'the same of what is cooling' })),
+});
+export type NetworkStats = Static<typeof NetworkStats>;
+
+/** A network in a list, which may be the tree. */
+export const ListedNetwork = Type.Object({
+  ...NETWORK,
+  parent: Type.Optional(
+    Type.Union([Type.String(), Type.Null()], { description: 'in a tree: the id of the smallest container around it' }),
+  ),
+  depth: Type.Optional(Type.Integer({ description: 'in a tree: the number of containers around it' })),
+  stats: Type.Optional(NetworkStats),
+  free_ranges: Type.Optional(Type.Array(Type.String(), { description: 'of a container: what no child has' })),
+  deleted_at: Type.Optional(Type.String({ format: 'date-time', description: 'of a deleted one' })),
+  kept_until: Type.Optional(Type.String({ format: 'date-time', description: 'until then, it can be restored' })),
+});
+export type ListedNetwork = Static<typeof ListedNetwork>;
+export const NetworkList = Type.Array(ListedNetwork);
+
+export const Nic = Type.String({
+  pattern: '^(?:[A-Za-z0-9](?:[A-Za-z0-9._:@-]{0,30}[A-Za-z0-9])?)?(?:#[1-9]\\d{0,4})?$',
+  description:
+    'at most 32 of A-Z a-z 0-9 . _ : @ -, with a letter or digit first and last; "" for the first NIC; followed by #1, #2 … for the further addresses of a list',
+});

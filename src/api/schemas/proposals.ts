@@ -1,0 +1,126 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { DRIFT_SEVERITIES } from '../drift-words.ts';
+import { Time } from './networks.ts';
+import { ACTION_KINDS, APPROVALS, PROPOSAL_STATUSES } from '../proposal-words.ts';
+import { Name, nullable, UNPRINTABLE } from '../schema.ts';
+
+// Changes that wait for approval, and the policies that say how much of it they need.
+
+function oneOf<const Value extends string>(values: readonly Value[]) {
+  return Type.Unsafe<Value>(Type.Enum([...values], { description: `one of ${values.join(', ')}` }));
+}
+
+/** Approvers read these texts: none can move the cursor of a terminal, or reverse what stands beside it. */
+function line(what: string, least: number, most: number) {
+  const description = `${what}, of ${least} to ${most} printable characters`;
+  return Type.String({ pattern: `^[^${UNPRINTABLE}]{${least},${most}}$`, description });
+}
+
+const OrNone = nullable(Type.String());
+const Reason = line('a text', 1, 1000);
+const TagName = line('the name of a tag', 1, 128);
+const SIGNATURE = { by: Type.String(), at: Time } as const;
+
+const SentCall = Type.Object({
+  call: Type.Integer({ description: 'counts from 1' }),
+  operation: Type.String(),
+  at: Time,
+  outcome: nullable(Type.String(), 'ok, throttled, refused, unsent, or unknown; null: none is recorded'),
+  provider_request_id: nullable(Type.String(), "by which the provider's logs find it"),
+  reason: OrNone,
+});
+
+export const Proposal = Type.Object({
+  id: Type.String({ description: 'empty in a dry run' }),
+  status: oneOf(PROPOSAL_STATUSES),
+  kind: oneOf(ACTION_KINDS),
+  description: Type.String({ description: 'what it does, in words' }),
+  action: Type.Record(Type.String(), Type.Unknown(), {
+    description: 'what it does, for programs: provider, account, region, cidr, and what else its kind has',
+  }),
+  calls: Type.Array(Type.Object({ operation: Type.String(), detail: Type.String() }), {
+    description: "the calls of the provider's API that it takes",
+  }),
+  reason: OrNone,
+  drift: nullable(Type.String(), 'the id of the drift that it comes from'),
+  severity: nullable(oneOf(DRIFT_SEVERITIES), 'of that drift'),
+  plan: nullable(Type.String(), 'the plan that it comes from'),
+  proposed_by: Type.String(),
+  proposed_at: Time,
+  expires_at: Time,
+  required: Type.Integer({ description: 'how many different people must approve it: 0, 1, or 2' }),
+  policy: nullable(Type.String(), 'the policy that says so; null: none matches'),
+  approvals: Type.Array(Type.Object(SIGNATURE)),
+  cannot_approve: nullable(Type.String(), 'why the caller cannot approve it; null: it can'),
+  waiting: nullable(Type.String(), 'why it does not advance although it is approved; null: it does, or is not'),
+  comments: Type.Array(Type.Object({ ...SIGNATURE, text: Type.String() })),
+  sent: Type.Array(SentCall, { description: 'the calls so far' }),
+  ended: nullable(Type.Object({ ...SIGNATURE, reason: OrNone, subnet: OrNone }), 'null: no end is recorded'),
+});
+export type Proposal = Static<typeof Proposal>;
+export const ProposalList = Type.Array(Proposal);
+
+export const ProposalRequest = Type.Object(
+  {
+    kind: oneOf(['delete_subnet', 'tag_subnet']),
+    observation: line('the key of an observed subnet', 1, 64),
+    tags: Type.Optional(
+      Type.Record(Type.String(), line('the value of a tag', 0, 255), {
+        propertyNames: TagName,
+        maxProperties: 50,
+        description: 'an object of at most 50 tags to set, with names of 1 to 128 printable characters',
+      }),
+    ),
+    untags: Type.Optional(Type.Array(TagName, { maxItems: 50, description: 'a list of at most 50 tags to remove' })),
+    reason: Type.Optional(Reason),
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which proposes nothing' })),
+  },
+  { description: 'a JSON object such as {"kind":"tag_subnet","observation":"res-…","tags":{"team":"web"}}' },
+);
+export type ProposalRequest = Static<typeof ProposalRequest>;
+
+export const Proposed = Type.Object({
+  dry_run: Type.Boolean(),
+  is_new: Type.Boolean({ description: 'false: an equal proposal is open, and this is that one' }),
+  proposal: Proposal,
+});
+export type Proposed = Static<typeof Proposed>;
+
+export const ReasonRequest = Type.Object(
+  { reason: Type.Optional(Reason) },
+  { description: 'a JSON object such as {"reason":"still in use"}' },
+);
+
+export const CommentRequest = Type.Object(
+  { text: Reason },
+  { description: 'a JSON object such as {"text":"after the release"}' },
+);
+
+const Size = Type.Number({ minimum: 1, description: 'a number of addresses, at least 1; a /24 has 256' });
+
+export const Policy = Type.Object(
+  {
+    name: Name,
+    provider: Type.Optional(line('the name of a provider', 1, 255)),
+    account: Type.Optional(line('the key of an account', 1, 255)),
+    severity: Type.Optional(oneOf(DRIFT_SEVERITIES)),
+    kind: Type.Optional(oneOf(ACTION_KINDS)),
+    min_size: Type.Optional(Size),
+    max_size: Type.Optional(Size),
+    approvals: Type.Optional(oneOf(APPROVALS)),
+    expires_seconds: Type.Optional(
+      Type.Integer({ minimum: 60, maximum: 90 * 86_400, description: 'whole seconds from 60 to 7776000 (90 days)' }),
+    ),
+    may_delete: Type.Optional(
+      Type.Array(line("the provider's id of a subnet", 1, 255), {
+        minItems: 1,
+        maxItems: 100,
+        description: 'a list of 1 to 100 ids of subnets that may be deleted although they are not ours, or not empty',
+      }),
+    ),
+  },
+  { description: 'a JSON object such as {"name":"deletions","kind":"delete_subnet","approvals":"two"}' },
+);
+export type Policy = Static<typeof Policy>;
+export const PolicyList = Type.Array(Policy);

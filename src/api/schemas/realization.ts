@@ -1,0 +1,85 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { Name, nullable } from '../schema.ts';
+
+// Networks whose subnets ippool creates and deletes at providers.
+
+const text = (what: string, maxLength = 255) =>
+  Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength,
+      pattern: '^[^\\u0000-\\u001f\\u007f]*$',
+      description: `${what}, of 1 to ${maxLength} characters`,
+    }),
+  );
+
+export const REASON = { reason: text('a text for those who approve', 1000) } as const;
+
+/** What a request says about the subnet of a network. The account and the region are those of its metadata. */
+export const PLACEMENT = {
+  realize: Type.Optional(
+    Type.Boolean({ description: 'true, which proposes a subnet, or false, which lets go of it without deleting it' }),
+  ),
+  provider: Type.Optional(Name),
+  provider_network: text('the id or name of the VPC or network around the subnet; default: the only one that fits'),
+  zone: text('the zone of the subnet; default: that of the others, if they have only one'),
+} as const;
+
+/** Of a request that may propose something. */
+export const TERMS = {
+  dry_run: Type.Optional(
+    Type.Boolean({ description: 'true or false, only with realize; default: true if the request proposes something' }),
+  ),
+  ...REASON,
+} as const;
+
+export const REALIZATION_REQUEST = {
+  ...PLACEMENT,
+  range_of: text('the id, name, or CIDR of the network whose subnet gets this one as another range', 64),
+  ...TERMS,
+} as const;
+export type RealizationRequest = Static<Type.TObject<typeof REALIZATION_REQUEST>>;
+
+export const DecommissionRequest = Type.Object(
+  {
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which changes nothing' })),
+    ...REASON,
+  },
+  { description: 'a JSON object such as {"dry_run":false}' },
+);
+export type DecommissionRequest = Static<typeof DecommissionRequest>;
+
+/** What a proposal will do. */
+export const Confirmation = Type.Object({
+  description: Type.String(),
+  calls: Type.Array(Type.Object({ operation: Type.String(), detail: Type.String() })),
+  required: Type.Integer({ description: 'how many different people must approve it' }),
+});
+export type Confirmation = Static<typeof Confirmation>;
+
+const STATES = ['creating', 'creation_failed', 'realized', 'deleting', 'deletion_failed'] as const;
+
+export const Realization = Type.Object(
+  {
+    state: Type.Enum([...STATES]),
+    provider: Type.String(),
+    account: Type.String(),
+    region: Type.String(),
+    provider_network: nullable(Type.String(), "the provider's id of the network around the subnet"),
+    zone: nullable(Type.String()),
+    range_of: nullable(Type.String(), 'the id of the network whose subnet has this one as another range'),
+    subnet: nullable(Type.String(), "the provider's id of it, once that is known"),
+    proposal: nullable(Type.String(), 'the id of the one that is open, or has failed; null in a dry run'),
+    problem: nullable(Type.String(), 'why it has failed'),
+    confirmation: Type.Optional(Confirmation),
+  },
+  { description: 'only if it is realized, and only for callers that see all networks' },
+);
+export type Realization = Static<typeof Realization>;
+
+/** What a response has of it. */
+export const REALIZATION = {
+  realization: Type.Optional(Realization),
+  dry_run: Type.Optional(Type.Literal(true, { description: 'only if nothing was changed: this is how it would be' })),
+} as const;

@@ -1,0 +1,59 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { TtlHours } from './allocations.ts';
+import { Nic, Text, Time } from './networks.ts';
+import { nullable, VmId } from '../schema.ts';
+
+// Reservations of addresses in a network.
+
+/** An end that is not understood, or 0, must never mean "forever": these names have no value for "none". */
+const Seconds = Type.Integer({
+  minimum: 1,
+  maximum: 315_360_000,
+  description: 'the duration, in whole seconds from 1 to 315360000',
+});
+
+/** DotMac's names. */
+const ALIASES = {
+  ip_address: Type.Optional(Type.String({ maxLength: 96, description: 'the same as range' })),
+  reserved_for: Type.Optional(nullable(VmId)),
+  description: Type.Optional(nullable(Text(256, 'the same as reason: a text'))),
+  reservation_time: Type.Optional(Seconds),
+  priority: Type.Optional(
+    Type.Integer({
+      minimum: 0,
+      maximum: 100,
+      description: 'a whole number from 0 to 100, which the reason then names',
+    }),
+  ),
+} as const;
+
+export const ReservationRequest = Type.Object(
+  {
+    range: Type.Optional(Type.String({ maxLength: 96, description: 'an address, a range a-b, or a CIDR' })),
+    reason: Type.Optional(Text(256, 'a reason')),
+    vm_id: Type.Optional(nullable(VmId)),
+    nic: Type.Optional(nullable(Nic)),
+    expires_at: Type.Optional(
+      nullable(Type.String({ maxLength: 40, description: 'a future RFC 3339 time with an offset, or a future date' })),
+    ),
+    ttl: Type.Optional(Seconds),
+    ttl_hours: Type.Optional(TtlHours),
+    ...ALIASES,
+  },
+  { description: 'a JSON object such as {"range":"10.1.0.10-10.1.0.20","reason":"printers"}' },
+);
+export type ReservationRequest = Static<typeof ReservationRequest>;
+
+export const Reservation = Type.Object({
+  id: Type.String(),
+  network_id: Type.String(),
+  range: Type.String(),
+  reason: Type.String(),
+  vm_id: Type.Union([Type.String(), Type.Null()]),
+  nic: Type.String(),
+  expires_at: Type.Union([Time, Type.Null()]),
+  created_at: Time,
+});
+export type Reservation = Static<typeof Reservation>;
+export const ReservationList = Type.Array(Reservation);

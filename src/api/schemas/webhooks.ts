@@ -1,0 +1,69 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { EVENT_TYPES } from './events.ts';
+import { Time } from './networks.ts';
+import { nullable } from '../schema.ts';
+
+// Webhooks: programs outside that get each event as a signed message.
+
+const SECRET_RULE = 'whsec_ and the base64 of 24 to 64 bytes; default: a new one';
+
+export const WebhookRequest = Type.Object(
+  {
+    url: Type.String({
+      pattern: '^https?://[!-~]{1,2000}$',
+      description: 'an http or https URL of at most 2,000 characters',
+    }),
+    secret: Type.Optional(nullable(Type.String({ pattern: '^whsec_[A-Za-z0-9+/]{32,86}={0,2}$' }), SECRET_RULE)),
+    types: Type.Optional(
+      nullable(
+        Type.Array(Type.Enum([...EVENT_TYPES]), { minItems: 1, maxItems: 100 }),
+        `a list of types of events; default: all of ${EVENT_TYPES.join(', ')}`,
+      ),
+    ),
+  },
+  { description: 'a JSON object such as {"url":"https://example.com/hook","types":["ip_allocated"]}' },
+);
+export type WebhookRequest = Static<typeof WebhookRequest>;
+
+const fields = {
+  id: Type.String(),
+  url: Type.String(),
+  types: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'null: all' }),
+  created_at: Time,
+  created_by: Type.String(),
+  failed: Type.Integer({ description: 'how many events it did not get within a day' }),
+  problem: Type.Union([Type.String(), Type.Null()], {
+    description: 'why the last message failed; null: it did not, or another node of the cluster sends them',
+  }),
+} as const;
+export const Webhook = Type.Object(fields);
+export type Webhook = Static<typeof Webhook>;
+export const WebhookList = Type.Array(Webhook);
+
+export const NewWebhook = Type.Object({
+  ...fields,
+  secret: Type.String({ description: 'with which the receiver checks the signatures; it is never shown again' }),
+});
+export type NewWebhook = Static<typeof NewWebhook>;
+
+export const WebhookTest = Type.Object({
+  delivered: Type.Boolean(),
+  problem: Type.Union([Type.String(), Type.Null()]),
+});
+export type WebhookTest = Static<typeof WebhookTest>;
+
+export const FailedEvent = Type.Object({
+  id: Type.String({ description: 'of the event' }),
+  failed_at: Time,
+  reason: Type.String(),
+});
+export type FailedEvent = Static<typeof FailedEvent>;
+export const FailedEventList = Type.Array(FailedEvent);
+
+export const Resent = Type.Object({
+  sent: Type.Integer(),
+  left: Type.Integer({ description: 'those from the first one on that failed again' }),
+  problem: Type.Union([Type.String(), Type.Null()]),
+});
+export type Resent = Static<typeof Resent>;

@@ -1,0 +1,112 @@
+import { unguarded } from '../../../api/csv-cell.ts';
+import type { Account, AccountRequest } from '../../../client/client.ts';
+import { PoolError } from '../../../errors.ts';
+import type { Command } from '../../command.ts';
+import { readText } from '../../file.ts';
+import { defined } from '../../parse/input.ts';
+import { IGNORE_FLAG, removeEach } from '../../remove.ts';
+import type { Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+const TEXTS = ['name', 'provider', 'external_id', 'description', 'platform', 'tier', 'environment'] as const;
+
+const ACCOUNTS: Listed<Account> = {
+  none: 'No accounts found.',
+  nameOf: ({ key }) => key,
+  columns: [
+    { name: 'key', head: 'Key', rank: 1, cell: ({ key }) => key },
+    { name: 'name', head: 'Name', rank: 2, shrinksTo: 12, cell: ({ name }) => name },
+    { name: 'regions', head: 'Regions', rank: 3, shrinksTo: 12, cell: ({ regions }) => regions.join(';') },
+    { name: 'tier', head: 'Tier', rank: 4, cell: ({ tier }) => tier ?? '' },
+    { name: 'environment', head: 'Environment', rank: 5, cell: ({ environment }) => environment },
+    { name: 'platform', head: 'Platform', rank: 6, cell: ({ platform }) => platform },
+    { name: 'provider', head: 'Provider', rank: 7, cell: ({ provider }) => provider },
+    { name: 'external_id', head: 'External ID', rank: 9, cell: ({ external_id }) => external_id },
+    { name: 'description', head: 'Description', rank: 8, shrinksTo: 12, cell: ({ description }) => description },
+  ],
+};
+
+export const accountSet: Command = {
+  words: 'account set',
+  aliases: ['account add'],
+  group: 'Networks',
+  operand: '<key>',
+  help: 'Say what is known about an account, which networks name with --account',
+  flags: [
+    { name: 'name', kind: 'text', help: 'Name for people' },
+    { name: 'provider', kind: 'text', help: 'Provider (default: the part of the key before the colon)' },
+    { name: 'external-id', kind: 'text', help: 'Its id at the provider' },
+    { name: 'description', short: 'd', kind: 'text', help: 'What it is for' },
+    { name: 'platform', kind: 'text', help: 'Platform, such as kvm' },
+    { name: 'tier', kind: 'text', help: 'Tier: dev, stg, sbx, prd' },
+    { name: 'environment', kind: 'text', help: 'Environment, such as production' },
+    { name: 'regions', kind: 'list', help: 'Regions, separated by commas' },
+  ],
+  examples: ['account set aws:123456789012 --name shop --regions eu-west-1,us-east-1'],
+  run: async ({ input, out, client }) => {
+    const texts = TEXTS.map((name) => [name, input.text(name.replace('_', '-'))] as const);
+    const request = defined({ key: input.operand ?? '', ...Object.fromEntries(texts), regions: input.list('regions') });
+    const account = await (await client()).accounts.set(request);
+    await out.value(account, `Account ${account.key} changed successfully`, [
+      ['Name', account.name],
+      ['Regions', account.regions.join(', ')],
+    ]);
+    return 0;
+  },
+};
+
+export const accountList: Command = {
+  words: 'account list',
+  aliases: ['account ls', 'accounts'],
+  group: 'Networks',
+  help: 'List accounts',
+  flags: viewFlags(ACCOUNTS.columns),
+  examples: ['account list -o csv > accounts.csv'],
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).accounts.list(), ACCOUNTS);
+    return 0;
+  },
+};
+
+export const accountImport: Command = {
+  words: 'account import',
+  group: 'Networks',
+  operand: '<file>',
+  operandCompletes: 'file',
+  help: 'Set the accounts of a CSV file: of account list -o csv, or of CloudPAM',
+  flags: [],
+  examples: ['account import accounts.csv'],
+  run: async ({ input, out, client }) => {
+    const { operand: file = '' } = input;
+    const { readCsv } = await import('../../exchange/csv.ts');
+    const { columns, rows } = await readCsv(readText(file, 'FILE'), file, (names) => names.includes('key'));
+    if (!columns.includes('key'))
+      throw new PoolError('import_refused', `${file} has no column key: nothing was changed`, { field: 'FILE' });
+    const { accounts } = await client();
+    for (const { cells } of rows) {
+      const texts = ['key', ...TEXTS].map((name) => [name, unguarded(cells[name] ?? '') || undefined] as const);
+      // CloudPAM separates them by |.
+      const regions = cells.regions?.split(/[|;,]/).map((region) => region.trim());
+      await accounts.set(defined({ ...Object.fromEntries(texts), regions }) as AccountRequest);
+    }
+    const text = `${rows.length} ${rows.length === 1 ? 'account' : 'accounts'} imported successfully`;
+    await out.value({ accounts: rows.length }, text);
+    return 0;
+  },
+};
+
+export const accountDelete: Command = {
+  words: 'account delete',
+  aliases: ['account rm'],
+  group: 'Networks',
+  operand: '<key>...',
+  help: 'Forget accounts; networks keep their keys',
+  flags: [IGNORE_FLAG],
+  run: async (context) => {
+    const { accounts } = await context.client();
+    return removeEach(context, ['Account', 'deleted'], () =>
+      Promise.resolve(context.input.operands.map((name) => ({ name, remove: () => accounts.remove(name) }))),
+    );
+  },
+};

@@ -1,0 +1,214 @@
+import { DRIFT_KINDS, DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
+import type { DriftRule, Link, Mapping } from '../../../client/client.ts';
+import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
+import { summaryOf } from '../../output/details.ts';
+import { defined, missing } from '../../parse/input.ts';
+import type { Column, Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+// How the observed network is tied to the plan: by links, by mappings to VRFs, and by rules.
+
+const group = 'Discovery';
+
+const PLACE: readonly Column<Link | Mapping>[] = [
+  { name: 'provider', head: 'Provider', rank: 5, cell: ({ provider }) => provider },
+  { name: 'account', head: 'Account', rank: 6, cell: ({ account }) => account },
+  { name: 'region', head: 'Region', rank: 7, cell: ({ region }) => region },
+];
+
+const LINKS: Listed<Link> = {
+  none: 'No links found.',
+  nameOf: ({ network_id }) => network_id,
+  columns: [
+    { name: 'network_id', head: 'Network', rank: 3, cell: ({ network_id }) => network_id },
+    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+    { name: 'vrf', head: 'VRF', rank: 4, shrinksTo: 12, cell: ({ vrf }) => vrf },
+    ...PLACE,
+    { name: 'resource_id', head: 'Resource', rank: 2, cell: ({ resource_id }) => resource_id },
+  ],
+};
+
+const MAPPINGS: Listed<Mapping> = {
+  none: 'No provider reports a network.',
+  nameOf: ({ observation }) => observation,
+  columns: [
+    { name: 'observation', head: 'Key', rank: 1, cell: ({ observation }) => observation },
+    { name: 'name', head: 'Network', rank: 3, shrinksTo: 16, cell: ({ name, id }) => name ?? id },
+    ...PLACE,
+    { name: 'vrf', head: 'VRF', rank: 2, cell: ({ vrf }) => vrf },
+    { name: 'mapped_by', head: 'By', rank: 4, cell: ({ mapped_by }) => mapped_by },
+  ],
+};
+
+const RULES: Listed<DriftRule> = {
+  none: 'No rules found.',
+  nameOf: ({ name }) => name,
+  columns: [
+    { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
+    {
+      name: 'matches',
+      head: 'Matches',
+      rank: 3,
+      cell: ({ kind, provider, account, region, tag }) => summaryOf({ kind, provider, account, region, tag }) || 'all',
+    },
+    {
+      name: 'sets',
+      head: 'Sets',
+      rank: 2,
+      cell: ({ to_vrf, severity, unseen_days }) => summaryOf({ to_vrf, severity, unseen_days }),
+    },
+  ],
+};
+
+const linkList: Command = {
+  words: 'link list',
+  group,
+  help: 'List which observed resources the networks and containers are linked to',
+  flags: viewFlags(LINKS.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).drift.links(), LINKS);
+    return 0;
+  },
+};
+
+const linkAdd: Command = {
+  words: 'link add',
+  group,
+  operand: '<key>',
+  help: 'Link an observed subnet or network to one of the plan, even if their CIDRs differ',
+  flags: [NETWORK_FLAG, VRF_FLAG],
+  examples: ['link add res-5f0c2a9e1b7d3c48 -n web'],
+  run: async ({ input, out, client }) => {
+    const { operand: observation = '' } = input;
+    const network = input.text('network');
+    if (network === undefined) throw missing('a network', `link add ${observation} -n NETWORK`);
+    const link = await (await client()).drift.link({ observation, network, ...defined({ vrf: input.text('vrf') }) });
+    await out.value(link, `${link.cidr} is linked to ${link.resource_id} of ${link.provider}`);
+    return 0;
+  },
+};
+
+const linkDelete: Command = {
+  words: 'link delete',
+  group,
+  operand: '<network>',
+  operandCompletes: 'network',
+  help: 'Remove the links of a network or container',
+  flags: [VRF_FLAG],
+  run: async ({ input, out, client }) => {
+    const { operand: network = '' } = input;
+    await (await client()).drift.unlink(network, input.text('vrf'));
+    await out.value({ network }, `${network} has no links any more`);
+    return 0;
+  },
+};
+
+const mappingList: Command = {
+  words: 'mapping list',
+  group,
+  help: 'List the observed networks with the VRFs that they map to',
+  flags: viewFlags(MAPPINGS.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).drift.mappings(), MAPPINGS);
+    return 0;
+  },
+};
+
+const mappingSet: Command = {
+  words: 'mapping set',
+  group,
+  operand: '<key>',
+  help: 'Map an observed network to a VRF by hand',
+  flags: [{ name: 'to-vrf', kind: 'text', help: 'The VRF' }],
+  examples: ['mapping set res-5f0c2a9e1b7d3c48 --to-vrf lab'],
+  run: async ({ input, out, client }) => {
+    const { operand: observation = '' } = input;
+    const vrf = input.text('to-vrf');
+    if (vrf === undefined) throw missing('a VRF', `mapping set ${observation} --to-vrf NAME`);
+    const mapping = await (await client()).drift.map({ observation, vrf });
+    await out.value(mapping, mappedText(mapping));
+    return 0;
+  },
+};
+
+const mappingDelete: Command = {
+  words: 'mapping delete',
+  group,
+  operand: '<key>',
+  help: 'Leave the VRF of an observed network to the rules again',
+  flags: [],
+  run: async ({ input, out, client }) => {
+    const mapping = await (await client()).drift.map({ observation: input.operand ?? '', vrf: null });
+    await out.value(mapping, mappedText(mapping));
+    return 0;
+  },
+};
+
+function mappedText({ name, id, vrf, mapped_by }: Mapping): string {
+  return `${name ?? id} maps to the VRF ${vrf}, by ${mapped_by}`;
+}
+
+const ruleList: Command = {
+  words: 'rule list',
+  group,
+  help: 'List the rules of drift, in the order in which they apply',
+  flags: viewFlags(RULES.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).drift.rules(), RULES);
+    return 0;
+  },
+};
+
+const ruleSet: Command = {
+  words: 'rule set',
+  group,
+  operand: '<name>',
+  help: 'Set the VRF of observed networks, the severity of drift, or when an address is unseen',
+  flags: [
+    { name: 'kind', kind: 'text', choices: DRIFT_KINDS, help: 'For drift of this kind' },
+    { name: 'provider', kind: 'text', help: 'For this provider' },
+    { name: 'account', kind: 'text', help: 'For this account' },
+    { name: 'region', kind: 'text', help: 'For this region' },
+    { name: 'tag', kind: 'text', help: 'For resources with this tag, such as env or env=lab' },
+    { name: 'to-vrf', kind: 'text', help: 'The VRF; it may contain {provider}, {account}, {region}, and {id}' },
+    { name: 'severity', kind: 'text', choices: DRIFT_SEVERITIES, help: 'The severity' },
+    { name: 'unseen-days', kind: 'text', help: 'Days until an allocated address is unseen: 1 to 30 (default: 7)' },
+  ],
+  examples: ["rule set tenants --provider openstack --to-vrf 'os-{id}'", 'rule set labs --tag env=lab --severity info'],
+  run: async ({ input, out, client }) => {
+    const texts = ['provider', 'account', 'region', 'tag'].map((name) => [name, input.text(name)] as const);
+    const facts = defined({
+      ...Object.fromEntries(texts),
+      kind: input.oneOf('kind', DRIFT_KINDS),
+      to_vrf: input.text('to-vrf'),
+      severity: input.oneOf('severity', DRIFT_SEVERITIES),
+      unseen_days: input.whole('unseen-days', 1, 30),
+    });
+    const rule = await (await client()).drift.setRule({ name: input.operand ?? '', ...facts });
+    await out.value(rule, `Rule ${rule.name} set successfully`);
+    return 0;
+  },
+};
+
+const ruleDelete: Command = {
+  words: 'rule delete',
+  group,
+  operand: '<name>',
+  help: 'Remove a rule of drift',
+  flags: [],
+  run: async ({ input, out, client }) => {
+    const { operand: name = '' } = input;
+    await (await client()).drift.removeRule(name);
+    await out.value({ name }, `Rule ${name} deleted successfully`);
+    return 0;
+  },
+};
+
+export const LINK_COMMANDS: readonly Command[] = [
+  ...[linkList, linkAdd, linkDelete],
+  ...[mappingList, mappingSet, mappingDelete],
+  ...[ruleList, ruleSet, ruleDelete],
+];

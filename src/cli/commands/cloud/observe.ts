@@ -1,0 +1,76 @@
+import { environment } from '../../../config/environment.ts';
+import type { Resource, ResourceKind } from '../../../drift/resource.ts';
+import type { Command } from '../../command.ts';
+import { EXIT_REFUSED, printWarning } from '../../exit.ts';
+import { type Input, missing, refused } from '../../parse/input.ts';
+import { settingsOf } from './provider.ts';
+import { changesOf } from './sync.ts';
+
+interface Reading {
+  readonly listings: readonly {
+    readonly kind: ResourceKind;
+    readonly isComplete: boolean;
+    readonly resources: readonly Resource[];
+  }[];
+  readonly problems: readonly string[];
+}
+
+export const observe: Command = {
+  words: 'observe',
+  group: 'Discovery',
+  operand: '[file]...',
+  operandCompletes: 'file',
+  help: 'Report lease files, exports of phpIPAM, or a provider that the service cannot reach',
+  flags: [
+    { name: 'name', kind: 'text', help: 'The provider as which they are reported, such as the name of this host' },
+    { name: 'type', kind: 'text', help: 'Read a provider of this type here, in place of files' },
+    { name: 'set', kind: 'list', help: 'A setting of the type, as NAME=VALUE; repeat it for others' },
+    { name: 'secrets', kind: 'text', completes: 'folder', help: 'Folder with the secrets that the settings name' },
+    { name: 'partial', kind: 'switch', help: 'There is more: what was reported earlier does not become stale' },
+    { name: 'dry-run', kind: 'switch', help: 'Print the request as JSON, and send nothing' },
+  ],
+  examples: ['observe --name dhcp1 /var/lib/misc/dnsmasq.leases', 'observe --name kvm7 --type libvirt'],
+  run: async ({ input, out, client }) => {
+    const provider = input.text('name');
+    if (provider === undefined) throw missing('the provider with --name', 'observe --name kvm7 --type libvirt');
+    const type = input.text('type');
+    const { listings, problems } = await (type === undefined ? fromFiles(input) : fromProvider(provider, type, input));
+    const request = {
+      provider,
+      listings: listings.map(({ isComplete, ...listing }) => ({
+        ...listing,
+        complete: isComplete && !input.on('partial'),
+      })),
+    };
+    for (const problem of problems) printWarning(problem, out.isJson);
+    if (input.on('dry-run')) await out.json(request);
+    else {
+      const sync = await (await client()).discovery.push(request);
+      await out.value(sync, `Sync ${sync.sync} of ${provider} (${sync.status})`, [
+        ['Resources', String(listings.reduce((sum, { resources }) => sum + resources.length, 0))],
+        ['Changes', changesOf(sync)],
+      ]);
+    }
+    return problems.length === 0 ? 0 : EXIT_REFUSED;
+  },
+};
+
+async function fromFiles(input: Input): Promise<Reading> {
+  const stray = ['set', 'secrets'].find((name) => input.flags[name] !== undefined);
+  if (stray !== undefined) throw refused(stray, 'has no effect without --type');
+  if (input.operands.length === 0) throw missing('files or a --type', 'observe --name dhcp1 dnsmasq.leases');
+  const { readFiles } = await import('../../observe/files.ts');
+  const { kinds, resources } = await readFiles(input.operands, Date.now());
+  const listings = kinds.map((kind) => ({
+    kind,
+    isComplete: true,
+    resources: resources.filter((each) => each.kind === kind),
+  }));
+  return { listings, problems: [] };
+}
+
+async function fromProvider(name: string, type: string, input: Input): Promise<Reading> {
+  if (input.operands.length > 0) throw refused('type', 'takes no files: report those under another --name');
+  const { readProvider } = await import('../../../compose/local-provider.ts');
+  return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: environment() });
+}

@@ -1,0 +1,110 @@
+import { DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
+import { ACTION_KINDS, APPROVALS } from '../../../api/proposal-words.ts';
+import type { Policy } from '../../../client/client.ts';
+import type { Command } from '../../command.ts';
+import { summaryOf } from '../../output/details.ts';
+import { defined, type Input, refused } from '../../parse/input.ts';
+import type { Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+const group = 'Discovery';
+
+const POLICIES: Listed<Policy> = {
+  none: 'No policies found: each change of a provider needs one approval.',
+  nameOf: ({ name }) => name,
+  columns: [
+    { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
+    {
+      name: 'matches',
+      head: 'Matches',
+      rank: 3,
+      cell: ({ provider, account, severity, kind, min_size, max_size }) =>
+        summaryOf({ provider, account, severity, kind, min_size, max_size }) || 'all',
+    },
+    {
+      name: 'sets',
+      head: 'Sets',
+      rank: 2,
+      shrinksTo: 30,
+      cell: ({ approvals, expires_seconds, may_delete }) =>
+        summaryOf({ approvals, expires_seconds, may_delete: may_delete?.join() }),
+    },
+  ],
+};
+
+const policyList: Command = {
+  words: 'policy list',
+  aliases: ['policy ls'],
+  group,
+  help: 'List the policies that say how many people must approve a proposal',
+  flags: viewFlags(POLICIES.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).proposals.policies(), POLICIES);
+    return 0;
+  },
+};
+
+const policySet: Command = {
+  words: 'policy set',
+  group,
+  operand: '<name>',
+  help: 'Set how many people must approve some proposals; the strictest policy wins',
+  flags: [
+    { name: 'provider', kind: 'text', help: 'For this provider' },
+    { name: 'account', kind: 'text', help: 'For this account' },
+    { name: 'severity', kind: 'text', choices: DRIFT_SEVERITIES, help: 'For drift of this severity' },
+    { name: 'kind', kind: 'text', choices: ACTION_KINDS, help: 'For this kind of change, such as delete_subnet' },
+    { name: 'min-size', kind: 'text', help: 'For at least so many addresses: 256, or /24' },
+    { name: 'max-size', kind: 'text', help: 'For at most so many addresses: 256, or /24' },
+    { name: 'approvals', kind: 'text', choices: APPROVALS, help: 'How many people approve: none, one, or two' },
+    { name: 'expires', kind: 'text', help: 'From proposing to expiry, such as 12h (default: 7d)' },
+    { name: 'may-delete', kind: 'list', help: 'Ids of subnets that may be deleted although not ours, or not empty' },
+  ],
+  examples: [
+    'policy set deletions --kind delete_subnet --approvals two',
+    'policy set lab --provider lab --max-size /24 --approvals none',
+  ],
+  run: async ({ input, out, client }) => {
+    const facts = defined({
+      provider: input.text('provider'),
+      account: input.text('account'),
+      severity: input.oneOf('severity', DRIFT_SEVERITIES),
+      kind: input.oneOf('kind', ACTION_KINDS),
+      min_size: sizeOf(input, 'min-size'),
+      max_size: sizeOf(input, 'max-size'),
+      approvals: input.oneOf('approvals', APPROVALS),
+      expires_seconds: input.seconds('expires'),
+      may_delete: input.list('may-delete'),
+    });
+    const policy = await (await client()).proposals.setPolicy({ name: input.operand ?? '', ...facts });
+    await out.value(policy, `Policy ${policy.name} set successfully`);
+    return 0;
+  },
+};
+
+/** A number of addresses, or a prefix length: of IPv4 up to /32, and of IPv6 beyond. */
+function sizeOf(input: Input, name: string): number | undefined {
+  const text = input.text(name);
+  if (!text?.startsWith('/')) return input.whole(name, 1, 2 ** 48);
+  const length = /^\/\d{1,3}$/.test(text) ? Number(text.slice(1)) : Infinity;
+  if (length > 128) throw refused(name, `must be a number, or a prefix length from /0 to /128, not ${text}`);
+  return 2 ** ((length <= 32 ? 32 : 128) - length);
+}
+
+const policyRemove: Command = {
+  words: 'policy remove',
+  aliases: ['policy delete'],
+  group,
+  operand: '<name>',
+  help: 'Remove a policy',
+  flags: [],
+  run: async ({ input, out, client }) => {
+    const { operand: name = '' } = input;
+    await (await client()).proposals.removePolicy(name);
+    await out.value({ name }, `Policy ${name} removed successfully`);
+    return 0;
+  },
+};
+
+export const POLICY_COMMANDS: readonly Command[] = [policyList, policySet, policyRemove];

@@ -1,0 +1,100 @@
+import type { Freeze, LimitsRequest } from '../../../client/client.ts';
+import { minuteOf } from '../../allocation.ts';
+import type { Command } from '../../command.ts';
+import { defined, type Input, refused } from '../../parse/input.ts';
+import type { Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+const FREEZES: Listed<Freeze> = {
+  none: 'No provider is frozen.',
+  nameOf: ({ provider }) => provider ?? 'all',
+  columns: [
+    { name: 'provider', head: 'Frozen', rank: 1, cell: ({ provider }) => provider ?? '(all)' },
+    { name: 'by', head: 'By', rank: 2, cell: ({ by }) => by },
+    { name: 'at', head: 'Since', rank: 4, cell: ({ at }) => minuteOf(at), exact: ({ at }) => at },
+    { name: 'running', head: 'Half way', rank: 3, shrinksTo: 13, cell: ({ running }) => running.join(', ') },
+    { name: 'reason', head: 'Reason', rank: 3, shrinksTo: 16, cell: ({ reason }) => reason ?? '' },
+  ],
+};
+
+export const providerFreeze: Command = {
+  words: 'provider freeze',
+  group: 'Discovery',
+  operand: '[name]',
+  help: 'Stop all changes of a provider at once, or of all providers',
+  flags: [{ name: 'reason', kind: 'text', help: 'Why, for those whose proposals wait' }],
+  examples: ['provider freeze', 'provider freeze aws --reason incident-4711'],
+  run: async ({ input, out, client }) => {
+    const request = defined({ provider: input.operand, reason: input.text('reason') });
+    await out.list(await (await client()).providers.freeze(request), FREEZES);
+    return 0;
+  },
+};
+
+export const providerUnfreeze: Command = {
+  words: 'provider unfreeze',
+  group: 'Discovery',
+  operand: '[name]',
+  help: 'Let proposals change a provider again, or all providers',
+  flags: [],
+  run: async ({ input, out, client }) => {
+    await out.list(await (await client()).providers.unfreeze(input.operand), FREEZES);
+    return 0;
+  },
+};
+
+export const providerFreezes: Command = {
+  words: 'provider freezes',
+  group: 'Discovery',
+  help: 'List which providers are frozen, and why',
+  flags: viewFlags(FREEZES.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).providers.freezes(), FREEZES);
+    return 0;
+  },
+};
+
+export const providerLimits: Command = {
+  words: 'provider limits',
+  group: 'Discovery',
+  operand: '<name>',
+  help: 'Show or set how often, and when, a provider may be changed',
+  flags: [
+    { name: 'per-hour', kind: 'text', help: 'How many proposals may begin within any hour: 1 to 1000' },
+    { name: 'quiet-hours', kind: 'text', help: 'When none begins, such as 22:00-06:00; none: at no time' },
+    { name: 'time-zone', kind: 'text', help: 'Of the quiet hours, such as Europe/Berlin', fallback: 'UTC' },
+  ],
+  examples: ['provider limits aws --per-hour 20 --quiet-hours 22:00-06:00 --time-zone Europe/Berlin'],
+  run: async ({ input, out, client }) => {
+    const [name, perHour, quiet] = [input.operand ?? '', input.whole('per-hour', 1, 1000), quietHoursOf(input)];
+    const { providers } = await client();
+    let limits = await providers.limits(name);
+    if (perHour !== undefined || quiet !== undefined) {
+      const quiet_hours = (quiet === undefined ? limits.quiet_hours : quiet) ?? undefined;
+      limits = await providers.setLimits(
+        name,
+        defined({ changes_per_hour: perHour ?? limits.changes_per_hour, quiet_hours }),
+      );
+    }
+    const { quiet_hours: hours } = limits;
+    await out.value(limits, `Limits of provider ${name}`, [
+      ['Changes per hour', String(limits.changes_per_hour)],
+      ['In the last hour', String(limits.changes_last_hour)],
+      ['Quiet hours', hours ? `${hours.from}-${hours.to} ${hours.time_zone}` : 'none'],
+    ]);
+    return 0;
+  },
+};
+
+/** Null: none. Undefined: as they are. */
+function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
+  const [text, zone] = [input.text('quiet-hours'), input.text('time-zone')];
+  if (text === undefined || text === 'none') {
+    if (zone !== undefined) throw refused('time-zone', 'has no effect without a time in --quiet-hours');
+    return text === undefined ? undefined : null;
+  }
+  const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? [];
+  if (from === undefined || to === undefined) throw refused('quiet-hours', 'must be such as 22:00-06:00, or none');
+  return { from, to, time_zone: zone ?? 'UTC' };
+}

@@ -1,0 +1,142 @@
+import type { Provider, ProviderTypeHelp } from '../../../client/client.ts';
+import { minuteOf } from '../../allocation.ts';
+import type { Command } from '../../command.ts';
+import { defined, type Input, missing, refused } from '../../parse/input.ts';
+import { IGNORE_FLAG, removeEach } from '../../remove.ts';
+import type { Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
+  ...{ name, head, rank },
+  cell: (provider: Provider) => minuteOf(read(provider)),
+  exact: (provider: Provider) => read(provider) ?? '',
+});
+
+const PROVIDERS: Listed<Provider> = {
+  none: 'No providers found.',
+  nameOf: ({ name }) => name,
+  columns: [
+    { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
+    { name: 'type', head: 'Type', rank: 2, cell: ({ type }) => type },
+    { name: 'accounts', head: 'Accounts', rank: 6, right: true, cell: ({ accounts }) => String(accounts.length) },
+    { name: 'resources', head: 'Resources', rank: 4, right: true, cell: ({ resources }) => String(resources) },
+    { name: 'status', head: 'Last sync', rank: 2, cell: ({ sync_state }) => sync_state.last?.status ?? 'none' },
+    timeColumn('last_success_at', 'Last success', 5, ({ sync_state }) => sync_state.last_success_at),
+    timeColumn('next_at', 'Next', 7, ({ sync_state }) => sync_state.next_at),
+    {
+      name: 'problem',
+      head: 'Problem',
+      rank: 3,
+      shrinksTo: 16,
+      cell: ({ sync_state }) => sync_state.last?.problems[0]?.message ?? '',
+    },
+  ],
+};
+
+export const providerAdd: Command = {
+  words: 'provider add',
+  aliases: ['provider set'],
+  group: 'Discovery',
+  operand: '<name>',
+  help: 'Read a cloud or a hypervisor from now on, or replace how it is read',
+  flags: [
+    { name: 'type', kind: 'text', help: 'Its type; see ippool provider types' },
+    { name: 'set', kind: 'list', help: 'A setting of the type, as NAME=VALUE; repeat it for others' },
+    { name: 'every', kind: 'text', help: 'Time between syncs, such as 1h; 0: on request only', fallback: '15m' },
+    { name: 'reclaim', kind: 'list', help: 'Release the addresses of VMs of these hosts that it no longer has' },
+    { name: 'grace', kind: 'text', help: 'How long such a VM must have been missing', fallback: '10m' },
+  ],
+  examples: ['provider add lab --type fake --set subnets=5 --every 1h'],
+  run: async ({ input, out, client }) => {
+    const type = input.text('type');
+    if (type === undefined) throw missing('its type', 'provider add lab --type fake');
+    const [hosts, grace_seconds] = [input.list('reclaim'), input.seconds('grace')];
+    if (!hosts && grace_seconds !== undefined) throw refused('grace', 'has no effect without --reclaim');
+    const request = defined({
+      ...{ name: input.operand ?? '', type, settings: settingsOf(input), interval_seconds: input.seconds('every') },
+      reclaim: hosts && defined({ hosts, grace_seconds }),
+    });
+    const provider = await (await client()).providers.set(request);
+    const { interval_seconds: seconds } = provider;
+    await out.value(provider, `Provider ${provider.name} set up successfully`, [
+      ['Type', provider.type],
+      ['Syncs', seconds === 0 ? 'on request' : `every ${seconds} s`],
+      ['Reclaims on', provider.reclaim?.hosts.join(', ')],
+    ]);
+    return 0;
+  },
+};
+
+/** Not split at commas, as other lists are: a value may have some, such as that of `regions`. */
+export function settingsOf({ flags }: Input): Record<string, string> {
+  const pairs = [flags.set ?? []].flat().map((text) => {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];
+    if (name === undefined) throw refused('set', 'must be NAME=VALUE, such as subnets=5');
+    return [name, value] as const;
+  });
+  return Object.fromEntries(pairs);
+}
+
+export const providerList: Command = {
+  words: 'provider list',
+  aliases: ['provider ls', 'providers'],
+  group: 'Discovery',
+  help: 'List providers, and how their last sync went',
+  flags: viewFlags(PROVIDERS.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).providers.list(), PROVIDERS);
+    return 0;
+  },
+};
+
+export const providerTypes: Command = {
+  words: 'provider types',
+  group: 'Discovery',
+  help: 'List the types of providers, with their settings',
+  flags: [],
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    const types = await (await client()).providers.types();
+    await (out.isJson ? out.json(types) : out.line(types.flatMap(linesOf).join('\n')));
+    return 0;
+  },
+};
+
+function linesOf({ name, settings }: ProviderTypeHelp): string[] {
+  const width = Math.max(0, ...Object.keys(settings).map(({ length }) => length));
+  return [name, ...Object.entries(settings).map(([setting, help]) => `  ${setting.padEnd(width)}  ${help}`)];
+}
+
+export const providerTest: Command = {
+  words: 'provider test',
+  group: 'Discovery',
+  operand: '<name>',
+  help: 'Try its settings and credentials; the exit code is 1 if they fail',
+  flags: [],
+  run: async ({ input, out, client }) => {
+    const name = input.operand ?? '';
+    const result = await (await client()).providers.test(name);
+    await out.value(result, `Provider ${name} ${result.ok ? 'responds' : 'has failed'}`, [
+      ['ippool is', result.identity ?? undefined],
+      ['Problem', result.problem?.message],
+      ['Reads', result.capabilities.join(', ')],
+    ]);
+    return result.ok ? 0 : 1;
+  },
+};
+
+export const providerRemove: Command = {
+  words: 'provider remove',
+  aliases: ['provider rm', 'provider delete'],
+  group: 'Discovery',
+  operand: '<name>...',
+  help: 'Forget providers, and all that they have reported',
+  flags: [IGNORE_FLAG],
+  run: async (context) => {
+    const { providers } = await context.client();
+    return removeEach(context, ['Provider', 'deleted'], () =>
+      Promise.resolve(context.input.operands.map((name) => ({ name, remove: () => providers.remove(name) }))),
+    );
+  },
+};

@@ -1,0 +1,73 @@
+import { REMEDIES } from '../../../api/drift-words.ts';
+import type { RemedyReport, RemedyResult } from '../../../client/client.ts';
+import type { Command } from '../../command.ts';
+import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
+import { EXIT_REFUSED } from '../../exit.ts';
+import { plural } from '../../output/output.ts';
+import type { Color, Listed } from '../../output/table.ts';
+
+type Remedy = (typeof REMEDIES)[number];
+
+const HELP: Readonly<Record<Remedy, readonly [help: string, example: string]>> = {
+  import: [
+    'Add to the plan what only the real network has: containers, networks, then addresses',
+    '--provider aws --apply',
+  ],
+  link: ['Link observed networks and subnets to those of the plan with the same CIDR', '--provider aws'],
+  unlink: ['Keep a network in the plan, and stop comparing it', '--kind missing'],
+  correct: [
+    'Make the plan follow the real network: CIDRs, accounts, names, labels; delete what is gone',
+    '--kind name_mismatch,tag_mismatch --apply',
+  ],
+  adopt: ['Give allocated addresses to the MAC and the VM that use them', '-n default'],
+  decline: ['Hold addresses back that something else uses', '--kind mac_mismatch --apply'],
+  release: ['Release addresses that are unseen, or declined and no longer in use', '--kind unseen -n default'],
+};
+
+const COLORS: Readonly<Record<RemedyResult['outcome'], Color>> = { applied: 'green', unchanged: 'dim', failed: 'red' };
+
+function resultsOf(isDryRun: boolean): Listed<RemedyResult> {
+  const cell = ({ outcome }: RemedyResult) => (isDryRun && outcome === 'applied' ? 'possible' : outcome);
+  return {
+    none: 'No drift has this remedy.',
+    nameOf: ({ id }) => id,
+    columns: [
+      { name: 'id', head: 'ID', rank: 3, cell: ({ id }) => id },
+      { name: 'outcome', head: 'Outcome', rank: 2, cell, color: ({ outcome }) => COLORS[outcome] },
+      { name: 'description', head: 'Change', rank: 1, shrinksTo: 40, cell: ({ description }) => description },
+    ],
+  };
+}
+
+function totalOf({ dry_run, applied, failed, further_addresses: addresses }: RemedyReport): string {
+  const changes = plural(applied, 'change');
+  if (!dry_run) return `${changes} applied${failed > 0 ? `, ${failed} failed` : ''}.`;
+  const further =
+    addresses > 0 ? `, and then allocates ${addresses} ${addresses === 1 ? 'address' : 'addresses'} in use` : '';
+  return `Nothing was changed. --apply makes ${changes}${further}${failed > 0 ? `; ${failed} would fail` : ''}.`;
+}
+
+/** A command for each remedy. */
+export const REMEDY_COMMANDS: readonly Command[] = REMEDIES.map((remedy) => ({
+  words: `drift ${remedy}`,
+  group: 'Discovery',
+  operand: '[id]...',
+  help: HELP[remedy][0],
+  flags: [
+    { name: 'apply', kind: 'switch', help: 'Change the plan; without it, this is a dry run' },
+    ...DRIFT_FILTER_FLAGS,
+  ],
+  examples: [`drift ${remedy} ${HELP[remedy][1]}`],
+  run: async ({ input, out, client }) => {
+    const { operands } = input;
+    const request = { remedy, dry_run: !input.on('apply'), ...(operands.length > 0 && { ids: [...operands] }) };
+    const filter = driftFilterOf(input);
+    const report = await (await client()).drift.remedy(request, filter);
+    if (out.isJson) await out.json(report);
+    else {
+      await out.stream(report.results, resultsOf(report.dry_run));
+      if (report.results.length > 0) await out.line(totalOf(report));
+    }
+    return report.failed === 0 ? 0 : EXIT_REFUSED;
+  },
+}));

@@ -1,0 +1,95 @@
+import { PoolError } from '../../../errors.ts';
+import type { WrittenBackup } from '../../backup/write.ts';
+import { linesOf } from '../../backup/source.ts';
+import type { Command, Context } from '../../command.ts';
+import { NODE_FLAGS } from '../../database.ts';
+import { printError } from '../../exit.ts';
+import { refused } from '../../parse/input.ts';
+import { sizeText } from '../../output/size.ts';
+import { factsOf } from '../../output/summary.ts';
+
+export const backup: Command = {
+  words: 'backup',
+  group: 'Service',
+  operand: '<file>',
+  operandCompletes: 'file',
+  help: 'Back up everything to a file or a folder, while the service runs',
+  flags: [
+    { name: 'every', kind: 'text', help: 'Continue, and write one to the folder at this interval, such as 12h or 1d' },
+    { name: 'keep', kind: 'text', help: 'Delete older ones in the folder, except for this many' },
+    { name: 'without-history', kind: 'switch', help: 'Leave out the history and the audit log' },
+    { name: 'etcd', kind: 'list', help: 'Back up what is in this etcd, without a service: its endpoints' },
+    { name: 'postgres', kind: 'text', help: 'Back up what is in this PostgreSQL, without a service: its URL' },
+    {
+      name: 'node-data',
+      kind: 'text',
+      completes: 'folder',
+      help: 'Back up what this folder has, of a node whose cluster is lost',
+    },
+    ...NODE_FLAGS,
+  ],
+  examples: [
+    'backup ippool.backup.gz',
+    'backup /var/backups/ippool --every 1d --keep 7',
+    'backup - | ssh vault "cat > ippool.backup.gz"',
+  ],
+  run: async (context) => {
+    const { input, out } = context;
+    const { operand: path = '' } = input;
+    const every = input.seconds('every');
+    const keep = input.whole('keep', 1, 100_000);
+    if (every !== undefined && every < 1) throw refused('every', 'must be at least 1s');
+    const [{ printBackup, writeBackup }, { isFolder }] = await Promise.all([
+      import('../../backup/write.ts'),
+      import('../../backup/series.ts'),
+    ]);
+    const isSeries = (every ?? keep) !== undefined || (await isFolder(path));
+    if (path === '-') {
+      if (isSeries) throw new PoolError('usage', '--every and --keep need a folder instead of -', { field: '--every' });
+      if (out.stdout.isTTY === true)
+        throw new PoolError('usage', 'Standard output is a terminal: name a file', { field: 'FILE' });
+      await linesOf(context, (lines) => printBackup(out.stdout, lines));
+    } else if (isSeries) {
+      await writeSeries(context, path, every, keep);
+    } else {
+      await linesOf(context, async (lines) => print(context, path, await writeBackup(path, lines)));
+    }
+    return 0;
+  },
+};
+
+/** Writes one backup to a folder, or one after the other. @param every seconds */
+async function writeSeries(context: Context, folder: string, every?: number, keep?: number): Promise<void> {
+  const [{ writeBackup }, { makeSeries, nextInSeries, prune, seriesIn }, { repeat }] = await Promise.all([
+    import('../../backup/write.ts'),
+    import('../../backup/series.ts'),
+    import('../../backup/schedule.ts'),
+  ]);
+  await makeSeries(folder);
+  const now = () => Date.now();
+  const write = async () => {
+    const file = nextInSeries(folder, now());
+    await linesOf(context, async (lines) => print(context, file, await writeBackup(file, lines)));
+    if (keep !== undefined) await prune(folder, file, keep, now());
+  };
+  if (every === undefined) return write();
+  const { isJson } = context.out;
+  await repeat(write, {
+    every: every * 1000,
+    last: (await seriesIn(folder)).at(-1)?.time,
+    now,
+    failed: (error, retry) => {
+      printError(error, isJson);
+      if (!isJson) process.stderr.write(`The next attempt is in ${Math.ceil(retry / 1000)} s\n`);
+    },
+  });
+}
+
+async function print({ out }: Context, file: string, { head, counts, size, summary }: WrittenBackup): Promise<void> {
+  const { position, created } = head;
+  await out.value({ file, size, created, position, history: counts.history, ...summary }, `Backed up to ${file}`, [
+    ...factsOf(summary),
+    ['History', `${counts.history} changes, up to position ${Number(position)}`],
+    ['Size', sizeText(size)],
+  ]);
+}

@@ -1,0 +1,94 @@
+import type * as Parts from '../../../compose/postgres-node.ts';
+import { PoolError } from '../../../errors.ts';
+import type { Command, Context } from '../../command.ts';
+import type { Flag } from '../../parse/flag.ts';
+import { defined } from '../../parse/input.ts';
+
+const FLAGS: readonly Flag[] = [
+  { name: 'postgres', kind: 'text', help: 'As for serve' },
+  { name: 'postgres-schema', kind: 'text', help: 'As for serve' },
+  { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+];
+
+const MISSING =
+  '--postgres is missing: name the database, as for serve. DATABASE_URL counts only with --postgres-schema';
+
+type Work = (parts: typeof Parts, ...schema: Parameters<Parameters<typeof Parts.withSchema>[1]>) => Promise<unknown>;
+
+/** Works on the database that the flags or the settings name, and prints the state of its schema afterwards. */
+async function runOn({ input, out }: Context, work: Work = () => Promise.resolve()): Promise<number> {
+  const [{ loadConfig }, parts] = await Promise.all([
+    import('../../../config/load.ts'),
+    import('../../../compose/postgres-node.ts'),
+  ]);
+  const names = ['postgres', 'postgres-schema'] as const;
+  const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined);
+  if (config.postgres === undefined) throw new PoolError('usage', MISSING, { field: '--postgres' });
+  const newest = parts.NEWEST;
+  return parts.withSchema(config, async (session, schema, own) => {
+    await work(parts, session, schema, own);
+    const { version, minimum, application } = await parts.stateOf(session, schema);
+    const facts = { schema, version, minimum, application, newest };
+    await out.value(facts, version === 0 ? `There is no schema ${schema} yet` : `Schema ${schema}`, [
+      ['Version', version === 0 ? undefined : `${version}, made by ippool ${application}`],
+      ['Serves', version === 0 ? undefined : `an ippool that knows version ${minimum} or later`],
+      ['This ippool', `knows version ${newest}`],
+    ]);
+    return 0;
+  });
+}
+
+export const dbStatus: Command = {
+  words: 'db status',
+  group: 'Cluster',
+  help: 'Show the version of the tables in PostgreSQL',
+  flags: FLAGS,
+  examples: ['db status --postgres postgresql://ippool@db.example.com/ippool'],
+  isLocal: true,
+  run: (context) => runOn(context),
+};
+
+export const dbMigrate: Command = {
+  words: 'db migrate',
+  group: 'Cluster',
+  help: 'Create the tables in PostgreSQL, or bring them to the version of this ippool',
+  flags: [
+    {
+      name: 'grant',
+      kind: 'text',
+      help: 'Role that may then serve, without any right to change a table',
+    },
+    ...FLAGS,
+  ],
+  examples: ['db migrate --postgres postgresql://owner@db.example.com/ippool --grant ippool'],
+  isLocal: true,
+  run: (context) =>
+    runOn(context, async ({ migrate, permit }, session, schema, application) => {
+      const role = context.input.text('grant');
+      await migrate(session, schema, application);
+      if (role !== undefined) await permit(session, schema, role);
+    }),
+};
+
+export const dbCheck: Command = {
+  words: 'db check',
+  group: 'Cluster',
+  help: 'Fail unless this ippool can serve from the tables in PostgreSQL as they are',
+  flags: FLAGS,
+  examples: ['db check --postgres postgresql://ippool@db.example.com/ippool'],
+  isLocal: true,
+  run: (context) =>
+    runOn(context, async ({ refuseOther, stateOf }, session, schema) => {
+      refuseOther(await stateOf(session, schema), schema);
+    }),
+};
+
+export const dbStamp: Command = {
+  words: 'db stamp',
+  group: 'Cluster',
+  help: 'Record that tables that were changed by hand have the version of this ippool',
+  flags: FLAGS,
+  examples: ['db stamp --postgres postgresql://owner@db.example.com/ippool'],
+  isLocal: true,
+  run: (context) => runOn(context, ({ stamp }, session, schema, application) => stamp(session, schema, application)),
+};

@@ -1,0 +1,36 @@
+import { PoolError } from '../../../errors.ts';
+import type { Command } from '../../command.ts';
+
+const PATH = '/etc/systemd/system/ippool.service';
+/** The program that the unit starts. */
+const PROGRAM = '/usr/local/bin/ippool';
+
+const STEPS = `
+Steps, as root:
+
+  1. ippool install --systemd > ${PATH}
+  2. Write settings to /etc/default/ippool, one per line, such as IPPOOL_NETWORK=10.1.0.0/16
+  3. systemctl daemon-reload
+  4. systemctl enable --now ippool
+  5. ippool doctor --data /var/lib/ippool
+
+The unit starts ${PROGRAM}, with node in /usr/local/bin or /usr/bin. The data are in /var/lib/ippool.
+`;
+
+export const install: Command = {
+  words: 'install',
+  group: 'Service',
+  help: 'Print the unit for systemd, and the steps to install it',
+  flags: [{ name: 'systemd', kind: 'switch', help: 'For systemd, the only choice so far' }],
+  examples: ['install --systemd', `install --systemd > ${PATH}`],
+  isLocal: true,
+  run: async ({ input, out }) => {
+    if (!input.on('systemd')) {
+      throw new PoolError('usage', 'Name what to install for: ippool install --systemd', { field: '--systemd' });
+    }
+    const { default: unit } = await import('../../../../config/ippool.service');
+    await out.write(unit);
+    process.stderr.write(STEPS); // not in the file that the unit is written to
+    return 0;
+  },
+};

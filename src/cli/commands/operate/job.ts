@@ -1,0 +1,97 @@
+import type { Job, UseOfNetwork } from '../../../client/client.ts';
+import type { Command } from '../../command.ts';
+import type { Column, Listed } from '../../output/table.ts';
+import { viewFlags } from '../../output/view.ts';
+
+const countsText = (counts: Readonly<Record<string, number>> = {}) =>
+  Object.entries(counts)
+    .map(([name, count]) => `${name} ${count}`)
+    .join(', ');
+
+const JOBS: Listed<Job> = {
+  none: 'No jobs found.',
+  nameOf: ({ name }) => name,
+  columns: [
+    { name: 'name', head: 'Job', rank: 1, cell: ({ name }) => name },
+    { name: 'schedule', head: 'Schedule', rank: 3, cell: ({ schedule }) => schedule ?? 'off' },
+    { name: 'next_run', head: 'Next', rank: 4, cell: ({ next_run }) => next_run ?? '' },
+    { name: 'last_run', head: 'Last', rank: 5, cell: ({ last }) => last?.ended_at ?? '' },
+    {
+      name: 'result',
+      head: 'Result',
+      rank: 2,
+      shrinksTo: 20,
+      cell: ({ last }) => last?.error ?? countsText(last?.counts),
+    },
+  ],
+};
+
+export const jobList: Command = {
+  words: 'job list',
+  aliases: ['jobs'],
+  group: 'Service',
+  help: 'List background jobs, when they run, and what they came to last',
+  flags: viewFlags(JOBS.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).jobs.list(), JOBS);
+    return 0;
+  },
+};
+
+export const jobRun: Command = {
+  words: 'job run',
+  group: 'Service',
+  operand: '<job>',
+  operandChoices: ['expired_allocations', 'expired_reservations', 'utilization_report', 'ip_conflicts'],
+  help: 'Run a background job now; without --apply, it changes nothing',
+  flags: [{ name: 'apply', kind: 'switch', help: 'Also change what the job is for' }],
+  examples: ['job run ip_conflicts', 'job run expired_allocations --apply'],
+  run: async ({ input, out, client }) => {
+    const { operand: job = '' } = input;
+    const result = await (await client()).jobs.run(job, { dry_run: !input.on('apply') });
+    const facts = Object.entries(result.counts).map(([name, count]): [string, string] => [name, String(count)]);
+    const what =
+      result.error === null ? `has ended${result.dry_run ? ', without changes' : ''}` : `has failed: ${result.error}`;
+    await out.value(result, `Job ${job} ${what}`, facts);
+    return result.error === null ? 0 : 1;
+  },
+};
+
+const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])[]): Column<UseOfNetwork>[] =>
+  names.map(([name, head, rank]) => ({ name, head, rank, right: true, cell: (row) => String(row[name]) }));
+
+const REPORT: Listed<UseOfNetwork> = {
+  none: 'No networks found.',
+  nameOf: ({ network_id }) => network_id,
+  columns: [
+    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+    { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+    { name: 'network_id', head: 'ID', rank: 9, cell: ({ network_id }) => network_id },
+    { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
+    { name: 'tenant', head: 'Tenant', rank: 6, cell: ({ tenant }) => tenant },
+    ...numbers([
+      ['total', 'Total', 8],
+      ['allocated', 'Allocated', 2],
+      ['available', 'Available', 3],
+      ['cooling', 'Cooling', 10],
+      ['reserved', 'Reserved', 10],
+      ['utilization_percent', 'Used %', 2],
+      ['recent_allocations', 'New (24 h)', 7],
+      ['expiring_soon', 'Expire (7 d)', 7],
+    ]),
+  ],
+};
+
+export const report: Command = {
+  words: 'report',
+  group: 'Networks',
+  help: 'Report how each network is used',
+  flags: viewFlags(REPORT.columns),
+  examples: ['report', 'report -o csv > use.csv', 'report --json'],
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).jobs.report(), REPORT);
+    return 0;
+  },
+};

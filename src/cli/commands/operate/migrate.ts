@@ -1,0 +1,84 @@
+import { PoolError } from '../../../errors.ts';
+import type { ClusterState } from '../../../migration/cluster-state.ts';
+import type { Command } from '../../command.ts';
+import { configOf, DATABASE_FLAGS, nameOf, type Place, placesOf } from '../../database.ts';
+import type { Input } from '../../parse/input.ts';
+import { factsOf } from '../../output/summary.ts';
+
+export const migrate: Command = {
+  words: 'migrate',
+  group: 'Cluster',
+  help: 'Move everything between a data folder, etcd, and PostgreSQL, while no server runs',
+  flags: [
+    { name: 'from', kind: 'text', completes: 'folder', help: 'Data folder to move from' },
+    { name: 'from-etcd', kind: 'list', help: 'Endpoints of the etcd to move from' },
+    { name: 'from-postgres', kind: 'text', help: 'URL of the PostgreSQL to move from' },
+    { name: 'to', kind: 'text', completes: 'folder', help: 'New data folder to move to' },
+    { name: 'to-etcd', kind: 'list', help: 'Endpoints of an etcd without data of ippool, to move to' },
+    { name: 'to-postgres', kind: 'text', help: 'URL of a PostgreSQL without data of ippool, to move to' },
+    ...DATABASE_FLAGS,
+    { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+  ],
+  examples: [
+    'migrate --from ippool-data --to-etcd http://127.0.0.1:2379',
+    'migrate --from-postgres postgresql://ippool@db.example.com/ippool --to ippool-data',
+  ],
+  isLocal: true,
+  run: async ({ input, out }) => {
+    const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
+    if (from?.kind === to?.kind || !from || !to) throw usage();
+    const [{ emptyFamilies, withClusterState }, { toCluster, fromCluster, betweenClusters }] = await Promise.all([
+      import('../../../compose/offline.ts'),
+      import('../../../migration/migrate.ts'),
+    ]);
+    const registry = emptyFamilies();
+    const clusterAt = async <T>(place: Place, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
+      withClusterState(await configOf(input, place), work);
+    const summary = await (from.kind === 'folder'
+      ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
+      : clusterAt(from, (cluster) =>
+          to.kind === 'folder'
+            ? fromCluster(cluster, to.value, registry, Date.now())
+            : clusterAt(to, (other) => betweenClusters(cluster, other, registry)),
+        ));
+    await out.value(
+      summary,
+      `Moved from ${nameOf(from)} to ${nameOf(to)}. Both have the same content`,
+      factsOf(summary),
+    );
+    return 0;
+  },
+};
+
+export const migrateStatus: Command = {
+  words: 'migrate status',
+  group: 'Data folder',
+  operand: '<folder>',
+  operandCompletes: 'folder',
+  help: 'Show the format version of a data folder, and whether this ippool can read it',
+  flags: [{ name: 'json', kind: 'switch', help: 'Print JSON, errors too' }],
+  examples: ['migrate status ippool-data'],
+  isLocal: true,
+  run: async ({ input: { operand: dir = '' }, out }) => {
+    const { offline } = await import('../../../compose/offline.ts');
+    const { version, newest } = await offline.format(dir);
+    const next = version < newest ? `, and writes version ${newest} from its next start on` : '';
+    await out.value({ folder: dir, version, newest }, `Folder ${dir}`, [
+      ['Version', String(version)],
+      ['This ippool', version > newest ? `reads up to version ${newest}: start the newer one` : `reads it${next}`],
+    ]);
+    return 0;
+  },
+};
+
+/** The place that `--from…` or `--to…` names; undefined: none, or several. */
+function placeOf(input: Input, direction: 'from' | 'to'): Place | undefined {
+  const names = { folder: direction, etcd: `${direction}-etcd`, postgres: `${direction}-postgres` };
+  const [place, other] = placesOf(input, names);
+  return other ? undefined : place;
+}
+
+function usage(): PoolError {
+  const rule = 'needs one of --from DIR, --from-etcd URLS, --from-postgres URL, and one of --to…, of another kind';
+  return new PoolError('usage', `migrate ${rule}`, { field: '--from' });
+}

@@ -1,0 +1,62 @@
+import { SETTINGS } from '../../../config/settings.ts';
+import type { Cidr } from '../../../net/cidr.ts';
+import type { Command } from '../../command.ts';
+import type { Completed, Flag } from '../../parse/flag.ts';
+import type { Input } from '../../parse/input.ts';
+
+/** Flags that are not settings of the same name. */
+const OTHER_FLAGS: readonly Flag[] = [
+  { name: 'config', short: 'c', kind: 'text', completes: 'file', help: 'JSON file with settings' },
+  { name: 'address', short: 'a', kind: 'text', help: 'Host and port in one: host:port' },
+  { name: 'db', kind: 'text', completes: 'folder', help: 'The same as --data' },
+  {
+    name: 'cluster',
+    kind: 'switch',
+    help: 'Cluster mode with an etcd member of its own; --config is its cluster.json',
+  },
+];
+
+const COMPLETED: Readonly<Record<string, Completed>> = {
+  data: 'folder',
+  socket: 'file',
+  'tls-cert': 'file',
+  'tls-key': 'file',
+  'tls-client-ca': 'file',
+  'etcd-ca': 'file',
+  'etcd-cert': 'file',
+  'etcd-key': 'file',
+};
+
+export const serve: Command = {
+  words: 'serve',
+  group: 'Service',
+  help: 'Run the service; this is the default command',
+  flags: [
+    ...OTHER_FLAGS,
+    ...SETTINGS.map((setting): Flag => {
+      const completes = COMPLETED[setting.name];
+      return completes === undefined ? setting : { ...setting, completes };
+    }),
+  ],
+  examples: ['serve --network 10.1.0.0/16 --data /var/lib/ippool', 'serve --memory'],
+  isLocal: true,
+  run: async ({ input }) => {
+    const { DEFAULT_NETWORK } = await import('../../../config/config.ts');
+    return runWith(input, DEFAULT_NETWORK);
+  },
+};
+
+/** The verb of go-ipam, whose users add all networks themselves. */
+export const server: Command = {
+  ...serve,
+  words: 'server',
+  help: 'Run the service as go-ipam does: the first network is yours to add',
+  examples: ['server --host 0.0.0.0 --port 8080 --db ipam-data', 'server --cluster --config node1-data/cluster.json'],
+  run: ({ input }) => runWith(input, undefined),
+};
+
+async function runWith({ flags }: Input, initialNetwork: Cidr | undefined): Promise<number> {
+  const [{ serveFlags }, { runServer }] = await Promise.all([import('../../serve-flags.ts'), import('../../server.ts')]);
+  const { config, ...settings } = serveFlags(flags);
+  return runServer(settings, config, initialNetwork);
+}

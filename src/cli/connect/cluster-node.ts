@@ -1,0 +1,44 @@
+import { existsSync } from 'node:fs';
+import { Client, type ClusterStatus } from '../../client/client.ts';
+import { Unreachable } from '../../client/errors.ts';
+import { nodeFetch } from '../../client/node-fetch.ts';
+import { clientTls } from './client-tls.ts';
+import { DEFAULT_FILE, readClusterFile } from '../../config/cluster-file.ts';
+import { environment } from '../../config/environment.ts';
+import { nodeFolder } from '../../config/node-folder.ts';
+import { notedApiUrl } from '../../etcd-member/api-url.ts';
+import type { Context } from '../command.ts';
+import { targetOf } from './target.ts';
+
+/** A node of a cluster that responds, and the status that it reported. */
+export interface ConnectedNode {
+  readonly client: Client;
+  readonly status: ClusterStatus;
+}
+
+/**
+ * Connects to the service, or without --server to the node that a cluster.json belongs to. Such a node listens where its last
+ * start chose, and another process may listen there now: the node has to confirm its ids before anything is shown or changed.
+ *
+ * @throws ApiError, Unreachable; PoolError `usage` for a cluster.json that cannot be read
+ */
+export async function connectNode({ input, client }: Context): Promise<ConnectedNode> {
+  const isDefault = input.text('server') === undefined && input.text('db') === undefined && existsSync(DEFAULT_FILE);
+  const path = input.text('config') ?? (isDefault ? DEFAULT_FILE : undefined);
+  if (path === undefined) return withStatus(await client());
+  const file = readClusterFile(path);
+  const folder = nodeFolder(path, file);
+  const name = `node ${file.node_id} of cluster ${file.cluster_id}`;
+  const url = notedApiUrl(folder) ?? (file.api_addr === '' ? undefined : `http://${file.api_addr}`);
+  if (url === undefined) throw new Unreachable(name, `it has never served from ${folder} on this machine`);
+  const { token, actor } = targetOf(input.flags, environment());
+  const fetch = nodeFetch(undefined, clientTls(input.flags, environment()));
+  const node = await withStatus(new Client({ server: url, token, actor, fetch }));
+  const { node_id, cluster_id } = node.status;
+  if (String(node_id) === String(file.node_id) && String(cluster_id) === String(file.cluster_id)) return node;
+  throw new Unreachable(name, `node ${node_id} of cluster ${cluster_id} responds at ${url}`);
+}
+
+async function withStatus(client: Client): Promise<ConnectedNode> {
+  return { client, status: await client.cluster.status() };
+}

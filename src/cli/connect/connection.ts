@@ -1,0 +1,70 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { Client } from '../../client/client.ts';
+import { nodeFetch } from '../../client/node-fetch.ts';
+import { environment, setIn } from '../../config/environment.ts';
+import { PoolError } from '../../errors.ts';
+import { clientTls } from './client-tls.ts';
+import type { Command } from '../command.ts';
+import type { Input } from '../parse/input.ts';
+import { targetOf } from './target.ts';
+
+export interface Connection {
+  readonly client: Client;
+  close(): Promise<void>;
+}
+
+/** After this time without a lock, the user sees why nothing happens. */
+const NOTICE_MS = 1000;
+
+/**
+ * Connects to the service, or opens a data folder in this process.
+ *
+ * @param fatal called when the process must end at once, because the disk failed
+ * @param onWarning receives the warnings in responses
+ * @throws PoolError `usage`, `data_mismatch`, or the reason why the folder cannot be opened
+ */
+export async function connect(
+  input: Input,
+  missingFolder: Command['missingFolder'],
+  fatal: (error: unknown) => void,
+  onWarning: (text: string) => void,
+): Promise<Connection> {
+  const { server, db, token, actor } = targetOf(input.flags, environment());
+  const traceparent = callersTrace(environment());
+  if (db === undefined) {
+    const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(input.flags, environment()));
+    return {
+      client: new Client({ server, token, actor, traceparent, fetch, onWarning }),
+      close: () => Promise.resolve(),
+    };
+  }
+  const isMissing = !existsSync(db) || isEmptyFolder(db);
+  if (isMissing && missingFolder === undefined) {
+    throw new PoolError('data_mismatch', `${db} is no data folder: network add, import, and token create make one`, {
+      dir: db,
+    });
+  }
+  const [{ openFolder }, { fetchOf }] = await Promise.all([import('../../compose/compose.ts'), import('./in-process.ts')]);
+  const isTemporary = isMissing && missingFolder === 'empty'; // a command that reads creates nothing
+  const { handle, close } = await withNotice(db, () => openFolder(isTemporary ? undefined : db, fatal));
+  const fetch = fetchOf((request, response) => void handle(request, response));
+  return { client: new Client({ server: 'http://localhost', actor, traceparent, fetch, onWarning }), close };
+}
+
+/** Tells a person that another process uses the folder, which `open` waits for. */
+async function withNotice<T>(db: string, open: () => Promise<T>): Promise<T> {
+  const notice = setTimeout(() => {
+    if (process.stderr.isTTY) process.stderr.write(`Waiting for another ippool that uses ${db} …\n`);
+  }, NOTICE_MS);
+  return open().finally(() => clearTimeout(notice));
+}
+
+function isEmptyFolder(path: string): boolean {
+  return statSync(path).isDirectory() && readdirSync(path).length === 0;
+}
+
+/** The trace of the program that runs this command. */
+function callersTrace(env: NodeJS.ProcessEnv): string | undefined {
+  const header = setIn(env, 'TRACEPARENT');
+  return header !== undefined && /^[\w-]+$/.test(header) ? header : undefined;
+}

@@ -1,0 +1,82 @@
+import { resolve } from 'node:path';
+import { setIn } from '../../config/environment.ts';
+import type { Raw } from '../../config/load.ts';
+import { PoolError } from '../../errors.ts';
+import { serverOfContainer } from '../../host/container.ts';
+
+/** Where a command finds the service. */
+export interface Target {
+  readonly server: string;
+  /** A data folder to use instead of the server. */
+  readonly db: string | undefined;
+  readonly token: string | undefined;
+  readonly actor: string | undefined;
+}
+
+const DEFAULT_SERVER = 'http://127.0.0.1:8080';
+/** The address at which this machine reaches a server that listens on all addresses. */
+const LOOPBACK_OF: Readonly<Record<string, string>> = { '': '127.0.0.1', '0.0.0.0': '127.0.0.1', '::': '::1' };
+/** What a header may contain. */
+const TOKEN = /^[\x21-\x7e]+$/;
+const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
+
+/**
+ * By precedence: --server or --db, IPPOOL_SERVER, IPAM_DB_PATH, the server of this container, one with the same variables, the
+ * default.
+ *
+ * @throws PoolError `usage`
+ */
+export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
+  if (flags.server !== undefined && flags.db !== undefined) {
+    throw new PoolError('usage', '--server and --db exclude each other: omit one of them', { field: '--db' });
+  }
+  const [server, source] =
+    flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
+  const db = flags.db ?? (server === undefined ? setIn(env, 'IPAM_DB_PATH') : undefined);
+  if (flags.actor !== undefined && !ACTOR.test(String(flags.actor))) {
+    throw new PoolError('usage', '--actor must be 1 to 128 printable ASCII characters', { field: '--actor' });
+  }
+  const token = flags.token ?? setIn(env, 'IPPOOL_TOKEN');
+  if (token !== undefined && !TOKEN.test(String(token))) {
+    const field = flags.token === undefined ? 'IPPOOL_TOKEN' : '--token';
+    throw new PoolError('usage', `${field} must be the secret of a token, without blanks`, { field });
+  }
+  const user = setIn(env, 'USER');
+  return {
+    server: server === undefined ? ownServer(env) : urlOf(String(server), source),
+    db: db === undefined ? undefined : String(db),
+    token: token === undefined ? undefined : String(token),
+    actor:
+      flags.actor === undefined ? (user !== undefined && ACTOR.test(user) ? user : undefined) : String(flags.actor),
+  };
+}
+
+/** The server of this container, one with the same variables, or the default. */
+function ownServer(env: NodeJS.ProcessEnv): string {
+  const url = serverOfContainer() ?? serverIn(env) ?? DEFAULT_SERVER;
+  return setIn(env, 'IPPOOL_TLS_CERT') === undefined ? url : url.replace(/^http:/, 'https:');
+}
+
+/**
+ * Where a server with these variables listens; undefined: they do not say. One that listens on all addresses is reached at the
+ * first.
+ */
+function serverIn(env: NodeJS.ProcessEnv): string | undefined {
+  const socket = setIn(env, 'IPPOOL_SOCKET');
+  if (socket !== undefined) return `unix:${resolve(socket)}`;
+  const host = setIn(env, 'IPPOOL_HOST') ?? setIn(env, 'IPAM_HOST') ?? '';
+  const port = setIn(env, 'IPPOOL_PORT') ?? setIn(env, 'IPAM_PORT') ?? '8080';
+  const name = LOOPBACK_OF[host] ?? host;
+  const url = `http://${name.includes(':') ? `[${name}]` : name}:${port}`;
+  return URL.canParse(url) && port !== '0' ? url : undefined;
+}
+
+/** Adds the scheme that `host:port` lacks. */
+function urlOf(text: string, source: string): string {
+  if (/^unix:\/./.test(text)) return text;
+  const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `http://${text}`;
+  const url = URL.canParse(written) ? new URL(written) : undefined;
+  if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return written;
+  const rule = `must be an http or https URL without a password, such as ${DEFAULT_SERVER}, or a socket such as unix:/run/ippool.sock`;
+  throw new PoolError('usage', `${source} ${rule}`, { field: source });
+}

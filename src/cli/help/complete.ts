@@ -1,0 +1,67 @@
+import { type Command, flagsOf } from '../command.ts';
+import { findCommand } from '../parse/find-command.ts';
+import type { Completed, Flag } from '../parse/flag.ts';
+
+/** One way to continue a line. */
+export interface Candidate {
+  readonly text: string;
+  readonly help?: string;
+}
+
+/** Ways to continue a line, or what the shell or the service knows better. */
+export type Completion = readonly Candidate[] | Completed;
+
+/**
+ * Completes the last word of a line.
+ *
+ * @param line the words after `ippool`; the last one is the text before the cursor and may be empty
+ */
+export function complete(line: readonly string[], commands: readonly Command[]): Completion {
+  const current = line.at(-1) ?? '';
+  const before = line.slice(0, -1);
+  const { command, words, rest } = findCommand(before, commands);
+  if (!command) return startingWith(current, wordsAfter(words[0], commands));
+  const flags = flagsOf(command);
+  const [name, value] = /^(--[^=]+)=(.*)$/.exec(current)?.slice(1) ?? [before.at(-1), current];
+  const flag = flags.find((one) => `--${one.name}` === name || `-${one.short ?? '-'}` === name);
+  if (flag && flag.kind !== 'switch')
+    return valuesOf(flag, value ?? '', current.startsWith('--') ? `${name ?? ''}=` : '');
+  if (current.startsWith('-')) {
+    return startingWith(current, [
+      ...flags.map((one) => ({ text: `--${one.name}`, help: one.help })),
+      { text: '--help', help: 'Describe the command' },
+    ]);
+  }
+  if (command.words === 'help') return startingWith(current, wordsAfter(rest.at(-1), commands));
+  return command.operandChoices
+    ? startingWith(
+        current,
+        command.operandChoices.map((text) => ({ text })),
+      )
+    : (command.operandCompletes ?? []);
+}
+
+/** A value may follow its flag after `=`: the shell then replaces both. */
+function valuesOf({ choices, completes }: Flag, value: string, prefix: string): Completion {
+  if (choices)
+    return startingWith(
+      value,
+      choices.map((text) => ({ text })),
+    ).map(({ text }) => ({ text: `${prefix}${text}` }));
+  return prefix === '' && completes !== undefined ? completes : [];
+}
+
+/** The first words of all commands, or the verbs of one noun. */
+function wordsAfter(noun: string | undefined, commands: readonly Command[]): Candidate[] {
+  const found = new Map<string, string>();
+  for (const { words, help } of commands) {
+    const [first = '', second] = words.split(' ');
+    if (noun === undefined) found.set(first, second === undefined ? help : `Commands for ${first}`);
+    else if (first === noun && second !== undefined) found.set(second, help);
+  }
+  return [...found].map(([text, help]) => ({ text, help }));
+}
+
+function startingWith(start: string, candidates: readonly Candidate[]): Candidate[] {
+  return candidates.filter(({ text }) => text.startsWith(start));
+}

@@ -1,0 +1,123 @@
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { printable } from './printable.ts';
+import type { Listed } from './table.ts';
+import type { View } from './view.ts';
+
+/** Standard output, or a file. */
+export interface Sink extends Writable {
+  readonly isTTY?: boolean;
+  readonly columns?: number | undefined;
+}
+
+type Items<T> = AsyncIterable<T> | Iterable<T>;
+
+/** Standard output in the format that the user chose. */
+export class Output {
+  readonly stdout: Sink;
+  readonly #view: View;
+
+  constructor(stdout: Sink, view: View) {
+    this.stdout = stdout;
+    this.#view = view;
+  }
+
+  get isJson(): boolean {
+    return this.#view.format === 'json';
+  }
+
+  /** Whether a list is a table for people, so that more text may follow it. */
+  get isTable(): boolean {
+    return this.#view.format === 'table' || this.#view.format === 'wide';
+  }
+
+  async write(text: string): Promise<void> {
+    if (!this.stdout.write(text)) await once(this.stdout, 'drain');
+  }
+
+  /** Writes data as it is, so that it can be imported. Only a terminal, which would obey them, gets no control characters. */
+  data(text: string): Promise<void> {
+    return this.write(this.stdout.isTTY ? text.replaceAll(/[^\n]+/g, printable) : text);
+  }
+
+  line(text: string): Promise<void> {
+    return this.write(`${text}\n`);
+  }
+
+  json(value: unknown): Promise<void> {
+    return this.line(JSON.stringify(value, undefined, 2));
+  }
+
+  /** One value: JSON, or a title with facts below it. Facts without a text are left out. */
+  async value(value: unknown, title: string, facts: readonly (readonly [string, string | undefined])[] = []) {
+    if (this.isJson) return this.json(value);
+    const known = facts.filter(([, text]) => text !== undefined && text !== '');
+    const width = Math.max(12, ...known.map(([name]) => name.length + 1));
+    await this.line(printable(known.length === 0 ? title : `${title}:`));
+    for (const [name, text] of known) await this.line(`  ${`${name}:`.padEnd(width)} ${printable(text ?? '')}`);
+  }
+
+  /** A list, in the format, order, and number of rows that the user chose. A long list is printed while it arrives. */
+  async list<T>(all: Items<T>, listed: Listed<T>): Promise<void> {
+    const items = await this.#select(all, listed);
+    switch (this.#view.format) {
+      case 'json':
+        return this.#jsonLines(items);
+      case 'name':
+        for await (const item of items) await this.line(listed.nameOf(item));
+        return;
+      case 'csv':
+        return this.#csv(items, listed);
+      default:
+        return this.stream(items, listed);
+    }
+  }
+
+  /** @param measured rows that the widths of the columns are taken from; they are printed when the last of them has arrived */
+  async stream<T>(items: Items<T>, listed: Listed<T>, measured?: number): Promise<void> {
+    const { printTable } = await import('./print-table.ts');
+    return printTable(this.stdout, (text) => this.line(text), items, listed, {
+      isWide: this.#view.format === 'wide',
+      measured,
+    });
+  }
+
+  async #select<T>(items: Items<T>, { columns }: Listed<T>): Promise<Items<T>> {
+    const { sort, isReverse = false, limit = Infinity } = this.#view;
+    if (sort === undefined && !isReverse) return limit === Infinity ? items : firstOf(items, limit);
+    const column = columns.find(({ name }) => name === sort);
+    const { sorted } = await import('./sort.ts');
+    return sorted(items, column ? (column.exact ?? column.cell) : undefined, { isReverse, limit });
+  }
+
+  /** An array with one item per line. */
+  async #jsonLines(items: Items<unknown>): Promise<void> {
+    let separator = '[\n';
+    for await (const item of items) {
+      await this.write(`${separator}${JSON.stringify(item)}`);
+      separator = ',\n';
+    }
+    await this.write(separator === ',\n' ? '\n]\n' : '[]\n');
+  }
+
+  async #csv<T>(items: Items<T>, { columns }: Listed<T>): Promise<void> {
+    const { csvWriter } = await import('../exchange/csv.ts');
+    const names = columns.map(({ name }) => name);
+    const row = await csvWriter(names);
+    await this.write(row(names));
+    for await (const item of items) await this.data(row(columns.map(({ cell, exact = cell }) => exact(item))));
+  }
+}
+
+/** `1 row`, `2 rows`. */
+export function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+async function* firstOf<T>(items: Items<T>, limit: number): AsyncGenerator<T, void> {
+  let left = limit;
+  for await (const item of items) {
+    yield item;
+    if (--left <= 0) return;
+  }
+}

@@ -1,0 +1,17 @@
+import type { Summary } from '../../migration/checksum.ts';
+import { plural } from './output.ts';
+
+/** What a state has, for people: two stores with the same lines have the same content. */
+export function factsOf(summary: Summary): (readonly [string, string])[] {
+  const { networks, reservations, allocations, remembered: cooling, allocationsSum, othersSum, ...others } = summary;
+  const addresses = `${cooling} cooling ${cooling === 1 ? 'address' : 'addresses'}`;
+  return [
+    ['Networks', `${networks}, with ${plural(reservations, 'reservation')} and ${addresses}`],
+    ...Object.entries(others).map(([kind, count]) => [titleOf(kind), String(count)] as const),
+    ['Checksum', othersSum],
+    ['Allocations', String(allocations)],
+    ['Checksum', allocationsSum],
+  ];
+}
+
+const titleOf = (kind: string) => `${kind.slice(0, 1).toUpperCase()}${kind.slice(1)}`;

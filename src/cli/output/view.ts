@@ -1,0 +1,43 @@
+import type { Flag } from '../parse/flag.ts';
+import { type Input } from '../parse/input.ts';
+import type { Column } from './table.ts';
+
+const FORMATS = ['table', 'wide', 'json', 'csv', 'name'] as const;
+export type Format = (typeof FORMATS)[number];
+
+/** How the user wants to see a list. */
+export interface View {
+  readonly format: Format;
+  /** Name of a column. */
+  readonly sort?: string | undefined;
+  readonly isReverse?: boolean;
+  /** Rows at most; `Infinity` for all. */
+  readonly limit?: number;
+}
+
+/** The flags of a command that prints a list with these columns. */
+export function viewFlags(columns: readonly Pick<Column<never>, 'name'>[]): Flag[] {
+  return [
+    { name: 'output', short: 'o', kind: 'text', choices: FORMATS, help: `Format: ${FORMATS.join(', ')}` },
+    {
+      name: 'sort',
+      kind: 'text',
+      choices: columns.map(({ name }) => name),
+      help: 'Sort by this column, such as vm_id',
+    },
+    { name: 'reverse', short: 'r', kind: 'switch', help: 'Reverse the order' },
+    { name: 'limit', short: 'l', kind: 'text', help: 'Show at most this many' },
+    { name: 'watch', short: 'w', kind: 'switch', help: 'Look again every 2 s; into a pipe, print only what changes' },
+  ];
+}
+
+/** @param flags of the command. @throws PoolError `usage` */
+export function viewOf(input: Input, flags: readonly Flag[]): View {
+  const columns = flags.find(({ name }) => name === 'sort')?.choices ?? [];
+  return {
+    format: input.on('json') ? 'json' : (input.oneOf('output', FORMATS) ?? 'table'),
+    sort: input.oneOf('sort', columns),
+    isReverse: input.on('reverse'),
+    limit: input.whole('limit', 1, 1_000_000_000) ?? Infinity,
+  };
+}

@@ -1,0 +1,110 @@
+import { parseTime } from '../../api/time.ts';
+import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
+import type { Raw } from '../../config/setting-values.ts';
+import { PoolError } from '../../errors.ts';
+
+/** The flags and operands of a command line, read by name. Every method throws `usage` and names the flag. */
+export class Input {
+  /** A flag that was used more than once has a list of its values. */
+  readonly flags: Raw;
+  /** The words that follow the command. */
+  readonly operands: readonly string[];
+
+  constructor(flags: Raw, operands: readonly string[]) {
+    this.flags = flags;
+    this.operands = operands;
+  }
+
+  /** The first operand. */
+  get operand(): string | undefined {
+    return this.operands[0];
+  }
+
+  text(name: string): string | undefined {
+    const value = this.flags[name];
+    if (value === undefined || typeof value === 'string') return value;
+    throw refused(name, 'was used more than once');
+  }
+
+  /** The text, or null for `none`, which clears a setting. */
+  clearable(name: string): string | null | undefined {
+    const text = this.text(name);
+    return text === 'none' || text === '' ? null : text;
+  }
+
+  /** Values separated by commas, or from several flags. */
+  list(name: string): string[] | undefined {
+    const value = this.flags[name];
+    if (value === undefined) return undefined;
+    const parts = [value].flat().flatMap((text) => String(text).split(','));
+    const trimmed = parts.map((part) => part.trim());
+    if (trimmed.includes('')) throw refused(name, 'must be a list separated by commas');
+    return trimmed;
+  }
+
+  /** The same, or an empty list for `none`, which clears a setting. */
+  clearableList(name: string): string[] | undefined {
+    const value = this.flags[name];
+    return value === 'none' || value === '' ? [] : this.list(name);
+  }
+
+  /** Undefined without --name and --no-name. */
+  switch(name: string): boolean | undefined {
+    const value = this.flags[name];
+    if (value === undefined || typeof value === 'boolean') return value;
+    throw refused(name, 'was used more than once');
+  }
+
+  on(name: string): boolean {
+    return this.switch(name) === true;
+  }
+
+  whole(name: string, min: number, max: number): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
+    if (value >= min && value <= max) return value;
+    throw refused(name, `must be a whole number from ${min} to ${max}, not ${text}`);
+  }
+
+  /** A duration in seconds, written as a number or as 90m, 12h, 7d. */
+  seconds(name: string): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const seconds = parseDuration(text);
+    if (seconds === undefined) throw refused(name, `${DURATION_RULE}, not ${text}`);
+    return seconds;
+  }
+
+  oneOf<T extends string>(name: string, choices: readonly T[]): T | undefined {
+    const text = this.text(name);
+    const found = choices.find((choice) => choice === text);
+    if (text !== undefined && found === undefined)
+      throw refused(name, `must be one of ${choices.join(', ')}, not ${text}`);
+    return found;
+  }
+
+  /** A time with an offset, or a date; as RFC 3339 in UTC. */
+  time(name: string): string | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const time = parseTime(text);
+    if (typeof time !== 'number') throw refused(name, `is invalid: ${time.message}`);
+    return new Date(time).toISOString();
+  }
+}
+
+export function refused(name: string, rule: string): PoolError {
+  return new PoolError('usage', `--${name} ${rule}`, { field: `--${name}` });
+}
+
+/** For a command that needs one of several things. */
+export function missing(what: string, example: string): PoolError {
+  return new PoolError('usage', `Name ${what}: for example, ippool ${example}`);
+}
+
+/** The members that are not undefined: what the user did not write is not sent. */
+export function defined<T extends object>(members: T): { [name in keyof T]: Exclude<T[name], undefined> } {
+  const entries = Object.entries(members).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(entries) as { [name in keyof T]: Exclude<T[name], undefined> };
+}

@@ -1,0 +1,18 @@
+import { editDistance } from '../../api/edit-distance.ts';
+
+/** `. Did you mean …?`, or nothing if no candidate is close to the word. */
+export function didYouMean(word: string, candidates: readonly string[]): string {
+  const found = nearest(word, candidates);
+  return found === undefined ? '' : `. Did you mean ${found}?`;
+}
+
+/** The candidate with the fewest edits, at most one for each three letters of the word; otherwise one that starts with it. */
+function nearest(word: string, candidates: readonly string[]): string | undefined {
+  const letters = word.replace(/^-+/, '');
+  const limit = Math.max(1, Math.floor(letters.length / 3));
+  const close = candidates
+    .map((candidate) => ({ candidate, edits: editDistance(word.toLowerCase(), candidate) }))
+    .filter(({ edits }) => edits <= limit)
+    .sort((a, b) => a.edits - b.edits);
+  return close[0]?.candidate ?? candidates.find((candidate) => letters.length > 1 && candidate.startsWith(word));
+}

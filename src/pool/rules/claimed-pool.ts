@@ -1,0 +1,51 @@
+import type { ClaimedState } from '../../claim.ts';
+import { findById } from '../allocation-id.ts';
+import { findSameMac } from '../decide/mac.ts';
+import type { Owner } from '../events.ts';
+import type { Pool } from '../pool.ts';
+import { storedOwner } from '../spelling.ts';
+
+/** The spaces of a network's owners, of its MACs, of stored ids, and of the ids of networks. */
+export const OWNERS = 'owner/';
+export const MACS = 'mac/';
+export const IDS = 'id';
+export const NETWORKS = 'network';
+
+/** What the pool answers when claims are tested. */
+export class ClaimedPool implements ClaimedState {
+  readonly #pool: Pool;
+
+  constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  allocatedIn(id: string, first: bigint, last: bigint) {
+    const network = this.#pool.find(id);
+    if (!network) return null;
+    const { origin } = network;
+    const found = network.within({ first: first - origin, last: last - origin });
+    return found && { first: origin + found.offset, last: origin + found.last };
+  }
+
+  isOwned(space: string, key: string): boolean {
+    if (space === NETWORKS) return this.#pool.find(key) !== undefined;
+    if (space === IDS) return findById(this.#pool, key) !== undefined;
+    if (space.startsWith(MACS)) {
+      const [mac, vm_id = ''] = key.split('\0');
+      const network = this.#pool.find(space.slice(MACS.length));
+      return !network || findSameMac(network, { mac, vm_id }) !== undefined;
+    }
+    const network = space.startsWith(OWNERS) ? this.#pool.find(space.slice(OWNERS.length)) : undefined;
+    return !network || network.byOwner(storedOwner(network, ownerOfKey(key))) !== undefined;
+  }
+
+  leftOf(): undefined {
+    return undefined;
+  }
+}
+
+/** The owner of a key; see `ownerKey` in {@link ./allocation.ts}. */
+function ownerOfKey(text: string): Owner {
+  const [vm_id = '', second = ''] = text.split('\0');
+  return vm_id === '' ? { vm_id, nic: '', key: second } : { vm_id, nic: second };
+}

@@ -1,0 +1,226 @@
+import type { Claim, Requirements } from '../../claim.ts';
+import { parseAddress } from '../../net/address.ts';
+import { lastAddress, parseCidr } from '../../net/cidr.ts';
+import { parseRange } from '../../net/range.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { ownerKey } from '../allocation.ts';
+import { AllocationIds } from '../allocation-id.ts';
+import { Assignable } from '../space/assignable.ts';
+import type { Span } from '../../collections/span.ts';
+import {
+  claimOf,
+  clearClaims,
+  containerOf,
+  type LimitsOf,
+  networksOf,
+  placeOf,
+  shapeOf,
+  spanOf,
+} from './claim-keys.ts';
+import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
+import { findSameMac } from '../decide/mac.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
+import type { Network } from '../network.ts';
+import type { Pool } from '../pool.ts';
+import { reshapeRequirements } from './reshape-claims.ts';
+import { foldCapitals } from '../spelling.ts';
+
+/** What a change of the pool requires of the state; see {@link ../claim.ts}. @param pool the state that it was decided on */
+export function requirementsOf(pool: Pool, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
+  const [first] = events;
+  if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf); // always alone
+  const draft = new Draft(pool, limitsOf);
+  for (const event of events) draft.add(event);
+  return { claims: draft.claims, changes: [...draft.changes] };
+}
+
+class Draft {
+  readonly claims: Claim[] = [];
+  readonly changes = new Set<string>();
+  readonly #pool: Pool;
+  readonly #limitsOf: LimitsOf | undefined;
+  readonly #same = new Set<string>();
+  /** Networks that the change itself adds: nobody else knows them. */
+  readonly #added = new Set<string>();
+  /** What the change itself sets free: it is still owned when the claims are tested. */
+  readonly #freed = new Set<string>();
+  readonly #released: IpReleased[] = [];
+
+  constructor(pool: Pool, limitsOf?: LimitsOf) {
+    this.#pool = pool;
+    this.#limitsOf = limitsOf;
+  }
+
+  add(event: PoolEvent): void {
+    if (event.type === 'time_told' || event.type === 'cursor_moved') return;
+    const { network, vrf = DEFAULT_VRF } = event;
+    if (event.type === 'ip_allocated' && this.#limitsOf) {
+      for (const limit of this.#limitsOf({ id: network, vrf, actor: event.actor })) this.#change(limit);
+    }
+    if (event.type === 'network_added') {
+      this.#added.add(network);
+      this.#own(NETWORKS, network);
+      this.#change(networksOf(vrf));
+      this.#keep(containerOf(network)); // of any VRF: ids are unique
+      this.changes.add(shapeOf(network));
+      return;
+    }
+    if (this.#added.has(network)) {
+      if (event.type === 'ip_allocated') this.#own(IDS, event.id);
+      return;
+    }
+    switch (event.type) {
+      case 'ip_allocated':
+        this.#allocate(event);
+        return;
+      case 'ip_updated':
+        this.#hold(event);
+        this.#ownMac(event);
+        return;
+      case 'ip_adopted':
+        this.#hold(event);
+        this.#free(OWNERS + network, ownerKey(event.from));
+        this.#own(OWNERS + network, ownerKey(event));
+        this.#ownMac(event);
+        return;
+      case 'ip_released':
+        this.#hold(event);
+        this.#free(OWNERS + network, ownerKey(event));
+        this.#free(IDS, new AllocationIds().ofEvent(event));
+        this.#released.push(event);
+        return;
+      case 'ip_remembered':
+        this.#keep(shapeOf(network));
+        if (event.cooling_until !== undefined) this.claims.push(['clear', network, ...spanOf(event)]);
+        return;
+      case 'reservation_added': {
+        this.#change(shapeOf(network));
+        const range = parseRange(event.range);
+        if (range) this.#clear(network, range);
+        return;
+      }
+      case 'reservation_removed':
+        this.#change(shapeOf(network));
+        return;
+      case 'network_removed': {
+        const cidr = this.#pool.find(network)?.cidr;
+        this.#change(shapeOf(network));
+        this.#change(networksOf(vrf));
+        if (cidr) {
+          this.#free(NETWORKS, network);
+          this.claims.push(['clear', network, placeOf(cidr, cidr.base), placeOf(cidr, lastAddress(cidr))]);
+        } else this.#own(NETWORKS, network); // an import says that it was deleted elsewhere
+        return;
+      }
+      case 'network_updated':
+        this.#update(event);
+        return;
+      case 'container_added':
+        this.#own(NETWORKS, network);
+        this.#changeContainer(network, vrf);
+        return;
+      case 'container_updated':
+      case 'container_removed':
+        this.#changeContainer(network, vrf);
+    }
+  }
+
+  /** What may be added to a VRF depends on its containers too. */
+  #changeContainer(id: string, vrf: string): void {
+    this.#change(networksOf(vrf));
+    this.#change(containerOf(id));
+  }
+
+  #allocate(event: IpAllocated): void {
+    const { network } = event;
+    const span = spanOf(event);
+    const [first, last] = span;
+    const { settings, pools } = this.#pool.find(network) ?? {};
+    const { max_addresses, max_prefixes } = settings ?? {};
+    // The number of allocations matters to the next one only if it is limited.
+    if ((max_addresses ?? max_prefixes) === undefined) this.#keep(shapeOf(network));
+    else this.#change(shapeOf(network));
+    const offset = pools && this.#pool.find(network)?.offsetOf(event.ip);
+    const pool = offset === undefined ? undefined : pools?.at(offset)?.settings;
+    if (pool?.max_addresses !== undefined) this.#change(`pool/${network}/${pool.name}`);
+    const isReleased = this.#released.some((each) => {
+      const [from, to] = spanOf(each);
+      return each.network === network && BigInt(from) <= BigInt(last) && BigInt(to) >= BigInt(first);
+    });
+    // An address that the change itself has released is still allocated when its claims are tested.
+    if (isReleased) this.claims.push(['clear', network, first, last]);
+    else this.claims.push(claimOf('take', network, span));
+    this.#own(IDS, event.id);
+    const owner = ownerKey(event);
+    this.#own(OWNERS + network, owner);
+    // Another node may choose another network for the same owner at the same time.
+    if (event.selected && owner !== undefined) this.#change(`selected/${foldCapitals(owner)}`);
+    this.#ownMac(event);
+  }
+
+  /** In a network with unique MACs, no other VM may have this one. Those that shared it before stay. */
+  #ownMac(event: IpAllocated | IpUpdated | IpAdopted): void {
+    const network = this.#pool.find(event.network);
+    if (!network?.settings.unique_mac || event.mac === undefined || event.vm_id === '') return;
+    if (!findSameMac(network, event)) this.#own(MACS + event.network, `${event.mac}\0${event.vm_id}`);
+  }
+
+  #own(space: string, key: string | undefined): void {
+    if (key !== undefined && !this.#freed.delete(`${space}\0${key}`)) this.claims.push(['own', space, key]);
+  }
+
+  #free(space: string, key: string | undefined): void {
+    if (key !== undefined) this.#freed.add(`${space}\0${key}`);
+  }
+
+  #hold(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
+    this.claims.push(claimOf('hold', event.network, spanOf(event)));
+  }
+
+  #update(event: NetworkUpdated): void {
+    const network = this.#pool.find(event.network);
+    if (!network) return;
+    const { id, vrf, settings } = network;
+    this.#change(shapeOf(id));
+    const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
+    const gateway = event.gateway === undefined ? network.gatewayText : (event.gateway ?? undefined);
+    const isMoved = event.cidr !== undefined && event.cidr !== network.cidrText;
+    if (isMoved || event.name !== settings.name) this.#change(networksOf(vrf));
+    if (isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges)) {
+      const value = gateway === undefined ? undefined : parseAddress(gateway)?.value;
+      this.#clearOutside(
+        network,
+        new Assignable(cidr, value, { ...event, excluded: [], meta: {} }, [], network.origin),
+      );
+    }
+  }
+
+  /** No allocation may come to be where the network will have no place for it. */
+  #clearOutside(network: Network, assignable: Assignable): void {
+    const { base } = network.cidr;
+    let next = base;
+    for (const { first, last } of assignable.spans) {
+      if (network.origin + first > next) this.#clear(network.id, { first: next, last: network.origin + first - 1n });
+      if (network.origin + last >= next) next = network.origin + last + 1n;
+    }
+    const end = lastAddress(network.cidr);
+    if (next <= end) this.#clear(network.id, { first: next, last: end });
+  }
+
+  /** Those that are there now may stay. */
+  #clear(id: string, span: Span): void {
+    const network = this.#pool.find(id);
+    for (const claim of network ? clearClaims(network, span) : []) this.claims.push(claim);
+  }
+
+  #keep(aspect: string): void {
+    if (this.#same.has(aspect)) return;
+    this.#same.add(aspect);
+    this.claims.push(['same', aspect]);
+  }
+
+  #change(aspect: string): void {
+    this.#keep(aspect);
+    this.changes.add(aspect);
+  }
+}

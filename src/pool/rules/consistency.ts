@@ -1,0 +1,68 @@
+import { clipSpans } from '../../collections/span.ts';
+import { type Allocation, ownerKey } from '../allocation.ts';
+import type { Network } from '../network.ts';
+
+/** Addresses about which two parts of the state say different things. */
+export interface Inconsistency {
+  /** `double`: others may get what somebody has. `lost`: it will never become free. */
+  readonly kind: 'double' | 'lost';
+  readonly first: bigint;
+  readonly last: bigint;
+  readonly problem: string;
+}
+
+/**
+ * Compares the parts of the state that say who has an address, and whether it is free. Each step looks at the state of its moment, so
+ * that the network may change between two of them.
+ *
+ *     assignable    |--------------------------------------|
+ *     allocations       [---]      [-]
+ *     cooling                [--]
+ *     on hold                           []
+ *     free          [--]         [-]  [-]  [--------------]
+ *
+ * @returns undefined for a step without a finding
+ */
+export function* checkConsistency(network: Network): Generator<Inconsistency | undefined, void, void> {
+  for (const allocation of network.allocations()) yield checkIndexes(network, allocation);
+  for (let at = network.assignable.space.first; ;) {
+    // The spans may be others than at the last step.
+    const { spans, space } = network.assignable;
+    const [span] = clipSpans(spans, at, space.last);
+    if (!span) return;
+    const found = checkSpan(network, span.first, span.last);
+    at = found.last + 1n;
+    yield 'kind' in found ? found : undefined;
+  }
+}
+
+/** Whether the indexes lead to an allocation, and nobody else can get its addresses. */
+function checkIndexes(network: Network, allocation: Allocation): Inconsistency | undefined {
+  const { offset: first, last, attributes } = allocation;
+  const isThis = (other: Allocation | undefined) => other?.offset === first;
+  const place = (problem: string) => ({ kind: 'double', first, last, problem }) as const;
+  if (ownerKey(allocation) !== undefined && !isThis(network.byOwner(allocation)))
+    return place('is allocated, but its owner has another address or none');
+  if (attributes.mac !== undefined && !network.byMac(attributes.mac).some(isThis))
+    return place('is allocated with a MAC that does not lead to it');
+  const free = network.free.next(first);
+  if (free !== undefined && free <= last) return place('is allocated and free');
+  // A heap cannot be searched cheaply, so a missing lease shows only once it should be the next to expire.
+  const isMissing = attributes.expires_at !== undefined && attributes.expires_at < (network.leases.next ?? Infinity);
+  return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that will never be released' } : undefined;
+}
+
+/** What is known about an offset, and up to where the same holds. */
+function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency | { readonly last: bigint } {
+  const { free, freeSpace, cooldown } = network;
+  if (free.has(first)) {
+    const last = free.gap(first, end + 1n) - 1n;
+    const [cooling] = cooldown.from(first);
+    const isCooling = cooling !== undefined && cooling.offset <= last;
+    return isCooling ? { kind: 'double', first, last: cooling.last, problem: 'is cooling and free' } : { last };
+  }
+  const claim = network.byOffset(first) ?? cooldown.at(first);
+  if (claim) return claim;
+  if (freeSpace.isOnHold({ first, last: first })) return { last: first };
+  return { kind: 'lost', first, last: first, problem: 'is not free, and nobody has it' };
+}

@@ -1,0 +1,23 @@
+import type { Allocation } from '../allocation.ts';
+import { Assignable } from '../space/assignable.ts';
+import type { Network } from '../network.ts';
+import type { NetworkShape } from '../network-shape.ts';
+
+/**
+ * Allocations that a new shape of their network has no place for: outside its ranges, or on the network, broadcast, or
+ * gateway address.
+ *
+ * @param limit how many at most
+ */
+export function orphansOf(network: Network, { cidr, gateway, settings }: NetworkShape, limit: number): Allocation[] {
+  const assignable = new Assignable(cidr, gateway, settings, [], network.origin);
+  const orphans: Allocation[] = [];
+  for (const allocation of network.allocations()) {
+    if (orphans.length >= limit) break;
+    const { offset: first, last, attributes } = allocation;
+    const isPrefix = attributes.prefix_length !== undefined;
+    if (!assignable.isInRanges({ first, last }) || !assignable.isForHosts({ first, last }, isPrefix))
+      orphans.push(allocation);
+  }
+  return orphans;
+}

@@ -1,0 +1,45 @@
+import { parseCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
+import type { NetworksReshaped } from '../events.ts';
+import { gatewayOf } from '../event-records.ts';
+import type { Network } from '../network.ts';
+import { Pool } from '../pool.ts';
+import { findSharedOwner, misplacedIn, type Part } from '../reshape.ts';
+import { badShape } from './shape-invariants.ts';
+
+/** The rule that an event breaks which puts networks in the place of others; see {@link ./invariants.ts}. */
+export function reshapeViolation(pool: Pool, event: NetworksReshaped): string | undefined {
+  const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [] } = event;
+  if (!isVrfName(to_vrf)) return `network ${id} has an invalid vrf ${to_vrf}`;
+  const before = new Map<string, Network>();
+  for (const each of [id, ...merged]) {
+    const network = pool.find(each);
+    if (network?.vrf !== vrf) return `network ${each} does not exist in VRF ${vrf}`;
+    before.set(each, network);
+  }
+  if (event.parts[0]?.network !== id) return `network ${id} has no part`;
+  const parts: Part[] = [];
+  // The parts must fit together, and with all networks but those whose place they take.
+  const others = new Pool();
+  for (const part of event.parts) {
+    const isKnown = part.network !== id && (pool.find(part.network) ?? pool.tree.find(part.network)) !== undefined;
+    if (isKnown || others.find(part.network)) return `network ${part.network} is added twice`;
+    const bad = badShape(others, part.network, to_vrf, part.cidr, part.gateway, part);
+    if (bad !== undefined) return bad;
+    others.apply({ ...part, type: 'network_added', vrf: to_vrf, at: event.at, actor: '', request_id: '' });
+    const cidr = parseCidr(part.cidr);
+    if (!cidr) return `network ${part.network} has an invalid cidr ${part.cidr}`;
+    for (const other of pool.allOverlapping(cidr, to_vrf))
+      if (!before.has(other.id)) return `network ${part.network} (${part.cidr}) overlaps network ${other.id}`;
+    const inner = pool.tree.within(cidr, to_vrf);
+    if (inner) return `network ${part.network} (${part.cidr}) includes container ${inner.id} (${inner.cidrText})`;
+    parts.push({ cidr, gateway: gatewayOf(part.gateway) });
+  }
+  for (const network of before.values()) {
+    const [misplaced] = misplacedIn(network, parts, 1);
+    if (misplaced)
+      return `${network.ipAt(misplaced.offset)} has no place in what takes the place of ${network.cidrText}`;
+  }
+  const shared = merged.length > 0 ? findSharedOwner([...before.values()]) : undefined;
+  return shared && `${shared.allocation.vm_id} would have two addresses in network ${id}`;
+}

@@ -1,0 +1,44 @@
+import { parseAddress } from '../../net/address.ts';
+import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
+import { parseRange } from '../../net/range.ts';
+import type { NetworkSettings } from '../network-settings.ts';
+import type { Pool } from '../pool.ts';
+import { findPoolConflict } from '../pool-settings.ts';
+import { STRATEGY_NAMES } from '../space/strategy.ts';
+
+/** The rule that the CIDR, the gateway, or the settings of a network break. */
+export function badShape(
+  pool: Pool,
+  id: string,
+  vrf: string,
+  cidrText: string,
+  gatewayText: string | null | undefined,
+  settings: NetworkSettings,
+): string | undefined {
+  const cidr = parseCidr(cidrText);
+  if (!cidr) return `network ${id} has an invalid cidr ${cidrText}`;
+  const other = pool.overlapping(cidr, vrf, pool.find(id));
+  if (other) return `network ${id} (${cidrText}) overlaps network ${other.id} (${other.cidrText})`;
+  const inner = pool.tree.within(cidr, vrf);
+  if (inner) return `network ${id} (${cidrText}) includes container ${inner.id} (${inner.cidrText})`;
+  if (typeof gatewayText === 'string') {
+    const gateway = parseAddress(gatewayText);
+    if (!gateway || !contains(cidr, gateway)) return `network ${id} has an invalid gateway ${gatewayText}`;
+  }
+  if (!STRATEGY_NAMES.includes(settings.strategy)) return `unknown strategy ${settings.strategy}`;
+  const bad = settings.excluded.find((text) => !parseRange(text));
+  if (bad !== undefined) return `invalid exclusion ${bad}`;
+  const { ranges = [], pools = [] } = settings;
+  return badRanges(id, cidrText, [...ranges, ...pools.map(({ range }) => range)]) ?? findPoolConflict(pools);
+}
+
+/** The first of some ranges that a network does not include. */
+export function badRanges(id: string, cidrText: string, texts: readonly string[]): string | undefined {
+  const cidr = parseCidr(cidrText);
+  for (const text of texts) {
+    const range = parseRange(text);
+    const inside = cidr && range?.family === cidr.family && range.first >= cidr.base && range.last <= lastAddress(cidr);
+    if (!inside) return `${text} is not inside network ${id}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,168 @@
+import { type Cidr, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
+import { parseRange } from '../../net/range.ts';
+import { ownerKey } from '../allocation.ts';
+import type { Owner } from '../events.ts';
+import { announcedBy } from '../metadata.ts';
+import type { NetworkSettings } from '../network-settings.ts';
+import type { Reservation } from '../reservation.ts';
+import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
+
+/** Why an address is not assignable to every owner, whether or not it is allocated. */
+export type Unassignable =
+  'network address' | 'broadcast address' | 'gateway' | 'outside the ranges' | 'excluded' | 'announced' | Reservation;
+
+const NONE: readonly Reservation[] = [];
+
+/** The assignable addresses as one owner sees them. */
+export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nextAssignable' | 'unassignableAt'>;
+
+/**
+ * Which addresses of a network may be allocated at all: its ranges without exclusions and reservations. Stored as spans, so the
+ * size of the network does not matter. A changed setting needs a new object.
+ */
+export class Assignable {
+  /** All offsets of the network. */
+  readonly space: Span;
+  /** The offsets that are assignable to every owner; joined. */
+  readonly spans: readonly Span[];
+  readonly #hosts: Span;
+  readonly #gateway: bigint | undefined;
+  readonly #ranges: readonly Span[];
+  readonly #excluded: readonly Span[];
+  /** Routers and DNS servers of the network. Only an owner that names such an address, or has it reserved, gets it. */
+  readonly #announced: readonly Span[];
+  readonly #reservations: readonly Reservation[];
+  #owned: Map<string, Reservation[]> | undefined;
+  /** Reservations never overlap, except in a journal that was edited by hand. */
+  readonly #isDisjoint: boolean;
+  readonly #omitting: (own: readonly Reservation[]) => Assignable;
+
+  /** @param origin the address of offset 0 */
+  constructor(
+    cidr: Cidr,
+    gateway: bigint | undefined,
+    settings: Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'>,
+    reservations: Iterable<Reservation>,
+    origin: bigint,
+  ) {
+    const { ranges, excluded, meta } = settings;
+    const spansOf = (texts: readonly string[]) => {
+      const spans = texts.flatMap((text) => {
+        const range = parseRange(text); // checked when the event was decided
+        return range?.family === cidr.family ? [{ first: range.first - origin, last: range.last - origin }] : [];
+      });
+      return [...clipSpans(joinSpans(spans), this.space.first, this.space.last)];
+    };
+    this.space = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
+    this.#hosts = { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
+    this.#gateway = gateway === undefined ? undefined : gateway - origin;
+    this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges) : [this.space];
+    this.#excluded = spansOf(excluded);
+    this.#announced = meta ? spansOf(announcedBy(meta)) : [];
+    this.#reservations = [...reservations].sort((a, b) => (a.first < b.first ? -1 : 1));
+    for (const reservation of this.#reservations) {
+      const key = reservation.owner && ownerKey(reservation.owner);
+      if (key === undefined) continue;
+      this.#owned ??= new Map<string, Reservation[]>();
+      const owned = this.#owned.get(key);
+      if (owned) owned.push(reservation);
+      else this.#owned.set(key, [reservation]);
+    }
+    this.#isDisjoint = this.#reservations.every(({ first }, at, all) => first > (all[at - 1]?.last ?? first - 1n));
+    this.#omitting = (own) => {
+      const others = this.#reservations.filter((reservation) => !own.includes(reservation));
+      return new Assignable(cidr, gateway, { ...settings, meta: {} }, others, origin);
+    };
+    const allowed = [...clipSpans(this.#ranges, this.#hosts.first, this.#hosts.last)];
+    const gatewaySpan = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
+    const others = [...this.#excluded, ...this.#announced, ...gatewaySpan, ...this.#reservations];
+    this.spans = subtractSpans(allowed, joinSpans(others));
+  }
+
+  /** The reservations for an owner, in order. */
+  reservedFor(owner: Owner): readonly Reservation[] {
+    const key = this.#owned && ownerKey(owner);
+    return (key === undefined ? undefined : this.#owned?.get(key)) ?? NONE;
+  }
+
+  /** The assignable addresses as an owner sees them: including those that are reserved for it. */
+  to(owner: Owner): AssignableTo {
+    const own = this.reservedFor(owner);
+    if (own.length === 0) return this;
+    const { first } = this.space;
+    // Rare: a reservation that includes the network address, for a prefix, and reservations that overlap.
+    if (!this.#isDisjoint || own.some((one) => one.first <= first)) return this.#omitting(own);
+    const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
+    const opened = own.flatMap((one) => {
+      const allowed = [...clipSpans(this.#ranges, one.first, one.last)].flatMap((span) => [
+        ...clipSpans([span], this.#hosts.first, this.#hosts.last),
+      ]);
+      return subtractSpans(subtractSpans(allowed, [...clipSpans(this.#excluded, one.first, one.last)]), gateway);
+    });
+    const at = (offset: bigint) => spanAt(opened, offset) ?? spanAt(this.spans, offset);
+    return {
+      space: this.space,
+      firstUnassignable: (span, isPrefix) => {
+        for (let from = this.firstUnassignable(span, isPrefix); from !== undefined && from <= span.last;) {
+          const span = at(from);
+          if (!span) return from;
+          from = span.last + 1n;
+        }
+        return undefined;
+      },
+      nextAssignable: (from) => {
+        const next = this.nextAssignable(from);
+        for (const span of clipSpans(opened, from, this.space.last))
+          return next === undefined || span.first < next ? span.first : next;
+        return next;
+      },
+      unassignableAt: (offset) => (spanAt(opened, offset) ? undefined : this.unassignableAt(offset)),
+    };
+  }
+
+  /** The first offset of a span that is not assignable; undefined when all are. A prefix may begin with the network address. */
+  firstUnassignable({ first, last }: Span, isPrefix: boolean): bigint | undefined {
+    const isSpare = isPrefix && first < last && first === this.space.first && this.isSpareNetworkAddress;
+    const at = isSpare ? first + 1n : first;
+    const span = spanAt(this.spans, at);
+    if (!span) return at;
+    return span.last < last ? span.last + 1n : undefined;
+  }
+
+  /** The first assignable offset from `from` on. */
+  nextAssignable(from: bigint): bigint | undefined {
+    for (const { first } of clipSpans(this.spans, from, this.space.last)) return first;
+    return undefined;
+  }
+
+  /** Why an offset is not assignable; undefined when it is. */
+  unassignableAt(offset: bigint): Unassignable | undefined {
+    if (spanAt(this.spans, offset)) return undefined;
+    if (offset === this.#gateway) return 'gateway';
+    if (offset < this.#hosts.first) return 'network address';
+    if (offset > this.#hosts.last) return 'broadcast address';
+    if (spanAt(this.#excluded, offset)) return 'excluded';
+    if (!spanAt(this.#ranges, offset)) return 'outside the ranges';
+    return this.#reservations.find(({ first, last }) => offset >= first && offset <= last) ?? 'announced';
+  }
+
+  /** Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. */
+  isForHosts({ first, last }: Span, isPrefix: boolean): boolean {
+    if (first < (isPrefix ? this.space.first : this.#hosts.first) || last > this.#hosts.last) return false;
+    return this.#gateway === undefined || this.#gateway < first || this.#gateway > last;
+  }
+
+  /** Whether the first offset is not assignable only because it is the network address. */
+  get isSpareNetworkAddress(): boolean {
+    const { first } = this.space;
+    if (first === this.#hosts.first || first === this.#gateway) return false;
+    const isReserved = this.#reservations.some((reservation) => reservation.first <= first);
+    return !isReserved && !spanAt(this.#excluded, first) && spanAt(this.#ranges, first) !== undefined;
+  }
+
+  /** Whether all of a span lies within one of the ranges. */
+  isInRanges({ first, last }: Span): boolean {
+    const range = spanAt(this.#ranges, first);
+    return range !== undefined && last <= range.last;
+  }
+}

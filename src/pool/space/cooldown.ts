@@ -1,0 +1,227 @@
+import FlatQueue from 'flatqueue';
+import { ownerKey } from '../allocation.ts';
+import { around, type CoolingSpan, isWithin, type Place } from './cooling-span.ts';
+import { filterQueue } from '../../collections/filter-queue.ts';
+import type { Owner } from '../events.ts';
+import { FreeList } from '../../collections/free-list.ts';
+import type { Offsets } from '../../collections/offsets.ts';
+import { ownBounds } from '../../collections/own-bounds.ts';
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import type { Span } from '../../collections/span.ts';
+import { HashIndex } from '../../collections/hash-index.ts';
+import { StickySpace } from './sticky-space.ts';
+
+/** Stale entries that are tolerated before a queue is filtered. */
+const SPARE = 1024;
+/** Sticky spans of a network, about 10 MB in a snapshot. VMs with a new id each would add one for every VM of a day. */
+export const MAX_STICKY = 65_536;
+
+/**
+ * Released addresses that are cooling, or that their previous owner gets again.
+ *
+ *     released        cooling_until            sticky_until
+ *        |--- cooling ------|--- free, sticky -------|--- removed
+ *
+ * Time is a parameter: see {@link expire}.
+ */
+export class Cooldown {
+  readonly #cooling = new SortedIntervals<CoolingSpan>(ownBounds());
+  readonly #returnable = new FreeList<CoolingSpan>();
+  readonly #byOwner: HashIndex;
+  #coolingEnds = new FlatQueue<CoolingSpan>();
+  #stickyEnds = new FlatQueue<CoolingSpan>();
+  /** Which free addresses previous owners may return to. */
+  readonly sticky: StickySpace;
+  #addresses = 0n;
+
+  /**
+   * @param seed of the hash over owners
+   * @param free the free offsets of the network, at the time of the call
+   */
+  constructor(seed: number, free: () => Offsets) {
+    this.sticky = new StickySpace(free);
+    const isOf = (cooling: CoolingSpan | undefined, key: string) => cooling !== undefined && ownerKey(cooling) === key;
+    this.#byOwner = new HashIndex((number, key) => isOf(this.#returnable.get(number), key), seed);
+  }
+
+  get isEmpty(): boolean {
+    return this.#cooling.size === 0 && this.#byOwner.size === 0;
+  }
+
+  /** How many addresses are cooling. */
+  get cooling(): bigint {
+    return this.#addresses;
+  }
+
+  /** The cooling span that includes an offset. */
+  at(offset: bigint): CoolingSpan | undefined {
+    return this.#cooling.get(offset);
+  }
+
+  /** The cooling spans from an offset on, in order. */
+  from(offset: bigint): Iterable<CoolingSpan> {
+    return this.#cooling.from(offset);
+  }
+
+  /** The released addresses that an owner may get again. */
+  of(owner: Owner): CoolingSpan | undefined {
+    const key = this.#byOwner.size === 0 ? undefined : ownerKey(owner);
+    const number = key === undefined ? undefined : this.#byOwner.get(key);
+    return number === undefined ? undefined : this.#returnable.get(number);
+  }
+
+  /** All spans that their owners may get again. */
+  returnable(): CoolingSpan[] {
+    const returnable: CoolingSpan[] = [];
+    for (const cooling of this.#returnable.values()) {
+      // Allocated to another owner early, it is no longer cooling.
+      const isEnded = cooling.cooling_until > 0 && !this.#isCooling(cooling);
+      returnable.push(isEnded ? { ...cooling, cooling_until: 0 } : cooling);
+    }
+    return returnable;
+  }
+
+  /** Cooling spans whose owner has had another address since, and gets them only on request. */
+  coolingOnly(): CoolingSpan[] {
+    return this.#cooling.values().filter((cooling) => this.of(cooling) !== cooling);
+  }
+
+  add(cooling: CoolingSpan): void {
+    const { cooling_until, sticky_until } = cooling;
+    this.cool(cooling);
+    const key = ownerKey(cooling);
+    if (key === undefined) return;
+    this.#forget(cooling);
+    this.#byOwner.add(key, this.#returnable.add(cooling));
+    if (sticky_until > 0) this.sticky.add(cooling);
+    if (sticky_until > cooling_until) this.#stickyEnds.push(cooling, sticky_until);
+    if (cooling_until === 0) this.sticky.enqueue(cooling);
+    this.#limit();
+    this.#compact();
+  }
+
+  /** Adds a cooling span that its owner gets only on request. */
+  cool(cooling: CoolingSpan): void {
+    const { offset, last, cooling_until } = cooling;
+    if (cooling_until === 0) return;
+    this.#endCooling(cooling); // two nodes may report the same address: the later report counts
+    this.#cooling.set(cooling);
+    this.#addresses += last - offset + 1n;
+    this.#coolingEnds.push(cooling, cooling_until);
+  }
+
+  /** Removes everything that is not within a span. */
+  keepWithin(span: Span): void {
+    for (const cooling of this.#cooling.values()) if (!isWithin(cooling, span)) this.#stopCooling(cooling);
+    for (const cooling of this.#returnable.values()) if (!isWithin(cooling, span)) this.#forget(cooling);
+  }
+
+  /**
+   * Ends the cool-down of addresses that were allocated, and removes what their owner had before. The rest of a partly
+   * allocated range continues to cool.
+   */
+  allocated(allocation: Owner & Place): void {
+    this.#forget(allocation);
+    this.#endCooling(allocation);
+  }
+
+  /** Ends what is over by now. Returns the spans that are no longer cooling. @param now milliseconds since 1970 */
+  expire(now: number): CoolingSpan[] {
+    const freed: CoolingSpan[] = [];
+    for (const cooling of takeUntil(this.#coolingEnds, now)) {
+      if (this.#isCooling(cooling)) {
+        this.#stopCooling(cooling);
+        freed.push(cooling);
+      }
+      if (cooling.sticky_until <= now) this.#drop(cooling);
+      else if (this.of(cooling) === cooling) this.sticky.enqueue(cooling);
+    }
+    for (const cooling of takeUntil(this.#stickyEnds, now)) this.#drop(cooling);
+    return freed;
+  }
+
+  /** The span that has been cooling longest, among those that may be allocated. */
+  oldest(isAllocatable: (cooling: CoolingSpan) => boolean): CoolingSpan | undefined {
+    // Held for a pending decision, or not assignable: few, and they stay in the heap.
+    const skipped: CoolingSpan[] = [];
+    let oldest: CoolingSpan | undefined;
+    for (let cooling = this.#coolingEnds.peek(); cooling; cooling = this.#coolingEnds.peek()) {
+      if (this.#isCooling(cooling) && isAllocatable(cooling)) {
+        oldest = cooling;
+        break;
+      }
+      this.#coolingEnds.pop();
+      if (this.#isCooling(cooling)) skipped.push(cooling);
+    }
+    for (const cooling of skipped) this.#coolingEnds.push(cooling, cooling.cooling_until);
+    return oldest;
+  }
+
+  /** Ends cooling within a span; the rest of a range continues to cool. */
+  #endCooling(place: Place): void {
+    if (this.#cooling.size === 0) return;
+    const rest: CoolingSpan[] = [];
+    for (const cooling of this.#cooling.from(place.offset)) {
+      if (cooling.offset > place.last) break;
+      this.#stopCooling(cooling);
+      rest.push(...around(cooling, place));
+      if (this.of(cooling) !== cooling) continue;
+      const { cooling_until, sticky_until } = cooling;
+      if (sticky_until === 0) this.#forget(cooling);
+      else if (sticky_until <= cooling_until) this.#stickyEnds.push(cooling, sticky_until);
+    }
+    for (const cooling of rest) this.cool(cooling);
+    if (rest.length > 0) this.#compact();
+  }
+
+  #stopCooling(cooling: CoolingSpan): void {
+    this.#cooling.delete(cooling);
+    this.#addresses -= cooling.last - cooling.offset + 1n;
+  }
+
+  #forget(owner: Owner): void {
+    const key = this.#byOwner.size === 0 ? undefined : ownerKey(owner);
+    const number = key === undefined ? undefined : this.#byOwner.get(key);
+    if (key === undefined || number === undefined) return;
+    const cooling = this.#returnable.get(number);
+    this.#byOwner.delete(key, number);
+    this.#returnable.delete(number);
+    if (cooling) this.sticky.delete(cooling);
+  }
+
+  /** Removes the sticky spans that end first if there are too many. Cooling spans stay; the network limits their number. */
+  #limit(): void {
+    while (this.sticky.size > MAX_STICKY) {
+      const oldest = this.#stickyEnds.peek();
+      if (!oldest || this.#isCooling(oldest)) return;
+      this.#stickyEnds.pop();
+      this.#drop(oldest);
+    }
+  }
+
+  #isCooling(cooling: CoolingSpan): boolean {
+    return this.#cooling.get(cooling.offset) === cooling;
+  }
+
+  #drop(cooling: CoolingSpan): void {
+    if (this.of(cooling) === cooling) this.#forget(cooling);
+  }
+
+  /** Each release and each allocation may leave stale entries. */
+  #compact(): void {
+    if (this.#coolingEnds.length > 2 * this.#cooling.size + SPARE) {
+      this.#coolingEnds = filterQueue(this.#coolingEnds, (cooling) => this.#isCooling(cooling));
+    }
+    if (this.#stickyEnds.length > 2 * this.#byOwner.size + SPARE) {
+      this.#stickyEnds = filterQueue(this.#stickyEnds, (cooling) => this.of(cooling) === cooling);
+    }
+  }
+}
+
+/** Removes the spans whose time has come, the earliest first. */
+function takeUntil(ends: FlatQueue<CoolingSpan>, now: number): CoolingSpan[] {
+  const taken: CoolingSpan[] = [];
+  while ((ends.peekValue() ?? Infinity) <= now) taken.push(ends.pop() as CoolingSpan);
+  if (taken.length > 0) ends.shrink(); // it would keep references to them
+  return taken;
+}

@@ -1,0 +1,27 @@
+import type { Span } from '../../collections/span.ts';
+import type { Owner } from '../events.ts';
+
+/** A released address and its previous owner. */
+export interface CoolingSpan extends Owner {
+  readonly offset: bigint;
+  readonly last: bigint;
+  /** Until then, only its previous owner gets it; milliseconds since 1970, 0: free at once. */
+  readonly cooling_until: number;
+  /** Until then, its previous owner gets it again if it is free; milliseconds since 1970, 0: not sticky. */
+  readonly sticky_until: number;
+}
+
+export type Place = Pick<CoolingSpan, 'offset' | 'last'>;
+
+/** Whether an interval is entirely within a span. */
+export function isWithin({ offset, last: end }: Place, { first, last }: Span): boolean {
+  return offset >= first && end <= last;
+}
+
+/** The parts of a cooling span before and after an interval. */
+export function around(cooling: CoolingSpan, { offset, last }: Place): CoolingSpan[] {
+  const rest: CoolingSpan[] = [];
+  if (cooling.offset < offset) rest.push({ ...cooling, last: offset - 1n });
+  if (cooling.last > last) rest.push({ ...cooling, offset: last + 1n });
+  return rest;
+}

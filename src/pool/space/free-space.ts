@@ -1,0 +1,125 @@
+import type { Assignable } from './assignable.ts';
+import { makeOffsets } from '../../collections/make-offsets.ts';
+import type { Offsets } from '../../collections/offsets.ts';
+import { ownBounds } from '../../collections/own-bounds.ts';
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import type { AllocationTable } from '../table/allocation-table.ts';
+import type { Cooldown } from './cooldown.ts';
+import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
+
+/** Offsets that are not free. */
+interface Claim {
+  readonly offset: bigint;
+  readonly last: bigint;
+}
+
+/**
+ * The free offsets: those that are assignable and neither allocated, nor cooling, nor on hold for a pending decision. A decision is
+ * pending until its events are durable.
+ */
+export class FreeSpace {
+  #assignable: Assignable;
+  #free: Offsets;
+  /** The offsets of pending decisions. */
+  readonly #holds = new SortedIntervals<Claim>(ownBounds());
+  readonly #allocations: AllocationTable;
+  readonly #released: () => Cooldown | undefined;
+
+  /** @param released what was released; undefined: nothing */
+  constructor(assignable: Assignable, allocations: AllocationTable, released: () => Cooldown | undefined) {
+    this.#allocations = allocations;
+    this.#released = released;
+    this.#assignable = assignable;
+    this.#free = this.#makeFree();
+  }
+
+  /** The free offsets. Read only. */
+  get free(): Offsets {
+    return this.#free;
+  }
+
+  get assignable(): Assignable {
+    return this.#assignable;
+  }
+
+  /** How many offsets are free, including those of pending decisions. */
+  get available(): bigint {
+    let available = this.#free.count;
+    if (this.#holds.size === 0) return available;
+    for (const { offset, last } of this.#holds.values()) {
+      // It may have been delivered already, or was cooling before.
+      const claims = [...this.#claimsWithin(offset, last)].map((claim) => ({ first: claim.offset, last: claim.last }));
+      const assignable = [...clipSpans(this.#assignable.spans, offset, last)];
+      for (const span of subtractSpans(assignable, joinSpans(claims))) available += span.last - span.first + 1n;
+    }
+    return available;
+  }
+
+  /** Removes offsets that now have a claim. */
+  take(claim: Claim): void {
+    this.#free.delete(claim.offset, claim.last);
+    this.#released()?.sticky.take(claim);
+  }
+
+  /** Frees offsets, except those that still have a claim. */
+  release({ offset, last }: Claim): void {
+    for (const span of clipSpans(this.#assignable.spans, offset, last)) this.#free.add(span.first, span.last);
+    for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
+    for (const claim of this.#holds.from(offset)) {
+      if (claim.offset > last) break;
+      this.take(claim);
+    }
+    this.#released()?.sticky.update({ offset, last });
+  }
+
+  /** Excludes offsets from the next decisions until {@link unhold}. */
+  hold(offset: bigint, last: bigint): void {
+    this.#holds.set({ offset, last });
+    this.take({ offset, last });
+  }
+
+  unhold(offset: bigint): void {
+    const hold = this.#holds.get(offset);
+    if (!hold) return;
+    this.#holds.delete(hold);
+    const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset); // usually the allocation that the hold was for: nothing becomes free
+    if (claim === undefined || claim.last < hold.last) this.release(hold);
+  }
+
+  /** Whether one of the offsets belongs to a pending decision. */
+  isOnHold({ first, last }: Span): boolean {
+    for (const hold of this.#holds.from(first)) return hold.offset <= last;
+    return false;
+  }
+
+  /** Replaces the assignable offsets. `spans` may have changed; undefined: all of them, because the space is another one. */
+  setAssignable(assignable: Assignable, spans?: readonly Span[]): void {
+    this.#assignable = assignable;
+    if (spans) {
+      for (const { first, last } of spans) {
+        this.#free.delete(first, last);
+        this.release({ offset: first, last });
+      }
+      return;
+    }
+    this.#free = this.#makeFree();
+    this.#released()?.sticky.reset();
+    this.release({ offset: assignable.space.first, last: assignable.space.last });
+  }
+
+  *#claimsWithin(first: bigint, last: bigint): Generator<Claim> {
+    for (const claims of [this.#allocations.spansFrom(first), this.#released()?.from(first) ?? []]) {
+      for (const claim of claims) {
+        if (claim.offset > last) break;
+        yield claim;
+      }
+    }
+  }
+
+  #makeFree(): Offsets {
+    const { space, spans } = this.#assignable;
+    const free = makeOffsets(space.first, space.last - space.first + 1n);
+    for (const { first, last } of spans) free.add(first, last);
+    return free;
+  }
+}

@@ -1,0 +1,129 @@
+import type { Offsets } from '../../collections/offsets.ts';
+import { clipSpans, type Span } from '../../collections/span.ts';
+
+/** Chooses where the search for a free offset begins. Stateless: the cursor belongs to the network, so the strategy may change. */
+export interface Strategy {
+  /**
+   * @param space   all offsets of the network
+   * @param cursor  the offset that was allocated last; undefined when there is none
+   */
+  start(space: Span, cursor: bigint | undefined): bigint;
+}
+
+export const STRATEGY_NAMES = ['round-robin', 'lowest', 'random'] as const;
+export type StrategyName = (typeof STRATEGY_NAMES)[number];
+
+/** The next free offset after the cursor, so that a released address is reused as late as possible. */
+export const roundRobin: Strategy = {
+  start: ({ first, last }, cursor) => (cursor === undefined || cursor >= last ? first : cursor + 1n),
+};
+
+/** The lowest free offset. */
+export const lowest: Strategy = {
+  start: ({ first }) => first,
+};
+
+/**
+ * The first free offset after a random one: uniform in an empty network; later, it favors addresses behind allocated blocks.
+ *
+ * @param random  uniform in [0, 1), like Math.random
+ */
+export function randomStrategy(random: () => number): Strategy {
+  return {
+    start: ({ first, last }) => first + randomBelow(last - first + 1n, random),
+  };
+}
+
+/** The strategy of a name; see {@link randomStrategy} for the parameter. */
+export function strategyNamed(name: StrategyName, random: () => number): Strategy {
+  switch (name) {
+    case 'round-robin':
+      return roundRobin;
+    case 'lowest':
+      return lowest;
+    case 'random':
+      return randomStrategy(random);
+  }
+}
+
+/** The first free offset from a start on, wrapping around once. */
+export function pickOne(free: Offsets, space: Span, start: bigint): bigint | undefined {
+  return free.next(start) ?? free.next(space.first);
+}
+
+/**
+ * The first run of free offsets from a start on, wrapping around once: first fit.
+ *
+ * @param count    how many, without a gap
+ * @param aligned  the first is a multiple of this many addresses, as an address (not as an offset)
+ * @param origin   the address of offset 0
+ */
+export function pickRun(
+  free: Offsets,
+  space: Span,
+  start: bigint,
+  fit: { count: bigint; aligned: bigint; origin: bigint },
+): bigint | undefined {
+  return runWithin(free, start, space.last, fit) ?? runWithin(free, space.first, start - 1n, fit);
+}
+
+/**
+ * The first run of free offsets that lies in one of several spans, from a start on, wrapping around once.
+ *
+ * @param spans joined; at least one
+ * @param fit as for {@link pickRun}
+ */
+export function pickWithin(
+  free: Offsets,
+  spans: readonly Span[],
+  start: bigint,
+  fit: { count: bigint; aligned: bigint; origin: bigint },
+): bigint | undefined {
+  return fitWithin(free, spans, start, fit) ?? fitWithin(free, spans, spans[0]?.first ?? start, fit);
+}
+
+function fitWithin(
+  free: Offsets,
+  spans: readonly Span[],
+  from: bigint,
+  fit: { count: bigint; aligned: bigint; origin: bigint },
+): bigint | undefined {
+  const end = spans.at(-1)?.last ?? from;
+  let at: bigint | undefined = from;
+  for (const { first, last } of clipSpans(spans, from, end)) {
+    if (last < at) continue; // the last search has shown that nothing before it fits
+    at = runWithin(free, first > at ? first : at, end, fit);
+    if (at === undefined) return undefined;
+    if (at >= first && at + fit.count - 1n <= last) return at;
+  }
+  return undefined;
+}
+
+/** The start of a run that fits. Runs are searched from `begin` to `end`, before alignment. */
+function runWithin(
+  free: Offsets,
+  begin: bigint,
+  end: bigint,
+  { count, aligned, origin }: { count: bigint; aligned: bigint; origin: bigint },
+): bigint | undefined {
+  let at = free.nextRun(begin, count);
+  while (at !== undefined && at <= end) {
+    const beyond = aligned === 1n ? 0n : (origin + at) % aligned;
+    if (beyond === 0n) return at;
+    const first = at + aligned - beyond; // the next boundary
+    at = free.nextRun(first, count);
+    if (at === first) return first;
+  }
+  return undefined;
+}
+
+const CHUNK = 2 ** 32;
+
+/** Uniform in 0 to n - 1, from 32 random bits at a time. */
+export function randomBelow(n: bigint, random: () => number): bigint {
+  if (n <= BigInt(CHUNK)) return BigInt(Math.floor(random() * Number(n)));
+  let value = 0n;
+  for (let span = 1n; span < n; span *= BigInt(CHUNK))
+    value = value * BigInt(CHUNK) + BigInt(Math.floor(random() * CHUNK));
+  return value % n;
+}

@@ -1,0 +1,247 @@
+import { type Allocation, ownerKey } from '../allocation.ts';
+import { Amount } from './amount.ts';
+import type { Owner } from '../events.ts';
+import type { NetworkPools } from '../space/network-pools.ts';
+import { SnapshotView } from './snapshot-view.ts';
+import { makeIntervals } from '../../collections/make-intervals.ts';
+import type { Interval, Intervals } from '../../collections/intervals.ts';
+import { LeaseExpiry } from './lease-expiry.ts';
+import type { Sieve } from './glance.ts';
+import { isInBothCases } from '../uuid.ts';
+import { MacIndex } from './mac-index.ts';
+import { sift, type Sifted } from './sift.ts';
+import type { AllocationRecords } from './allocation-records.ts';
+import type { Span } from '../../collections/span.ts';
+import { HashIndex } from '../../collections/hash-index.ts';
+
+/**
+ * The allocations of one network, indexed by address, owner, and MAC.
+ *
+ *     by address   offset  -> record ┐
+ *     by owner     text    -> record ├─>  AllocationRecords
+ *     by MAC       text    -> record ┘
+ *
+ * A record is a number, so an index needs only 4 to 13 bytes for each allocation, and the garbage collector has nothing to
+ * visit. An {@link Allocation} object is created when it is read.
+ */
+export class AllocationTable {
+  readonly leases: LeaseExpiry;
+  /** They count what is allocated in them; undefined: the network has none. */
+  pools: NetworkPools | undefined;
+  /** Counts the changes. */
+  version = 0;
+  /** Whether a VM has ever had a UUID in both cases, which only its exact spelling finds. */
+  hasOddSpelling = false;
+  readonly macs: MacIndex;
+  readonly #records: AllocationRecords;
+  readonly #network: string;
+  #byAddress: Intervals<number>;
+  readonly #byOwner: HashIndex;
+  /** The allocations for a named NIC, by VM. `#byOwner` finds the others. */
+  readonly #byVm: HashIndex;
+  /** Snapshots that are being read; weak, because a reader may stop at any time. */
+  #views: WeakRef<SnapshotView>[] = [];
+  #watchers: ((offset: bigint) => void)[] | undefined;
+  #addresses = 0n;
+  readonly #amount = new Amount();
+
+  /**
+   * @param records the allocations of all networks
+   * @param space all offsets of this network
+   * @param seed of the hashes; if it is secret, clients cannot choose texts that collide
+   * @param network id of the network
+   */
+  constructor(records: AllocationRecords, space: Span, seed: number, network = '') {
+    this.#records = records;
+    this.#network = network;
+    this.#byAddress = this.#makeIndex(space);
+    this.#byOwner = new HashIndex((record, key) => records.isOwnedBy(record, key), seed);
+    this.macs = new MacIndex(records, seed);
+    this.#byVm = new HashIndex((record, vmId) => records.isOfVm(record, vmId), seed);
+    this.leases = new LeaseExpiry(
+      (offset) => this.#expiryAt(offset),
+      (offset) => this.at(offset),
+    );
+  }
+
+  /** The number of allocations; a range counts as one. */
+  get count(): number {
+    return this.#byAddress.size;
+  }
+
+  /** The number of allocated addresses. */
+  get addresses(): bigint {
+    return this.#addresses;
+  }
+
+  get amount(): Readonly<Amount> {
+    return this.#amount;
+  }
+
+  /** The allocation that includes an offset. */
+  at(offset: bigint): Allocation | undefined {
+    return this.#read(this.#byAddress.get(offset));
+  }
+
+  /** The allocation of a record; undefined when it belongs to another table, or to none any more. */
+  find(record: number): Allocation | undefined {
+    if (!this.#records.has(record)) return undefined;
+    return this.#byAddress.get(this.#records.offset(record)) === record ? this.#records.read(record) : undefined;
+  }
+
+  /** The first allocation that includes an offset of a span. */
+  within({ first, last }: Span): Allocation | undefined {
+    if (first === last) return this.at(first); // the common case, without a search for the next allocation
+    const record = this.#byAddress.next(first);
+    return record !== undefined && this.#records.offset(record) <= last ? this.#records.read(record) : undefined;
+  }
+
+  of(owner: Owner): Allocation | undefined {
+    const key = ownerKey(owner);
+    return key === undefined ? undefined : this.#read(this.#byOwner.get(key));
+  }
+
+  /** The allocations of a VM for all its NICs. */
+  ofVm(vmId: string): Allocation[] {
+    const first = this.of({ vm_id: vmId, nic: '' });
+    const others = this.#byVm.size === 0 ? [] : this.#byVm.all(vmId).map((record) => this.#records.read(record));
+    return first ? [first, ...others] : others;
+  }
+
+  /** The allocations from an offset on, in the order of their addresses. The table may change between two steps. */
+  *from(offset: bigint): Generator<Allocation, void, void> {
+    for (const record of this.#recordsFrom(offset)) yield this.#records.read(record);
+  }
+
+  /** See {@link sift}. */
+  sift(span: Span, sieve: Sieve): Sifted {
+    return sift(this, this.#records, span, sieve);
+  }
+
+  /** See {@link Intervals.batch}. */
+  batch(offset: bigint): readonly number[] {
+    return this.#byAddress.batch(offset);
+  }
+
+  /** The interval of the allocation that {@link at} returns. */
+  spanAt(offset: bigint): Interval | undefined {
+    const record = this.#byAddress.get(offset);
+    return record === undefined ? undefined : this.#intervalOf(record);
+  }
+
+  /** The intervals of the allocations that {@link from} returns. */
+  *spansFrom(offset: bigint): Generator<Interval, void, void> {
+    for (const record of this.#recordsFrom(offset)) yield this.#intervalOf(record);
+  }
+
+  /** The allocations at the moment of the call, in the order of their addresses. It can be read once, and slowly. */
+  snapshotView(): Iterable<Allocation> {
+    const snapshotView = new SnapshotView((offset) => this.#read(this.#byAddress.next(offset)));
+    this.#views.push(new WeakRef(snapshotView));
+    return snapshotView;
+  }
+
+  /** From now on, passes the first offset of each allocation that is added, replaced, or removed. A watcher must not read the table. */
+  watch(watcher: (offset: bigint) => void): void {
+    (this.#watchers ??= []).push(watcher);
+  }
+
+  /** Adds an allocation, or replaces the one of the same owner and address. @returns whether it is new */
+  put(allocation: Allocation): boolean {
+    const { offset, size, attributes } = allocation;
+    const record = this.#beginningAt(offset);
+    const before = this.#read(record);
+    if (this.#views.length > 0) this.#notifyViews(offset, before);
+    const after = this.#records.add(allocation, this.#network);
+    this.#byAddress.set(after);
+    if (record !== undefined && before) this.#unlink(record, before);
+    this.leases.change(offset, before?.attributes.expires_at, attributes.expires_at);
+    const key = ownerKey(allocation);
+    if (key !== undefined) this.#byOwner.add(key, after);
+    if (attributes.mac !== undefined) this.macs.add(attributes.mac, allocation.vm_id, after);
+    if (allocation.nic !== '') this.#byVm.add(allocation.vm_id, after);
+    this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
+    this.#count(allocation, size);
+    return !before;
+  }
+
+  /** Removes an existing allocation. */
+  delete(allocation: Allocation): void {
+    const { offset, attributes } = allocation;
+    const record = this.#beginningAt(offset);
+    if (record === undefined) return;
+    if (this.#views.length > 0) this.#notifyViews(offset, allocation);
+    this.#byAddress.delete(record);
+    this.#unlink(record, allocation);
+    this.leases.change(offset, attributes.expires_at, undefined);
+  }
+
+  /** Changes the space; all allocations are within the new one. */
+  move(space: Span): void {
+    const before = this.#byAddress;
+    this.#byAddress = this.#makeIndex(space);
+    for (const record of before.from(space.first)) this.#byAddress.set(record);
+  }
+
+  /** Searches again at each step, because the index may be replaced and a record reused between two steps. */
+  *#recordsFrom(offset: bigint): Generator<number, void, void> {
+    for (let record = this.#byAddress.next(offset); record !== undefined;) {
+      const last = this.#records.last(record);
+      yield record;
+      record = this.#byAddress.next(last + 1n);
+      const isLonger = record !== undefined && this.#records.offset(record) <= last; // it replaced the previous one
+      if (record !== undefined && isLonger) record = this.#byAddress.next(this.#records.last(record) + 1n);
+    }
+  }
+
+  #makeIndex({ first, last }: Span): Intervals<number> {
+    return makeIntervals(first, last - first + 1n, this.#records);
+  }
+
+  #read(record: number | undefined): Allocation | undefined {
+    return record === undefined ? undefined : this.#records.read(record);
+  }
+
+  #intervalOf(record: number): Interval {
+    return { offset: this.#records.offset(record), last: this.#records.last(record) };
+  }
+
+  #beginningAt(offset: bigint): number | undefined {
+    const record = this.#byAddress.get(offset);
+    return record !== undefined && this.#records.offset(record) === offset ? record : undefined;
+  }
+
+  #expiryAt(offset: bigint): number | undefined {
+    const record = this.#beginningAt(offset);
+    return record === undefined ? undefined : this.#records.expiresAt(record);
+  }
+
+  /** Removes a record and its entries in all indexes but the one by address. */
+  #unlink(record: number, allocation: Allocation): void {
+    const { mac } = allocation.attributes;
+    const key = ownerKey(allocation);
+    if (key !== undefined) this.#byOwner.delete(key, record);
+    if (mac !== undefined) this.macs.delete(mac, record);
+    if (allocation.nic !== '') this.#byVm.delete(allocation.vm_id, record);
+    this.#count(allocation, -allocation.size);
+    this.#records.delete(record);
+  }
+
+  #count(allocation: Allocation, size: bigint): void {
+    const { attributes, offset } = allocation;
+    this.version++;
+    if (this.#watchers) for (const watcher of this.#watchers) watcher(offset);
+    this.pools?.count(allocation, size);
+    this.#addresses += size;
+    this.#amount.add(attributes, size);
+    this.#records.tally.add(attributes, size);
+  }
+
+  #notifyViews(offset: bigint, before: Allocation | undefined): void {
+    this.#views = this.#views.filter((reference) => {
+      const snapshotView = reference.deref();
+      snapshotView?.keep(offset, before);
+      return snapshotView && !snapshotView.isOver;
+    });
+  }
+}

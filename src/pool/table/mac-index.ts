@@ -1,0 +1,37 @@
+import { HashIndex } from '../../collections/hash-index.ts';
+import type { Allocation } from '../allocation.ts';
+import type { AllocationRecords } from './allocation-records.ts';
+
+/** The records of one network by their MACs. */
+export class MacIndex {
+  readonly #records: AllocationRecords;
+  readonly #index: HashIndex;
+  #shared: Set<string> | undefined;
+
+  /** @param seed of the hashes */
+  constructor(records: AllocationRecords, seed: number) {
+    this.#records = records;
+    this.#index = new HashIndex((record, mac) => records.hasMac(record, mac), seed);
+  }
+
+  /** Every MAC that several VMs have, and some that several have had. */
+  get shared(): Iterable<string> {
+    return this.#shared ?? [];
+  }
+
+  all(mac: string): Allocation[] {
+    return this.#index.all(mac).map((record) => this.#records.read(record));
+  }
+
+  add(mac: string, vmId: string, record: number): void {
+    // Unless the MAC is shared already, all its records are of one VM.
+    const other = this.#index.get(mac);
+    if (other !== undefined && !this.#records.isOfVm(other, vmId)) (this.#shared ??= new Set()).add(mac);
+    this.#index.add(mac, record);
+  }
+
+  delete(mac: string, record: number): void {
+    this.#index.delete(mac, record);
+    if (this.#shared?.has(mac) && this.#index.get(mac) === undefined) this.#shared.delete(mac);
+  }
+}

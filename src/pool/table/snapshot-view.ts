@@ -1,0 +1,65 @@
+import type { Allocation } from '../allocation.ts';
+import { ownBounds } from '../../collections/own-bounds.ts';
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import { SparseOffsets } from '../../collections/sparse-offsets.ts';
+
+/** Wider than any network, on both sides of its origin. */
+const FAR = 1n << 128n;
+
+/**
+ * The allocations of one moment, in the order of their addresses, while the table changes.
+ *
+ *     already read              still to read
+ *     |-----------------------> . . . * . . . . * . .      * changed since: this view has the previous allocation
+ *
+ * Unchanged allocations are read from the table. So a view costs nothing at first, and then about 300 bytes for each change in
+ * the part that is still to read.
+ */
+export class SnapshotView implements Iterable<Allocation> {
+  /** The current allocation that ends at an offset or later. */
+  readonly #next: (offset: bigint) => Allocation | undefined;
+  /** Offsets of allocations that were added, changed, or removed since. */
+  readonly #changed = new SparseOffsets(-FAR, 2n * FAR);
+  /** The previous allocations at these offsets. */
+  readonly #previous = new SortedIntervals<Allocation>(ownBounds());
+  /** All allocations that begin before this offset have been read. */
+  #position = -FAR;
+
+  /** @param next the current allocation that ends at an offset or later */
+  constructor(next: (offset: bigint) => Allocation | undefined) {
+    this.#next = next;
+  }
+
+  get isOver(): boolean {
+    return this.#position === FAR;
+  }
+
+  /** Call it before the allocation at an offset is added, changed, or removed. @param previous the allocation until then */
+  keep(offset: bigint, previous: Allocation | undefined): void {
+    if (offset < this.#position || this.#changed.has(offset)) return;
+    this.#changed.add(offset, offset);
+    if (previous) this.#previous.set(previous);
+  }
+
+  *[Symbol.iterator](): Generator<Allocation, void, void> {
+    for (let next = this.#take(); next; next = this.#take()) {
+      this.#position = next.offset + 1n;
+      yield next;
+    }
+    this.#position = FAR;
+  }
+
+  #take(): Allocation | undefined {
+    const live = this.#unchanged();
+    const previous = this.#previous.next(this.#position);
+    if (!previous || (live && live.offset < previous.offset)) return live;
+    this.#previous.delete(previous);
+    return previous;
+  }
+
+  #unchanged(): Allocation | undefined {
+    let live = this.#next(this.#position);
+    while (live && (live.offset < this.#position || this.#changed.has(live.offset))) live = this.#next(live.last + 1n);
+    return live;
+  }
+}

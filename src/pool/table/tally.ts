@@ -1,0 +1,32 @@
+import { Amount } from './amount.ts';
+import type { Attributes } from '../events.ts';
+
+/** What allocations are counted by. */
+const FACTS = ['host', 'allocated_by'] as const satisfies readonly (keyof Attributes)[];
+export type TallyFact = (typeof FACTS)[number];
+
+const NOTHING: Readonly<Amount> = new Amount();
+
+/** How much of all networks is allocated on each host, and by each token with a quota. */
+export class Tally {
+  readonly #amounts: Readonly<Record<TallyFact, Map<string, Amount>>> = { host: new Map(), allocated_by: new Map() };
+  readonly all = new Amount();
+
+  /** @param size negative: the allocation ends */
+  add(attributes: Attributes, size: bigint): void {
+    this.all.add(attributes, size);
+    for (const fact of FACTS) {
+      const name = attributes[fact];
+      if (name === undefined) continue;
+      const amounts = this.#amounts[fact];
+      const amount = amounts.get(name) ?? new Amount();
+      amount.add(attributes, size);
+      if (amount.addresses === 0n && amount.prefixes === 0n) amounts.delete(name);
+      else amounts.set(name, amount);
+    }
+  }
+
+  of(fact: TallyFact, name: string): Readonly<Amount> {
+    return this.#amounts[fact].get(name) ?? NOTHING;
+  }
+}

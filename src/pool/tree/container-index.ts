@@ -1,0 +1,98 @@
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import { BITS } from '../../net/address.ts';
+import { type Cidr, parseCidr } from '../../net/cidr.ts';
+import type { Container } from './container.ts';
+import { NameIndex } from './name-index.ts';
+
+/** The containers of one VRF and family. */
+interface Row {
+  /** Each before those in it. */
+  readonly order: SortedIntervals<Container>;
+  /** How many there are of each prefix length. */
+  readonly lengths: number[];
+}
+
+/** The containers of all VRFs. */
+export class ContainerIndex {
+  readonly #byId = new Map<string, Container>();
+  readonly #names = new NameIndex<Container>();
+  readonly #rows = new Map<string, Readonly<Record<4 | 6, Row>>>();
+
+  get vrfs(): Iterable<string> {
+    return this.#rows.keys();
+  }
+
+  get all(): Iterable<Container> {
+    return this.#byId.values();
+  }
+
+  inVrf(vrf: string): readonly Container[] {
+    const rows = this.#rows.get(vrf);
+    return rows ? [...rows[4].order.values(), ...rows[6].order.values()] : [];
+  }
+
+  get(id: string): Container | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** The containers with a name or CIDR, at most one in each VRF. */
+  labelled(label: string): readonly Container[] {
+    const cidr = parseCidr(label);
+    if (!cidr) return this.#names.get(label);
+    return [...this.#rows.values()].flatMap((rows) => rows[cidr.family].order.get(placeOf(cidr)) ?? []);
+  }
+
+  add(container: Container): void {
+    const { id, vrf, cidr } = container;
+    this.#byId.set(id, container);
+    this.#names.add(container);
+    let rows = this.#rows.get(vrf);
+    if (!rows) this.#rows.set(vrf, (rows = { 4: newRow(), 6: newRow() }));
+    const { order, lengths } = rows[cidr.family];
+    order.set(container);
+    lengths[cidr.prefixLength] = (lengths[cidr.prefixLength] ?? 0) + 1;
+  }
+
+  remove(container: Container): void {
+    const { id, vrf, cidr } = container;
+    this.#byId.delete(id);
+    this.#names.delete(container);
+    const row = this.#rows.get(vrf)?.[cidr.family];
+    row?.order.delete(container);
+    if (row) row.lengths[cidr.prefixLength] = (row.lengths[cidr.prefixLength] ?? 1) - 1;
+  }
+
+  /** Changes what a container is found by. */
+  rename(container: Container, change: () => void): void {
+    this.#names.delete(container);
+    change();
+    this.#names.add(container);
+  }
+
+  /** The smallest container that a CIDR lies in, or that has the same one. @param longest the longest prefix that counts */
+  around({ family, base, prefixLength }: Cidr, vrf: string, longest = prefixLength): Container | undefined {
+    const row = this.#rows.get(vrf)?.[family];
+    for (let length = longest; row && length >= 0; length--) {
+      if (!row.lengths[length]) continue;
+      const size = 1n << BigInt(BITS[family] - length);
+      const found = row.order.get(placeOf({ base: base - (base % size), prefixLength: length }));
+      if (found) return found;
+    }
+    return undefined;
+  }
+
+  /** The first container of a VRF that begins at an address or later; the largest if several do. @param shortest the shortest prefix that counts at the address itself */
+  next(vrf: string, family: 4 | 6, address: bigint, shortest = 0): Container | undefined {
+    return this.#rows.get(vrf)?.[family].order.next(placeOf({ base: address, prefixLength: shortest }));
+  }
+}
+
+/** Orders containers by address, and those that begin at the same one by size. */
+function placeOf({ base, prefixLength }: Pick<Cidr, 'base' | 'prefixLength'>): bigint {
+  return (base << 8n) | BigInt(prefixLength);
+}
+
+function newRow(): Row {
+  const place = ({ cidr }: Container) => placeOf(cidr);
+  return { order: new SortedIntervals({ offset: place, last: place }), lengths: [] };
+}

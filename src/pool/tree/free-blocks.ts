@@ -1,0 +1,214 @@
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import { BITS } from '../../net/address.ts';
+import { type Cidr, lastAddress, sizeOf } from '../../net/cidr.ts';
+import { randomBelow } from '../space/strategy.ts';
+
+export const CARVE_STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;
+/**
+ * Where a block is carved:
+ *
+ * - `best`: from the smallest free block that has room, so that large ones stay whole
+ * - `first`: at the lowest address
+ * - `largest`: at the beginning of the free space around the largest free block
+ * - `sparse`: in the largest free block, so that each has room to grow
+ * - `random`: at the first free place from a random one on
+ */
+export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
+
+/**
+ * The free space of a container as CIDRs, each as large as possible: the lists of a buddy allocator.
+ *
+ *     10.0.0.0/24, without .0/26 and .64/27     free   10.0.0.96/27  10.0.0.128/25
+ *
+ * A change costs a step for each prefix length in between, and a choice one for each prefix length that is free, whatever the
+ * number of blocks.
+ */
+export class FreeBlocks {
+  readonly #whole: Cidr;
+  /** Where the free blocks of each prefix length begin. */
+  readonly #starts: (SortedIntervals<bigint> | undefined)[] = [];
+
+  /** The first address that is not known yet: from there on, nothing counts as free. */
+  #unknown: bigint;
+
+  constructor(whole: Cidr) {
+    this.#whole = whole;
+    this.#unknown = whole.base;
+  }
+
+  get unknown(): bigint {
+    return this.#unknown;
+  }
+
+  /**
+   * Makes the addresses known up to the next block that is not free. Call it with one after the other; what changes in
+   * between may be anywhere.
+   *
+   * @param block undefined: there is none
+   */
+  learn(block: Cidr | undefined): void {
+    const end = block ? block.base : lastAddress(this.#whole) + 1n;
+    for (let length = BITS[this.#whole.family]; this.#unknown < end;) {
+      const base = this.#unknown;
+      const fits = (prefixLength: number) =>
+        base % this.#size(prefixLength) === 0n && base + this.#size(prefixLength) <= end;
+      while (length > this.#whole.prefixLength && fits(length - 1)) length--;
+      while (!fits(length)) length++;
+      this.#unknown += this.#size(length);
+      this.add(this.#block(base, length));
+    }
+    if (block) this.#skip(block);
+  }
+
+  /** The smallest CIDRs that are the free space, in order. */
+  *from(address: bigint): Generator<Cidr, void, void> {
+    for (let block = this.#at(address) ?? this.#next(address); block; block = this.#next(lastAddress(block) + 1n))
+      yield block;
+  }
+
+  /** The largest free blocks, the largest first. @param limit how many at most */
+  largest(limit: number): Cidr[] {
+    const found: Cidr[] = [];
+    for (const [prefixLength, starts] of this.#starts.entries()) {
+      if (!starts) continue;
+      for (const base of starts.from(0n)) {
+        if (found.length >= limit) return found;
+        found.push(this.#block(base, prefixLength));
+      }
+    }
+    return found;
+  }
+
+  /** How many free blocks there are, by prefix length. */
+  counts(): number[] {
+    return Array.from(this.#starts, (starts) => starts?.size ?? 0);
+  }
+
+  /** The free block that an address is in. */
+  at(address: bigint): Cidr | undefined {
+    return this.#at(address);
+  }
+
+  /** Whether all of a block is free. */
+  has({ base, prefixLength }: Cidr): boolean {
+    return this.#at(base, prefixLength) !== undefined;
+  }
+
+  /** Where a strategy carves a block; undefined: there is no room. @param random uniform in [0, 1) */
+  choose(prefixLength: number, strategy: CarveStrategy, random: () => number): Cidr | undefined {
+    const { base, prefixLength: shortest } = this.#whole;
+    if (prefixLength < shortest) return undefined;
+    if (strategy === 'first') return this.next(prefixLength, base);
+    if (strategy === 'random') {
+      const start = base + randomBelow(1n << BigInt(prefixLength - shortest), random) * this.#size(prefixLength);
+      return this.next(prefixLength, start) ?? this.next(prefixLength, base);
+    }
+    const room = strategy === 'best' ? this.#smallest(prefixLength) : this.#largest(prefixLength);
+    if (!room) return undefined;
+    let first = room.base;
+    if (strategy === 'largest') for (let at = this.#at(first - 1n); at; at = this.#at(first - 1n)) first = at.base;
+    return this.#block(this.#align(first, prefixLength), prefixLength);
+  }
+
+  /** The first free block of a prefix length that begins at an address or later. */
+  next(prefixLength: number, address: bigint): Cidr | undefined {
+    const start = this.#align(address, prefixLength);
+    if (this.#at(start, prefixLength)) return this.#block(start, prefixLength);
+    const found = this.#next(start, prefixLength);
+    return found && this.#block(found.base, prefixLength);
+  }
+
+  /** Removes a block, of which a part may be free. */
+  delete(block: Cidr): void {
+    const { base, prefixLength } = block;
+    if (base < this.#unknown) this.#skip(block);
+    const around = this.#at(base, prefixLength);
+    if (!around) {
+      for (let length = prefixLength + 1; length < this.#starts.length; length++)
+        this.#starts[length]?.take(base, lastAddress(block));
+      return;
+    }
+    this.#starts[around.prefixLength]?.delete(around.base);
+    for (let length = prefixLength; length > around.prefixLength; length--) {
+      const size = this.#size(length);
+      this.#listOf(length).set((base - (base % size)) ^ size); // the other half of the next larger block
+    }
+  }
+
+  /** Adds a block of which nothing is free. */
+  add({ base, prefixLength }: Cidr): void {
+    if (base >= this.#unknown) return;
+    for (; prefixLength > this.#whole.prefixLength; prefixLength--) {
+      const size = this.#size(prefixLength);
+      const buddy = base ^ size;
+      const starts = this.#starts[prefixLength];
+      if (starts?.get(buddy) === undefined) break;
+      starts.delete(buddy);
+      if (buddy < base) base = buddy;
+    }
+    this.#listOf(prefixLength).set(base);
+  }
+
+  /** None of the unknown addresses of a block is free. */
+  #skip(block: Cidr): void {
+    const end = lastAddress(block) + 1n;
+    if (end > this.#unknown) this.#unknown = end;
+  }
+
+  /** As {@link at}. @param longest the longest prefix that counts */
+  #at(address: bigint, longest = BITS[this.#whole.family]): Cidr | undefined {
+    if (address < 0n) return undefined;
+    for (let length = Math.min(longest, this.#starts.length - 1); length >= 0; length--) {
+      const starts = this.#starts[length];
+      if (!starts?.size) continue;
+      const base = address - (address % this.#size(length));
+      if (starts.get(base) !== undefined) return this.#block(base, length);
+    }
+    return undefined;
+  }
+
+  /** The first free block that begins at an address or later. @param longest the longest prefix that counts */
+  #next(address: bigint, longest = BITS[this.#whole.family]): Cidr | undefined {
+    let found: Cidr | undefined;
+    for (let length = Math.min(longest, this.#starts.length - 1); length >= 0; length--) {
+      const base = this.#starts[length]?.next(address);
+      if (base !== undefined && (!found || base < found.base)) found = this.#block(base, length);
+    }
+    return found;
+  }
+
+  #smallest(longest: number): Cidr | undefined {
+    for (let length = longest; length >= 0; length--) {
+      const base = this.#starts[length]?.next(0n);
+      if (base !== undefined) return this.#block(base, length);
+    }
+    return undefined;
+  }
+
+  #largest(longest: number): Cidr | undefined {
+    const [largest] = this.largest(1);
+    return largest && largest.prefixLength <= longest ? largest : undefined;
+  }
+
+  /** The first address of a block of a prefix length, from an address on. */
+  #align(address: bigint, prefixLength: number): bigint {
+    const size = this.#size(prefixLength);
+    return address + ((size - (address % size)) % size);
+  }
+
+  #size(prefixLength: number): bigint {
+    return sizeOf(this.#block(0n, prefixLength));
+  }
+
+  #block(base: bigint, prefixLength: number): Cidr {
+    return { family: this.#whole.family, base, prefixLength };
+  }
+
+  #listOf(prefixLength: number): SortedIntervals<bigint> {
+    return (this.#starts[prefixLength] ??= new SortedIntervals({ offset: itself, last: itself }));
+  }
+}
+
+function itself(base: bigint): bigint {
+  return base;
+}

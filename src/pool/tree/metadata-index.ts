@@ -1,0 +1,45 @@
+import type { Metadata } from '../metadata.ts';
+
+interface Described {
+  readonly settings: { readonly meta?: Metadata };
+}
+
+/** What the metadata of a network must have. */
+export type MetadataFilter = Pick<Metadata, 'role' | 'site' | 'labels'>;
+
+/** Finds networks by role, site, and labels. One without these costs nothing here. */
+export class MetadataIndex<T extends Described> {
+  readonly #found = new Map<string, Set<T>>();
+
+  add(value: T): void {
+    for (const fact of factsOf(value.settings.meta)) {
+      const found = this.#found.get(fact);
+      if (found) found.add(value);
+      else this.#found.set(fact, new Set([value]));
+    }
+  }
+
+  /** Call it before the metadata changes. */
+  delete(value: T): void {
+    for (const fact of factsOf(value.settings.meta)) {
+      const found = this.#found.get(fact);
+      found?.delete(value);
+      if (found?.size === 0) this.#found.delete(fact);
+    }
+  }
+
+  /** Everything that matches all of a filter, in no order that means anything. @returns undefined for a filter without members */
+  matching(filter: MetadataFilter): T[] | undefined {
+    const sets = factsOf(filter).map((fact) => this.#found.get(fact) ?? new Set<T>());
+    const [smallest, ...others] = sets.sort((a, b) => a.size - b.size);
+    return smallest && [...smallest].filter((value) => others.every((other) => other.has(value)));
+  }
+}
+
+/** Each as one text. A label has a `=` in it, and the names of the others have none. */
+function factsOf({ role, site, labels = {} }: Metadata = {}): string[] {
+  const facts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  if (role !== undefined) facts.push(`role ${role}`);
+  if (site !== undefined) facts.push(`site ${site}`);
+  return facts;
+}

@@ -1,0 +1,117 @@
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import type { Address } from '../../net/address.ts';
+import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
+import { type MetadataFilter, MetadataIndex } from './metadata-index.ts';
+import { NameIndex } from './name-index.ts';
+import type { Network } from '../network.ts';
+
+/** The networks of one VRF and family, in the order of their addresses. They never overlap. */
+type Row = SortedIntervals<Network>;
+
+/**
+ * The networks of all VRFs, found by id, by name or CIDR, and by an address.
+ *
+ * Ids are unique everywhere. Names, CIDRs and addresses are unique within a VRF only, so the same text may find one
+ * network in each VRF.
+ */
+export class NetworkIndex {
+  readonly #byId = new Map<string, Network>();
+  readonly #names = new NameIndex<Network>();
+  readonly #metadata = new MetadataIndex<Network>();
+  /** By VRF: a row for IPv4, and one for IPv6. */
+  readonly #rows = new Map<string, Readonly<Record<4 | 6, Row>>>();
+
+  get vrfs(): Iterable<string> {
+    return this.#rows.keys();
+  }
+
+  get all(): Iterable<Network> {
+    return this.#byId.values();
+  }
+
+  inVrf(vrf: string): readonly Network[] {
+    const rows = this.#rows.get(vrf);
+    return rows ? rows[4].values().concat(rows[6].values()) : [];
+  }
+
+  get(id: string): Network | undefined {
+    return this.#byId.get(id);
+  }
+
+  add(network: Network): void {
+    this.#byId.set(network.id, network);
+    this.label(network);
+  }
+
+  remove(network: Network): void {
+    this.#byId.delete(network.id);
+    this.unlabel(network);
+  }
+
+  /** Adds what a network is found by; call it after its name, CIDR, or metadata has changed, and {@link unlabel} before. */
+  label(network: Network): void {
+    let rows = this.#rows.get(network.vrf);
+    if (!rows) this.#rows.set(network.vrf, (rows = { 4: newRow(), 6: newRow() }));
+    rows[network.cidr.family].set(network);
+    this.#names.add(network);
+    this.#metadata.add(network);
+  }
+
+  unlabel(network: Network): void {
+    const rows = this.#rows.get(network.vrf);
+    rows?.[network.cidr.family].delete(network);
+    if (rows && rows[4].size + rows[6].size === 0) this.#rows.delete(network.vrf);
+    this.#names.delete(network);
+    this.#metadata.delete(network);
+  }
+
+  /** The networks with a name or CIDR, at most one in each VRF. A name has no `/`. */
+  labelled(label: string): readonly Network[] {
+    const cidr = parseCidr(label);
+    if (!cidr) return this.#names.get(label);
+    const { family, base: value, prefixLength } = cidr;
+    return this.containing({ family, value }, undefined).filter(
+      (network) => network.cidr.prefixLength === prefixLength,
+    );
+  }
+
+  /** See {@link MetadataIndex.matching}. */
+  matching(filter: MetadataFilter): Network[] | undefined {
+    return this.#metadata.matching(filter);
+  }
+
+  /** The networks that contain an address, at most one in each VRF. @param vrf undefined: in every VRF */
+  containing({ family, value }: Address, vrf: string | undefined): Network[] {
+    const found = vrf === undefined ? [...this.#rows.values()] : [this.#rows.get(vrf)];
+    return found.flatMap((rows) => rows?.[family].get(value) ?? []);
+  }
+
+  /** The first network of a VRF that ends at an address or later. */
+  next(vrf: string, family: 4 | 6, address: bigint): Network | undefined {
+    return this.#rows.get(vrf)?.[family].next(address);
+  }
+
+  /** The network that {@link next} returns and some that follow, in order: at most 512. */
+  batch(vrf: string, family: 4 | 6, address: bigint): Network[] {
+    return this.#rows.get(vrf)?.[family].batch(address) ?? [];
+  }
+
+  /** A network of a VRF that has an address in common with a CIDR. */
+  overlapping(cidr: Cidr, vrf: string, except?: Network): Network | undefined {
+    for (const network of this.allOverlapping(cidr, vrf)) if (network !== except) return network;
+    return undefined;
+  }
+
+  /** The networks of a VRF that have addresses in common with a CIDR, in order. */
+  *allOverlapping(cidr: Cidr, vrf: string): Generator<Network, void, void> {
+    const end = lastAddress(cidr);
+    for (const network of this.#rows.get(vrf)?.[cidr.family].from(cidr.base) ?? []) {
+      if (network.cidr.base > end) return;
+      yield network;
+    }
+  }
+}
+
+function newRow(): Row {
+  return new SortedIntervals({ offset: ({ cidr }) => cidr.base, last: ({ cidr }) => lastAddress(cidr) });
+}

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { contradictionOf } from '../../../src/pool/rules/invariants.ts';
+import { Pool } from '../../../src/pool/pool.ts';
+import { origin, added, of } from '../two-vms.ts';
+
+describe('contradictionOf a batch that adds and removes networks', () => {
+  const removed = { type: 'network_removed', network: 'default', cidr: '10.0.0.0/24', ...origin } as const;
+  const allocated = { type: 'ip_allocated', ...of('vm-b', '10.0.0.9') } as const;
+  const cases: readonly (readonly [what: string, events: PoolEvent[], isSound: boolean])[] = [
+    ['a network that is replaced', [removed, added, allocated], true],
+    ['a network that is removed twice', [removed, removed], false],
+    ['a network that is added twice', [removed, added, added], false],
+    ['an allocation in a removed network', [removed, allocated], false],
+  ];
+  for (const [what, events, isSound] of cases) {
+    it(`${isSound ? 'permits' : 'finds'} ${what}`, () => {
+      const pool = new Pool();
+      pool.apply(added);
+      assert.equal(contradictionOf(pool, events) === undefined, isSound);
+    });
+  }
+});

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { PoolError } from '../../../src/errors.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
+import { PoolFamily } from '../../../src/pool/family.ts';
+import type { Unit } from '../../../src/store/replicated/record.ts';
+import { Random, SEED } from '../../faults/random.ts';
+import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';
+import { decideAny } from '../any-change.ts';
+
+const EPOCH = 1_767_225_600_000;
+
+describe(`claims, seed ${SEED}`, () => {
+  it('hold at once for every change, and never admit one that contradicts the state', () => {
+    const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
+    for (let round = 0; round < 120; round++) {
+      const random = new Random(SEED + round);
+      const log = new UnitLog();
+      const late: Unit[] = [];
+      for (let step = 0; step < 120; step++) {
+        const origin = { at: EPOCH + step * 400, actor: 'test', request_id: `q${step}` };
+        log.family.pool.advance(origin.at);
+        const unit = log.unit(attempt(() => decideAny(log.family.pool, random, origin)));
+        if (unit.events.length > 0 && random.below(3) > 0) late.push(unit);
+        else assert.ok(log.admit(unit), `${SEED + round}: ${JSON.stringify(unit)}`);
+        if (late.length > 0 && random.below(2) === 0) {
+          const [old] = late.splice(random.below(late.length), 1);
+          counts[log.admit(old!) ? 'admitted' : 'refused']++;
+        }
+        checkUnique(log.family.pool);
+      }
+      for (const type of log.seen) seen.add(type);
+    }
+    assert.deepEqual(
+      [...seen].sort(),
+      new PoolFamily().types.filter((type) => type !== 'time_told' && type !== 'cursor_moved').sort(),
+    );
+    assert.ok(counts.admitted > 500 && counts.refused > 500, JSON.stringify(counts));
+  });
+});
+
+function attempt(decide: () => PoolEvent[]): PoolEvent[] {
+  try {
+    return decide();
+  } catch (error) {
+    if (error instanceof PoolError) return [];
+    throw error;
+  }
+}

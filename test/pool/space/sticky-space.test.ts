@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MAX_STICKY } from '../../../src/pool/space/cooldown.ts';
+import { Setting } from '../setting.ts';
+
+/** A network in which VMs have the first addresses, in their order. */
+function filled(cidr: string, vms: readonly string[], settings: { cooldown_seconds?: number } = {}) {
+  const setting = new Setting();
+  const network = setting.add('n', cidr, { sticky_seconds: 600, ...settings });
+  for (const vm of vms) setting.allocate(network, vm);
+  return { setting, network };
+}
+
+describe('sticky addresses', () => {
+  it('are not allocated to others while another address is free', () => {
+    const { setting, network } = filled('10.0.0.0/28', ['a', 'b', 'c']);
+    for (const vm of ['a', 'b']) setting.release(network, vm);
+    assert.equal(network.available, 13n, 'they count as free');
+    assert.equal(setting.allocate(network, 'new'), '10.0.0.4');
+    assert.equal(setting.allocate(network, 'range', { count: 2 }), '10.0.0.5-10.0.0.6');
+    assert.equal(setting.allocate(network, 'b'), '10.0.0.2');
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.1');
+  });
+
+  it('yield to a request for the address', () => {
+    const { setting, network } = filled('10.0.0.0/28', ['a']);
+    setting.release(network, 'a');
+    assert.equal(setting.allocate(network, 'new', { ip: '10.0.0.1' }), '10.0.0.1');
+    assert.equal(setting.allocate(network, 'a'), '10.0.0.2');
+  });
+
+  it('yield when nothing else is free, the one released first before the others', () => {
+    const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e', 'f']);
+    for (const vm of ['c', 'a', 'f', 'b']) setting.release(network, vm);
+    assert.equal(setting.allocate(network, 'new1'), '10.0.0.3');
+    assert.equal(setting.allocate(network, 'new2'), '10.0.0.1');
+    assert.equal(setting.allocate(network, 'b'), '10.0.0.2', 'released last, it is still there');
+    assert.equal(setting.allocate(network, 'new3'), '10.0.0.6');
+  });
+
+  it('yield to a range that fits nowhere else', () => {
+    const { setting, network } = filled('10.0.0.0/29', ['a', 'b', 'c', 'd', 'e']);
+    for (const vm of ['b', 'c']) setting.release(network, vm);
+    assert.equal(setting.allocate(network, 'range', { count: 2 }), '10.0.0.2-10.0.0.3');
+  });
+
+  it('are for anybody once their time is over', () => {
+    const { setting, network } = filled('10.0.0.0/28', ['a', 'b']);
+    setting.release(network, 'a');
+    setting.pass(601);
+    assert.equal(setting.allocate(network, 'new'), '10.0.0.1');
+  });
+
+  it('yield only after they have cooled', () => {
+    const { setting, network } = filled('10.0.0.0/30', ['a', 'b'], { cooldown_seconds: 60 });
+    setting.release(network, 'a');
+    assert.throws(() => setting.allocate(network, 'new'), { code: 'pool_exhausted' });
+    setting.pass(61);
+    assert.equal(setting.allocate(network, 'new'), '10.0.0.1');
+  });
+
+  it('are forgotten, the oldest first, when VMs with new ids come and go all day', () => {
+    const { setting, network } = filled('10.0.0.0/30', []);
+    for (let n = 0; n <= MAX_STICKY + 10; n++) {
+      setting.allocate(network, `vm${n}`);
+      setting.release(network, `vm${n}`);
+    }
+    assert.equal(network.cooldown.sticky.size, MAX_STICKY);
+    assert.equal(network.cooldown.returnable().length, MAX_STICKY);
+    assert.equal(network.cooldown.of({ vm_id: 'vm10', nic: '' }), undefined);
+    assert.notEqual(network.cooldown.of({ vm_id: 'vm11', nic: '' }), undefined);
+  });
+});
