@@ -12,7 +12,7 @@ const PARTS = {
   'cli/backup/write': 'src/cli/backup/write.ts',
   'cli/check-row': 'src/cli/check-row.ts',
   'cli/doctor/examine': 'src/cli/doctor/examine.ts',
-  'cli/in-process': 'src/cli/connect/in-process.ts',
+  'cli/connect/in-process': 'src/cli/connect/in-process.ts',
   'cli/observe/files': 'src/cli/observe/files.ts',
   'cli/plan-file': 'src/cli/plan-file.ts',
   'cli/server': 'src/cli/server.ts',

@@ -3,7 +3,16 @@ import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 
 /** The tests of the calls that the hot path handles. The runner itself runs them with the hot path. */
-const FILES = ['actor', 'allocate', 'app', 'errors', 'ippool-client', 'origin', 'release', 'server'];
+const FILES = [
+  'access/actor',
+  'access/origin',
+  'app',
+  'errors',
+  'ippool-client',
+  'server/server',
+  'sidecar/allocate',
+  'sidecar/release',
+];
 
 describe('http without the hot path', () => {
   it('passes the same tests', () => {
