@@ -3,7 +3,7 @@
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
 # The nodes survive the loss of any one of them. For the database, use the backups and the failover that you have for others:
-# see docs/postgres.md.
+# see docs/operate/postgres.md.
 
 x-image: &image
   build: ..

@@ -1,5 +1,5 @@
 # Three nodes, and three members of etcd.
-# docs/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
+# docs/operate/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
 ---
 # etcd has no passwords here: only ippool and the other members may connect.
 apiVersion: networking.k8s.io/v1

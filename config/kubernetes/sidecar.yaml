@@ -1,5 +1,5 @@
 # ippool beside a hypervisor, which asks it for the addresses of its VMs at http://127.0.0.1:8080.
-# docs/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
+# docs/operate/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -1,5 +1,5 @@
 # One node with a volume.
-# docs/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
+# docs/operate/kubernetes.md says how to use it. `npm run manifests` writes it, from the chart.
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} does not respond: no VM gets an address from it'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippooldown
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldown
 
       - alert: IppoolNetworkExhausted
         expr: ippool_addresses{state="free"} == 0
@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'No free address in {{ $labels.cidr }}{{ $labels.tenant }}: new VMs get none'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnetworkexhausted
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
 
       - alert: IppoolNetworkNearlyExhausted
         expr: |
@@ -28,7 +28,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ $labels.tenant }} are free'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnetworknearlyexhausted
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
       - alert: IppoolNetworkFullSoon
         expr: ippool_network_full_timestamp_seconds - time() < 30 * 86400
@@ -36,7 +36,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.cidr }} will be full in {{ $value | humanizeDuration }} if it goes on like this'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnetworkfullsoon
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
 
       - alert: IppoolDiskFull
         expr: ippool_store_writable{store="journal"} == 0
@@ -44,7 +44,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot write to its data folder: it refuses all changes'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippooldiskfull
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldiskfull
 
       - alert: IppoolDiskNearlyFull
         expr: ippool_data_disk_free_bytes / ippool_data_disk_size_bytes < 0.1
@@ -52,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} are free'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippooldisknearlyfull
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldisknearlyfull
 
       - alert: IppoolSlowSync
         expr: |
@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} needs {{ $value | humanizeDuration }} to store a change'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolslowsync
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolslowsync
 
       - alert: IppoolOverloaded
         expr: increase(ippool_http_requests_refused_total{reason="overloaded"}[5m]) > 0
@@ -69,7 +69,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses requests, because it has too many'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippooloverloaded
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooloverloaded
 
       - alert: IppoolLeakSuspects
         expr: ippool_leak_suspects > 0
@@ -77,7 +77,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} addresses belong to VMs that no longer exist'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolleaksuspects
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolleaksuspects
 
       - alert: IppoolNoQuorum
         expr: ippool_store_writable{store=~"etcd|postgres"} == 0
@@ -85,7 +85,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot write to {{ $labels.store }}: it refuses all changes'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnoquorum
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnoquorum
 
       - alert: IppoolMemberDown
         expr: ippool_cluster_member_up == 0
@@ -93,14 +93,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Member {{ $labels.member }} does not respond: the cluster may lose its quorum with the next one'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolmemberdown
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolmemberdown
 
       - alert: IppoolLeaderChanges
         expr: changes(ippool_cluster_term[1h]) >= 3
         labels: { severity: warning }
         annotations:
           summary: 'The leader has changed {{ $value }} times within an hour'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolleaderchanges
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolleaderchanges
 
       - alert: IppoolDatabaseNearlyFull
         expr: ippool_cluster_database_bytes / ippool_cluster_database_quota_bytes > 0.8
@@ -108,7 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The database of member {{ $labels.member }} has {{ $value | humanizePercentage }} of its quota'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippooldatabasenearlyfull
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldatabasenearlyfull
 
       - alert: IppoolCertificateExpires
         expr: ippool_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -116,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolcertificateexpires
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcertificateexpires
 
       - alert: IppoolProposalHalfDone
         expr: ippool_proposals_unattended > 0
@@ -124,4 +124,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Proposals that have left a provider half changed, and need an operator: {{ $value }}'
-          runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolproposalhalfdone
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolproposalhalfdone

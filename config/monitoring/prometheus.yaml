@@ -1,4 +1,4 @@
-# What Prometheus needs for ippool. docs/monitoring.md explains who needs a token.
+# What Prometheus needs for ippool. docs/operate/monitoring.md explains who needs a token.
 rule_files: [alerts.yaml]
 
 scrape_configs:

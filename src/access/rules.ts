@@ -14,7 +14,7 @@ const EVERYBODY = 'everybody';
 export type Rule = readonly Role[] | typeof EVERYBODY;
 
 /**
- * Who may call what: the only place that says so. http/access.ts applies it to every request, and docs/security.md shows it.
+ * Who may call what: the only place that says so. http/access.ts applies it to every request, and docs/operate/security.md shows it.
  * An operation without a rule here does not compile.
  */
 export const RULES = {

@@ -156,7 +156,7 @@ export class Client {
     return this.#transport.json('GET', '/api/v1/summary', { query: { ...query } });
   }
 
-  /** How many addresses were allocated over time, in groups of networks; see docs/api.md. */
+  /** How many addresses were allocated over time, in groups of networks; see docs/reference/api.md. */
   usage(query: UsageQuery = {}): Promise<UseOfGroup[]> {
     return this.#transport.json('GET', '/api/v1/usage', { query: { ...query } });
   }

@@ -12,7 +12,7 @@ export interface Setting {
   readonly help: string;
 }
 
-/** Every setting of `serve`: the only source for flags, environment, file, help, and docs/settings.md. */
+/** Every setting of `serve`: the only source for flags, environment, file, help, and docs/reference/settings.md. */
 export const SETTINGS: readonly Setting[] = [
   {
     name: 'network',

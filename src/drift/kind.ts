@@ -2,7 +2,7 @@
 export const SEVERITIES = ['critical', 'warning', 'info'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
-/** The kinds of drift, each with its severity unless a rule sets another. docs/drift.md explains them. */
+/** The kinds of drift, each with its severity unless a rule sets another. docs/concepts/drift.md explains them. */
 export const DEFAULT_SEVERITIES = {
   overlap: 'critical',
   cidr_mismatch: 'critical',

@@ -25,7 +25,7 @@ export interface Recommendation {
   readonly block?: string | undefined;
 }
 
-/** What follows from the findings of a check, and how much it matters. docs/health.md has the scores, too. */
+/** What follows from the findings of a check, and how much it matters. docs/reference/health-checks.md has the scores, too. */
 const OF_RULES: Readonly<Partial<Record<RuleName, readonly [Kind, number]>>> = {
   undersized: ['resize', 90],
   long_drain: ['reclaim', 60],

@@ -26,8 +26,8 @@ describe('the table of commands', () => {
     }
   });
 
-  it('is that of docs/cli.md', () => {
-    const documented = tableRows('docs/cli.md', 'command').flatMap(([cell = '']) =>
+  it('is that of docs/reference/cli.md', () => {
+    const documented = tableRows('docs/reference/cli.md', 'command').flatMap(([cell = '']) =>
       [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text.replace(/ (?:--|\[?[A-Z]).*/, '')),
     );
     assert.deepEqual(documented.sort(), VISIBLE.map(({ words }) => words).sort());

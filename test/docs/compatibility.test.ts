@@ -179,8 +179,8 @@ for (const [header, checks] of [
   ['difference from go-ipam', GO],
   ["difference from metal-stack's go-ipam", METAL],
 ] as const) {
-  describe(`each ${header} in docs/compatibility.md`, () => {
-    const rows = tableRows('docs/compatibility.md', header, 'reason').map(([difference = '']) => difference);
+  describe(`each ${header} in docs/migrate/compatibility.md`, () => {
+    const rows = tableRows('docs/migrate/compatibility.md', header, 'reason').map(([difference = '']) => difference);
     const beginnings = Object.keys(checks).sort((a, b) => b.length - a.length);
 
     it('has a check, and each check has a row', () => {

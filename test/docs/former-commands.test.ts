@@ -108,8 +108,8 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     for (const flag of guides.flags) assert.match(help, new RegExp(`--${flag}\\b`));
   });
 
-  it('have no other commands than those that docs/compatibility.md lists with the reason', () => {
-    const listed = tableRows('docs/compatibility.md', 'command', 'reason').flatMap(([cell = '']) =>
+  it('have no other commands than those that docs/migrate/compatibility.md lists with the reason', () => {
+    const listed = tableRows('docs/migrate/compatibility.md', 'command', 'reason').flatMap(([cell = '']) =>
       [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text),
     );
     const isOf = (command: string) => (text: string) => `${command} `.startsWith(`${text} `);

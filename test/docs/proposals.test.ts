@@ -6,10 +6,10 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { shellBlocks } from '../support/page.ts';
 import { startServer } from '../support/server.ts';
 
-it('the five minutes of docs/proposals.md work as they are written', async (t) => {
+it('the five minutes of docs/concepts/proposals.md work as they are written', async (t) => {
   const server = await startServer({ args: ['--memory'] });
   t.after(() => server.kill('SIGKILL'));
-  const lines = shellBlocks('docs/proposals.md', '## Five minutes').flat();
+  const lines = shellBlocks('docs/concepts/proposals.md', '## Five minutes').flat();
   const commands = lines.flatMap((line, at) => (line.startsWith('#') ? [] : [{ line, next: lines[at + 1] ?? '' }]));
   assert.ok(commands.length > 5);
   for (const { line, next } of commands) {

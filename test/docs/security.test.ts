@@ -5,7 +5,7 @@ import { ROLES } from '../../src/access/roles.ts';
 import { OF_ONE_HOST, type Rule, RULES } from '../../src/access/rules.ts';
 import { pageText } from '../support/page.ts';
 
-const PAGE = 'docs/security.md';
+const PAGE = 'docs/operate/security.md';
 
 /** The table of rules for people. Calls that need no token are not in it. */
 function table(): string {
@@ -20,7 +20,7 @@ function table(): string {
     .join('');
 }
 
-describe('the table of roles in docs/security.md', () => {
+describe('the table of roles in docs/operate/security.md', () => {
   it('is that of access/rules.ts; IPPOOL_WRITE_DOCS=1 writes it', () => {
     const text = pageText(PAGE);
     const start = text.indexOf('| call | ');

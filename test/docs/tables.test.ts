@@ -13,19 +13,19 @@ import { pageText, tableRows } from '../support/page.ts';
 
 // The table of errors is compared in test/http/errors.test.ts, that of commands in test/cli/serve.test.ts.
 
-describe('the tables of calls in docs/api.md', () => {
+describe('the tables of calls in docs/reference/api.md', () => {
   it('have exactly the endpoints of the OpenAPI document', () => {
     const { paths } = openApiDocument('0') as { paths: Record<string, object> };
     const served = Object.entries(paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
     );
-    const documented = [...pageText('docs/api.md').matchAll(/^\| `([A-Z]+ \/[^`]*)` \|/gm)].map(([, call]) => call);
+    const documented = [...pageText('docs/reference/api.md').matchAll(/^\| `([A-Z]+ \/[^`]*)` \|/gm)].map(([, call]) => call);
     assert.deepEqual(documented.sort(), served.sort());
   });
 });
 
-describe('the tables in docs/settings.md', () => {
-  const rows = tableRows('docs/settings.md', 'flag', 'default');
+describe('the tables in docs/reference/settings.md', () => {
+  const rows = tableRows('docs/reference/settings.md', 'flag', 'default');
   /** Flags of `serve` that are not settings. */
   const OTHERS = ['config', 'cluster'];
 
@@ -45,7 +45,7 @@ describe('the tables in docs/settings.md', () => {
   }
 
   it('have exactly the exit codes of the server', () => {
-    const documented = tableRows('docs/settings.md', 'exit code').map(([code]) => Number(code));
+    const documented = tableRows('docs/reference/settings.md', 'exit code').map(([code]) => Number(code));
     const codes = Object.keys(STATUS) as (keyof typeof STATUS)[];
     const possible = new Set([0, ...codes.map((code) => exitCodeOf(new PoolError(code, '')))]);
     assert.deepEqual(
@@ -56,8 +56,8 @@ describe('the tables in docs/settings.md', () => {
 });
 
 for (const [page, { faults }] of [
-  ['docs/cluster.md', SUITES.etcd],
-  ['docs/postgres.md', SUITES.postgres],
+  ['docs/operate/etcd.md', SUITES.etcd],
+  ['docs/operate/postgres.md', SUITES.postgres],
 ] as const) {
   describe(`the table of faults in ${page}`, () => {
     it('has every fault of the suite, in its order', () => {
@@ -70,18 +70,18 @@ for (const [page, { faults }] of [
   });
 }
 
-describe('the table of jobs in docs/health.md', () => {
+describe('the table of jobs in docs/reference/health-checks.md', () => {
   it('has every job with its schedule', () => {
-    const documented = tableRows('docs/health.md', 'job', 'default').map(([job = '', schedule = '']) =>
+    const documented = tableRows('docs/reference/health-checks.md', 'job', 'default').map(([job = '', schedule = '']) =>
       [job, schedule].map((text) => text.replaceAll('`', '')),
     );
     assert.deepEqual(Object.fromEntries(documented), DEFAULT_SCHEDULES);
   });
 });
 
-describe('the table of rules in docs/health.md', () => {
+describe('the table of rules in docs/reference/health-checks.md', () => {
   it('has every rule with its severity', () => {
-    const documented = tableRows('docs/health.md', 'rule', 'severity').map(([rule = '', severity]) => [
+    const documented = tableRows('docs/reference/health-checks.md', 'rule', 'severity').map(([rule = '', severity]) => [
       rule.replaceAll('`', ''),
       severity,
     ]);
@@ -89,7 +89,7 @@ describe('the table of rules in docs/health.md', () => {
   });
 
   it('is followed by every kind of conflict', () => {
-    const documented = tableRows('docs/health.md', 'conflict', 'severity');
+    const documented = tableRows('docs/reference/health-checks.md', 'conflict', 'severity');
     const kinds = documented.map(([kind = '', severity]) => [kind.replaceAll('`', ''), severity]);
     assert.deepEqual(Object.fromEntries(kinds), CONFLICT_SEVERITIES);
   });

@@ -5,10 +5,10 @@ import { missingEtcd } from '../support/etcd-binary.ts';
 import { Machine, missingMachine } from '../support/machine.ts';
 import { shellBlocks } from '../support/page.ts';
 
-// Runs the commands of docs/cluster.md literally. About 25 s.
+// Runs the commands of docs/operate/etcd.md literally. About 25 s.
 describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, () => {
   const steps = (heading: string) => {
-    const lines = shellBlocks('docs/cluster.md', `## ${heading}`).flat();
+    const lines = shellBlocks('docs/operate/etcd.md', `## ${heading}`).flat();
     assert.notEqual(lines.length, 0, heading);
     return lines;
   };

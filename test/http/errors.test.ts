@@ -65,7 +65,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
   });
 });
 
-describe('the table of errors in docs/api.md', () => {
+describe('the table of errors in docs/reference/api.md', () => {
   /** Codes that occur only at startup: they have an exit code, and no response contains them. */
   const starts = [
     'usage',
@@ -80,7 +80,7 @@ describe('the table of errors in docs/api.md', () => {
 
   it('lists exactly the codes of responses, with their statuses', () => {
     const documented = new Map<string, string[]>();
-    for (const [statuses = '', codes = ''] of tableRows('docs/api.md', 'status', 'code')) {
+    for (const [statuses = '', codes = ''] of tableRows('docs/reference/api.md', 'status', 'code')) {
       for (const [, code = ''] of codes.matchAll(/`(\w+)`/g)) {
         documented.set(code, [...(documented.get(code) ?? []), ...(statuses.match(/\d{3}/g) ?? [])]);
       }

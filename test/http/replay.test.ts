@@ -34,10 +34,10 @@ describe('clients get the responses that an earlier build gave them', () => {
     });
   }
 
-  it('except for the changes in docs/compatibility.md, which all occur', () => {
+  it('except for the changes in docs/migrate/compatibility.md, which all occur', () => {
     const rows = CHANGES.map(({ row }) => row);
     assert.deepEqual([...seen].sort(), [...rows].sort());
-    const documented = tableRows('docs/compatibility.md', 'difference from earlier builds', 'reason');
+    const documented = tableRows('docs/migrate/compatibility.md', 'difference from earlier builds', 'reason');
     assert.deepEqual(
       documented.map(([difference]) => difference),
       rows,

@@ -29,7 +29,7 @@ describe('the alerts', () => {
       links,
       alerts.map((name) => name.toLowerCase()),
     );
-    const page = pageText('docs/runbooks.md');
+    const page = pageText('docs/operate/runbooks.md');
     assert.deepEqual(
       [...page.matchAll(/^## (\w+)$/gm)].map(([, heading]) => heading),
       alerts,

@@ -83,11 +83,11 @@ tests:
           - exp_labels: { severity: warning, network: nearly, cidr: 10.1.0.0/24 }
             exp_annotations:
               summary: '5% of 10.1.0.0/24 are free'
-              runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnetworknearlyexhausted
+              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
       - alertname: IppoolNetworkFullSoon
         eval_time: 10h
         exp_alerts:
           - exp_labels: { severity: warning, network: soon, cidr: 10.2.0.0/24 }
             exp_annotations:
               summary: '10.2.0.0/24 will be full in 10d 0h 0m 0s if it goes on like this'
-              runbook_url: https://git.example.com/ippool/docs/runbooks.md#ippoolnetworkfullsoon
+              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** The text of a page, by its path in the repository, such as docs/api.md. */
+/** The text of a page, by its path in the repository, such as docs/reference/api.md. */
 export function pageText(page: string): string {
   return readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
 }

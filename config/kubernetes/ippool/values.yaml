@@ -1,5 +1,5 @@
 # helm install ippool config/kubernetes/ippool --set image.repository=registry.example.com/ippool
-# docs/kubernetes.md explains it. Secrets are named here, and never written here.
+# docs/operate/kubernetes.md explains it. Secrets are named here, and never written here.
 
 image:
   repository: ippool
@@ -7,7 +7,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
 
-# Settings of docs/settings.md by the names of their flags, such as `network: 10.1.0.0/16`.
+# Settings of docs/reference/settings.md by the names of their flags, such as `network: 10.1.0.0/16`.
 settings: {}
 # More variables, such as IPPOOL_OIDC_CLIENT_SECRET from a Secret.
 env: []

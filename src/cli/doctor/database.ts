@@ -24,7 +24,7 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
           return problem(
             about,
             `${address} has the alarm ${alarms.join(', ')}`,
-            'see "Size of the database" in docs/cluster.md',
+            'see "Size of the database" in docs/operate/etcd.md',
           );
         if (quota !== undefined && bytes > NEARLY_FULL * quota)
           return warning(

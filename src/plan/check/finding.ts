@@ -5,7 +5,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 export const SEVERITIES = ['error', 'warning', 'info'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
-/** All rules; docs/health.md says what each of them finds. */
+/** All rules; docs/reference/health-checks.md says what each of them finds. */
 export const RULE_SEVERITIES = {
   duplicate_mac: 'error',
   duplicate_name: 'warning',

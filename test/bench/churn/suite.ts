@@ -14,7 +14,7 @@ const PREFIX = '/churn/';
 const SAMPLES = 12;
 /** The part of the VMs that is replaced: each lives for ten days, and the benchmark is a day in fast motion. */
 const SHARE = 0.1;
-/** How docs/cluster.md says that etcd is to be run. */
+/** How docs/operate/etcd.md says that etcd is to be run. */
 const FLAGS = ['--auto-compaction-mode=periodic', '--auto-compaction-retention=5m', '--quota-backend-bytes=8589934592'];
 
 interface Result {

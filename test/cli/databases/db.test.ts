@@ -95,7 +95,7 @@ describe('ippool db', { skip: missingPostgres() }, () => {
       'SET search_path = ippool; SELECT apply(NULL)',
     ])
       await assert.rejects(postgres.sql(text, url), { code: '42501' }, text);
-    const queries = [...pageText('docs/postgres.md').matchAll(/^```sql\n(.*?)^```/gms)].map(([, text = '']) => text);
+    const queries = [...pageText('docs/operate/postgres.md').matchAll(/^```sql\n(.*?)^```/gms)].map(([, text = '']) => text);
     assert.ok(queries.length >= 5);
     for (const text of queries.filter((each) => each.startsWith('GRANT'))) await postgres.sql(text);
     const reader = postgres.url.replace('postgres@', 'reporting@');

@@ -28,7 +28,7 @@ export async function manifestText(name: (typeof MANIFESTS)[number]): Promise<st
   const values = `${FOLDER}values/${name}.yaml`;
   const [about = ''] = readFileSync(values, 'utf8').split('\n');
   const objects = (await render(['--values', values])).replaceAll(/^# Source: .*\n/gm, '');
-  const text = `${about}\n# docs/kubernetes.md says how to use it. \`npm run manifests\` writes it, from the chart.\n${objects}`;
+  const text = `${about}\n# docs/operate/kubernetes.md says how to use it. \`npm run manifests\` writes it, from the chart.\n${objects}`;
   const filepath = `${FOLDER}${name}.yaml`;
   return format(text, { ...(await resolveConfig(filepath)), filepath });
 }

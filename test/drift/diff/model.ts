@@ -1,4 +1,4 @@
-// The rules of docs/drift.md, written as slowly and plainly as possible: lists of small numbers, and everything against everything.
+// The rules of docs/concepts/drift.md, written as slowly and plainly as possible: lists of small numbers, and everything against everything.
 
 /** Addresses among the 128 that each family has here. */
 export interface Span {

@@ -3,7 +3,7 @@ import type { Exchange } from './exchange.ts';
 
 /** A deliberate change since the recording. */
 interface Change {
-  /** Its row in docs/compatibility.md, which has the reason. */
+  /** Its row in docs/migrate/compatibility.md, which has the reason. */
   readonly row: string;
   /** Only after a request with this JSON. */
   readonly sent?: RegExp;

@@ -190,7 +190,7 @@ function failure({ id, subject }: Drift, error: unknown): RemedyResult {
 }
 
 function inapplicable(remedy: Remedy, { kind, remedies }: Drift): PoolError {
-  const instead = remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/drift.md for what helps';
+  const instead = remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for what helps';
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
 }
 
