@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { missingPostgres } from '../support/postgres-programs.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { missingPostgres } from '../support/programs/postgres-programs.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 

@@ -18,7 +18,7 @@ import { after, describe, it } from 'node:test';
 import { checkSpace, checkSync } from '../../src/cli/doctor/disk.ts';
 import { checkClock, checkVersions } from '../../src/cli/doctor/machine.ts';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
-import { makeCertificates } from '../support/certificates.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
 import { FIXTURE } from '../store/backup/fixture.ts';

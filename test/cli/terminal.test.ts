@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { MAIN, type Server, startServer } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 // What only a terminal shows: colors, and tables of its width. script(1) provides one.
 

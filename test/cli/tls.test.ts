@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { makeCertificates } from '../support/certificates.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { type Finished, runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 

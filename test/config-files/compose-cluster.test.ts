@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type ComposeService, readCompose, runFirstRequest } from '../support/compose-file.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 const FILE = fileURLToPath(new URL('../../config/compose.cluster.yaml', import.meta.url));
 const NODES = ['ippool-1', 'ippool-2', 'ippool-3'];

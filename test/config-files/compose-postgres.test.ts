@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { type ComposeService, readCompose, runFirstRequest } from '../support/compose-file.ts';
-import { missingPostgres } from '../support/postgres-programs.ts';
-import { Postgres } from '../support/postgres.ts';
+import { missingPostgres } from '../support/programs/postgres-programs.ts';
+import { Postgres } from '../support/programs/postgres.ts';
 import { startServer } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 const FILE = fileURLToPath(new URL('../../config/compose.postgres.yaml', import.meta.url));
 const NODES = ['ippool-1', 'ippool-2', 'ippool-3'];

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ComposeService } from '../support/compose-file.ts';
-import { type Machine, quoted } from '../support/machine.ts';
+import { type Machine, quoted } from '../support/programs/machine.ts';
 
 /** What the images run, before the command of a service, and the variables that they set. */
 const IMAGES: readonly [image: RegExp, command: string, env: Readonly<Record<string, string>>][] = [

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { readCompose } from '../support/compose-file.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { Machine, missingMachine, quoted } from '../support/machine.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 import { ComposeProject } from './compose-project.ts';
 
 const FILE = fileURLToPath(new URL('../../config/compose.cluster.yaml', import.meta.url));

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type ComposeService, readCompose, runFirstRequest } from '../support/compose-file.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import type { Server } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Env, runHook, startHookSite } from './hook-run.ts';
 
 describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 'curl' }) }, () => {

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { PROFILES } from '../../src/http/limits/profiles.ts';
-import { freePorts, type Etcd, startEtcd } from '../support/etcd.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { missingNginx, startNginx } from '../support/nginx.ts';
+import { freePorts, type Etcd, startEtcd } from '../support/programs/etcd.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { missingNginx, startNginx } from '../support/programs/nginx.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 // About 6 s.

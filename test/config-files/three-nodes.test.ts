@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { Machine, missingMachine, quoted } from '../support/machine.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
 
 const SCRIPT = fileURLToPath(new URL('../../scripts/3-node-cluster.sh', import.meta.url));
 

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 const UNIT = fileURLToPath(new URL('../../config/ippool.service', import.meta.url));
 /** In tenths; systemd-analyze calls anything up to 2 "safe" or "OK". The unit has 17 with systemd 252. */

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { Server } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Env, forward, freePort, ipIn, runHook, startHookSite } from './hook-run.ts';
 
 describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {

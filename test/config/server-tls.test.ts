@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
-import { makeCertificates } from '../support/certificates.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { dir, fileWith, refusal } from './scratch.ts';
 
 const [a, b] = ['a', 'b'].map((name) => makeCertificates(join(dir, name)));

@@ -3,7 +3,7 @@ import { chmod, copyFile, cp, mkdir, readdir, realpath, rm, symlink, writeFile }
 import { arch } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { pathOf } from '../support/tools.ts';
+import { pathOf } from '../support/programs/tools.ts';
 
 const run = promisify(execFile);
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { Machine, missingMachine } from '../support/machine.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { Machine, missingMachine } from '../support/programs/machine.ts';
 import { shellBlocks } from '../support/page.ts';
 
 /** A line of curl, and the response that the page shows below it. */

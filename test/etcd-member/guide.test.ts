@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { Machine, missingMachine } from '../support/machine.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { Machine, missingMachine } from '../support/programs/machine.ts';
 import { shellBlocks } from '../support/page.ts';
 
 // Runs the commands of docs/operate/etcd.md literally. About 25 s.

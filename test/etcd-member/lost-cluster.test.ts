@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
-import { etcdBinary, missingEtcd } from '../support/etcd-binary.ts';
-import { OwnMembers } from '../support/own-members.ts';
+import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
 
 /** What a backup and a restore report about the state. */
 function checksums(json: string): unknown[] {

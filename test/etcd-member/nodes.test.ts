@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { freePorts } from '../support/etcd.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { OwnMembers, until } from '../support/own-members.ts';
+import { freePorts } from '../support/programs/etcd.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers, until } from '../support/programs/own-members.ts';
 
 // About 25 s: etcd adds or removes members only after all have been up for 5 s.
 describe('three nodes with their own etcd members', { skip: missingEtcd() }, () => {

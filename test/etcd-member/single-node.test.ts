@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { runCli } from '../support/cli.ts';
-import { etcdBinary, missingEtcd } from '../support/etcd-binary.ts';
-import { freePorts } from '../support/etcd.ts';
+import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
+import { freePorts } from '../support/programs/etcd.ts';
 import { MAIN, startServer } from '../support/server.ts';
 
 // About 5 s.

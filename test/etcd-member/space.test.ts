@@ -3,10 +3,10 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { runCli } from '../support/cli.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { EtcdGateway } from '../support/etcd-gateway.ts';
-import { type Etcd, startEtcd } from '../support/etcd.ts';
-import { until } from '../support/own-members.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
+import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
+import { until } from '../support/programs/own-members.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 const MIB = 2 ** 20;

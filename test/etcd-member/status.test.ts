@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { runCli } from '../support/cli.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
-import { OwnMembers } from '../support/own-members.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers } from '../support/programs/own-members.ts';
 
 /** Milliseconds in which a killed node is reported. */
 const REPORTED_MS = 3000;

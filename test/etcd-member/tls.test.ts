@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { clientAddress, readClusterFile } from '../../src/config/cluster-file.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
-import { makeCertificates } from '../support/certificates.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
-import { freePorts } from '../support/etcd.ts';
-import { etcdBinary, missingEtcd } from '../support/etcd-binary.ts';
-import { OwnMembers, until } from '../support/own-members.ts';
-import { missingTools } from '../support/tools.ts';
+import { freePorts } from '../support/programs/etcd.ts';
+import { etcdBinary, missingEtcd } from '../support/programs/etcd-binary.ts';
+import { OwnMembers, until } from '../support/programs/own-members.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 // About 12 s.
 describe('nodes with certificates', { skip: missingEtcd() || missingTools({ openssl: 'openssl' }) }, () => {

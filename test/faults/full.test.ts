@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Server } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Answer, Caller } from './caller.ts';
 import { History } from './history.ts';
 import { contentsOf, fileLike } from './folder.ts';

@@ -6,7 +6,7 @@ import { PoolError } from '../../src/errors.ts';
 import { Pool } from '../../src/pool/pool.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { verifyFolder } from '../../src/store/journal/verify.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { FATES } from './disk.ts';
 import { Random, SEED } from './random.ts';
 import { compileRecorder, fill, Recording } from './recording.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAIN, startServer } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 /** A path that makes a line of the log long: no VM has such an id, so nothing is done for it. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { startServer } from '../support/server.ts';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 describe('Type=notify', { skip: missingTools({ 'systemd-notify': 'systemd', perl: 'perl-base' }) }, () => {

@@ -4,7 +4,7 @@ import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { familiesOf } from '../support/families.ts';
 import { Site } from '../store/etcd/site.ts';
 import { Place } from '../store/journal/place.ts';

@@ -8,7 +8,7 @@ import { EtcdEngine } from '../../src/store/etcd/engine.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { added, allocated } from '../store/replicated/events.ts';
 import { Site } from '../store/etcd/site.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { familiesOf } from '../support/families.ts';
 
 // About 2 s.

@@ -7,8 +7,8 @@ import { Client } from '../../src/client/client.ts';
 import type { Summary } from '../../src/migration/checksum.ts';
 import { EtcdClient } from '../../src/store/etcd/client.ts';
 import { runCli } from '../support/cli.ts';
-import { type Etcd, startEtcd } from '../support/etcd.ts';
-import { missingEtcd } from '../support/etcd-binary.ts';
+import { type Etcd, startEtcd } from '../support/programs/etcd.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { startServer } from '../support/server.ts';
 import { COUNTS, exported, fill } from './full-folder.ts';
 

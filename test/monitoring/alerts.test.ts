@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pageText } from '../support/page.ts';
-import { missingPrometheus, promtool } from '../support/prometheus.ts';
+import { missingPrometheus, promtool } from '../support/programs/prometheus.ts';
 
 const RULES = fileURLToPath(new URL('../../config/monitoring/alerts.yaml', import.meta.url));
 const TESTS = fileURLToPath(new URL('alerts.yaml', import.meta.url));

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { missingEtcd } from '../support/etcd-binary.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { tableRows } from '../support/page.ts';
-import { missingPrometheus, promtool, startPrometheus } from '../support/prometheus.ts';
+import { missingPrometheus, promtool, startPrometheus } from '../support/programs/prometheus.ts';
 import { startSample } from '../web/sample-server.ts';
 import { type Monitored, startMonitored } from './site.ts';
 

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeCertificates } from '../support/certificates.ts';
-import { startEtcd } from '../support/etcd.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
+import { startEtcd } from '../support/programs/etcd.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 export interface Monitored {

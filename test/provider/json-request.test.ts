@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { requestJson } from '../../src/provider/json-request.ts';
-import { makeCertificates } from '../support/certificates.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
 import { never } from './reading.ts';
 
 async function listen(t: TestContext, server: Server): Promise<string> {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { missingTools } from '../support/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TARGETS = 'build test test-cli test-integration test-race bench coverage cluster-3-node'.split(' ');

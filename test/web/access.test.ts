@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { assertAccessible, openPage } from '../support/chromium.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { accessPage } from './pages/access.ts';
 import { consoleSite, MARKUP } from './site.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { allocationPage } from './pages/allocation.ts';
 import { allocationsPage } from './pages/allocations.ts';
 import { consoleSite, MARKUP } from './site.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { openPage } from '../support/chromium.ts';
+import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { callsOf } from './calls.ts';
 import { consoleSite } from './site.ts';

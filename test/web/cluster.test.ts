@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openPage } from '../support/chromium.ts';
-import { OwnMembers, until } from '../support/own-members.ts';
+import { openPage } from '../support/programs/chromium.ts';
+import { OwnMembers, until } from '../support/programs/own-members.ts';
 import { callsOf } from './calls.ts';
 import { overviewPage } from './pages/overview.ts';
 import { consoleSite } from './site.ts';

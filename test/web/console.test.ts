@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startServer } from '../support/server.ts';
-import { assertAccessible, openPage } from '../support/chromium.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
 import { consoleSite, MARKUP } from './site.ts';

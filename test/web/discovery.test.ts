@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { discoveryPage } from './pages/discovery.ts';
 import { push } from './sample-discovery.ts';
 import { discoverySite, MARKUP, sampleSite } from './site.ts';

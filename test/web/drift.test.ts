@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Resource } from '../../src/client/client.ts';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { driftPage } from './pages/drift.ts';
 import { push } from './sample-discovery.ts';
 import { discoverySite, MARKUP } from './site.ts';

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { openPage } from '../support/chromium.ts';
+import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { consoleSite } from './site.ts';
 

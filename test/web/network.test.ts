@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { consoleSite } from './site.ts';
 

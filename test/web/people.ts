@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { freePorts } from '../support/etcd.ts';
+import { freePorts } from '../support/programs/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
 

@@ -2,7 +2,7 @@
 // `npm run screenshots -- FOLDER` elsewhere.
 import { join } from 'node:path';
 import { Client } from '../../src/client/client.ts';
-import { openPage, startChromium } from '../support/chromium.ts';
+import { openPage, startChromium } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { startSample } from './sample-server.ts';
 import { tourOf } from './tour.ts';

@@ -4,7 +4,7 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { assertAccessible, openPage } from '../support/chromium.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { loginPage } from './pages/login.ts';
 import { startWithPeople } from './people.ts';

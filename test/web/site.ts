@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after, afterEach } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { Client } from '../../src/client/client.ts';
-import { openPage, type OpenPage, startChromium } from '../support/chromium.ts';
+import { openPage, type OpenPage, startChromium } from '../support/programs/chromium.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { startSample } from './sample-server.ts';
 

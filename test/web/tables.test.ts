@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { assertAccessible } from '../support/chromium.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
 import { allocationsPage } from './pages/allocations.ts';
 import { auditPage } from './pages/audit.ts';
 import { consoleSite, MARKUP } from './site.ts';

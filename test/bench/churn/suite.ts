@@ -1,4 +1,4 @@
-import { startEtcd } from '../../support/etcd.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
 import { databaseSize, type DatabaseSize } from '../cluster/database.ts';
 import { fill } from '../cluster/fill.ts';
 import { startNodes, stopNodes } from '../cluster/nodes.ts';

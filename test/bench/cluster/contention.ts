@@ -1,4 +1,4 @@
-import type { Etcd } from '../../support/etcd.ts';
+import type { Etcd } from '../../support/programs/etcd.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

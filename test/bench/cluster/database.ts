@@ -1,5 +1,5 @@
-import type { Etcd } from '../../support/etcd.ts';
-import { EtcdGateway } from '../../support/etcd-gateway.ts';
+import type { Etcd } from '../../support/programs/etcd.ts';
+import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
 
 const MB = 1e6;
 

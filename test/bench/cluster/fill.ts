@@ -1,7 +1,7 @@
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
-import type { Etcd } from '../../support/etcd.ts';
+import type { Etcd } from '../../support/programs/etcd.ts';
 import { heldEvents } from '../restart/full-start.ts';
 
 /** Writes a network with its first `count` addresses, as a migration does. */

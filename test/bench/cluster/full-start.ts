@@ -1,4 +1,4 @@
-import { startEtcd } from '../../support/etcd.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
 import type { Options } from '../options.ts';
 import { HELD_NETWORK } from '../restart/full-start.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

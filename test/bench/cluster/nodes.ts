@@ -1,4 +1,4 @@
-import type { Etcd } from '../../support/etcd.ts';
+import type { Etcd } from '../../support/programs/etcd.ts';
 import { join } from 'node:path';
 import { type Server, startServer } from '../../support/server.ts';
 

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { MemberCalls } from '../../../src/etcd-member/member-calls.ts';
-import type { Etcd } from '../../support/etcd.ts';
-import type { EtcdMember } from '../../support/etcd-member.ts';
+import type { Etcd } from '../../support/programs/etcd.ts';
+import type { EtcdMember } from '../../support/programs/etcd-member.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

@@ -1,4 +1,4 @@
-import { startEtcd } from '../../support/etcd.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
 import type { Options } from '../options.ts';
 import type { Plot } from '../plot/plot.ts';
 import type { Progress, Suite } from '../suite.ts';

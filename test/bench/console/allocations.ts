@@ -1,6 +1,6 @@
 import type { Browser, Response } from 'playwright-core';
 import { Client, type NetworkSummary } from '../../../src/client/client.ts';
-import { openPage } from '../../support/chromium.ts';
+import { openPage } from '../../support/programs/chromium.ts';
 import { Door } from '../connection.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import type { Options } from '../options.ts';

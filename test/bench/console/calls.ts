@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { openPage } from '../../support/chromium.ts';
+import { openPage } from '../../support/programs/chromium.ts';
 import { Door } from '../connection.ts';
 import type { BenchServer } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
-import { openPage, startChromium } from '../../support/chromium.ts';
+import { openPage, startChromium } from '../../support/programs/chromium.ts';
 import { Door } from '../connection.ts';
 import type { Options } from '../options.ts';
 import { type BenchServer, Servers } from '../servers.ts';

@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { startEtcd } from '../../support/etcd.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
 import type { Count, Order, Run } from '../cluster/worker.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import { casesOf, DURABLE, letGo, type Peer, type PeerOptions, type Sample } from './peer.ts';

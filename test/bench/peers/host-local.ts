@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../support/debian.ts';
+import { unpacked } from '../../support/programs/debian.ts';
 import type { Case, Peer, PeerOptions, Sample } from './peer.ts';
 import type { Place } from './place.ts';
 import { callsDuring, kept } from './syncs.ts';

@@ -1,7 +1,7 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Postgres } from '../../support/postgres.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { cpuOfFamily } from './family.ts';
 import { casesOf, DURABLE, type Peer, type PeerOptions, type Sample } from './peer.ts';
 import type { Place } from './place.ts';

@@ -1,8 +1,8 @@
 import { constants, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../support/debian.ts';
-import { pathOf } from '../../support/tools.ts';
+import { unpacked } from '../../support/programs/debian.ts';
+import { pathOf } from '../../support/programs/tools.ts';
 import { collected, ended, type Place } from './place.ts';
 
 const CALLS = 'trace=openat,write,writev,pwrite64,fsync,fdatasync,msync,sync_file_range,sync,syncfs';

@@ -1,4 +1,4 @@
-import type { Postgres } from '../../support/postgres.ts';
+import type { Postgres } from '../../support/programs/postgres.ts';
 import { NODES } from '../cluster/nodes.ts';
 import type { Side } from '../cluster/rates.ts';
 import type { Workers } from '../cluster/workers.ts';

@@ -1,7 +1,7 @@
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
-import type { Postgres } from '../../support/postgres.ts';
+import type { Postgres } from '../../support/programs/postgres.ts';
 import { HttpLoad } from '../cluster/http-load.ts';
 import { startNodeOn, stopNodes } from '../cluster/nodes.ts';
 import type { Options } from '../options.ts';

@@ -1,4 +1,4 @@
-import type { Postgres } from '../../support/postgres.ts';
+import type { Postgres } from '../../support/programs/postgres.ts';
 import type { Server } from '../../support/server.ts';
 import { HttpLoad } from '../cluster/http-load.ts';
 import { startNodeOn } from '../cluster/nodes.ts';

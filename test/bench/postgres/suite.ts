@@ -1,4 +1,4 @@
-import { Postgres } from '../../support/postgres.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { NODES, startNodeOn } from '../cluster/nodes.ts';
 import { measureRates, type Rates, ratesPlot, ratesTable } from '../cluster/rates.ts';
 import type { Options } from '../options.ts';

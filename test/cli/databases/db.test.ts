@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { runCli } from '../../support/cli.ts';
 import { pageText } from '../../support/page.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
-import { Postgres } from '../../support/postgres.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
 
 // About 5 s.
@@ -95,7 +95,9 @@ describe('ippool db', { skip: missingPostgres() }, () => {
       'SET search_path = ippool; SELECT apply(NULL)',
     ])
       await assert.rejects(postgres.sql(text, url), { code: '42501' }, text);
-    const queries = [...pageText('docs/operate/postgres.md').matchAll(/^```sql\n(.*?)^```/gms)].map(([, text = '']) => text);
+    const queries = [...pageText('docs/operate/postgres.md').matchAll(/^```sql\n(.*?)^```/gms)].map(
+      ([, text = '']) => text,
+    );
     assert.ok(queries.length >= 5);
     for (const text of queries.filter((each) => each.startsWith('GRANT'))) await postgres.sql(text);
     const reader = postgres.url.replace('postgres@', 'reporting@');

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
-import { type Certificates, makeCertificates } from '../../support/certificates.ts';
+import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
 import { runCli } from '../../support/cli.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
-import { NOBODY, Postgres } from '../../support/postgres.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { NOBODY, Postgres } from '../../support/programs/postgres.ts';
 import { MAIN, startServer } from '../../support/server.ts';
 
 /** The superuser of the tests may always log in; everybody else needs a password, and the role `secure` TLS, too. */

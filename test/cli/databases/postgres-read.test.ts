@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { missingPostgres } from '../../support/postgres-programs.ts';
-import { Postgres } from '../../support/postgres.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
 const REVISION = 'X-Ippool-Revision';

@@ -1,7 +1,7 @@
-import { missingEtcd } from '../../support/etcd-binary.ts';
-import { startEtcd } from '../../support/etcd.ts';
-import { Postgres } from '../../support/postgres.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import type { SharedDatabase } from './shared-nodes.ts';
 
 export const ETCD: SharedDatabase = {

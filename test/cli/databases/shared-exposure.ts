@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import request from 'supertest';
-import { makeCertificates } from '../../support/certificates.ts';
+import { makeCertificates } from '../../support/programs/certificates.ts';
 import { startServer } from '../../support/server.ts';
 
 /** A spelling of 127.0.0.1 that the settings do not recognize as loopback: the node is exposed to nobody. */

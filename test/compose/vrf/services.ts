@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import inject from 'light-my-request';
 import { openFolder } from '../../../src/compose/compose.ts';
-import { startEtcd } from '../../support/etcd.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
 import { startServer } from '../../support/server.ts';
 import type { Api } from './api.ts';
 

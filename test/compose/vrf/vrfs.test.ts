@@ -1,5 +1,5 @@
 import { describe, it, type TestContext } from 'node:test';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { checkVrfs } from './property.ts';
 import { onEtcd, onJournal } from './services.ts';
 

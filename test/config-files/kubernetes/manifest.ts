@@ -4,7 +4,7 @@ import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { format, resolveConfig } from 'prettier';
 import { parseAllDocuments } from 'yaml';
-import { helm } from '../../support/helm.ts';
+import { helm } from '../../support/programs/helm.ts';
 
 export const FOLDER = fileURLToPath(new URL('../../../config/kubernetes/', import.meta.url));
 export const CHART = `${FOLDER}ippool`;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { helm, missingHelm } from '../../support/helm.ts';
+import { helm, missingHelm } from '../../support/programs/helm.ts';
 import { faultsOfFields } from './fields.ts';
 import {
   CHART,

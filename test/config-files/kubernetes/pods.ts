@@ -1,7 +1,7 @@
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { Container, EnvVar, Probe } from 'kubernetes-types/core/v1.js';
 import type { ComposeService } from '../../support/compose-file.ts';
-import { quoted } from '../../support/machine.ts';
+import { quoted } from '../../support/programs/machine.ts';
 
 /** A container of a pod that this machine can run. */
 export interface RunnableContainer {

@@ -1,5 +1,5 @@
-import { missingEtcd } from '../../support/etcd-binary.ts';
-import { missingTools } from '../../support/tools.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { missingTools } from '../../support/programs/tools.ts';
 import { flawedForms, shortForm, type ShortForm, TOOLS } from './short.ts';
 
 const form: ShortForm = { database: 'etcd', skip: missingTools(TOOLS) || missingEtcd() };

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { unpacked } from '../../support/debian.ts';
+import { unpacked } from '../../support/programs/debian.ts';
 import { SEED } from '../random.ts';
 import { enclose, isEnclosed, KILLED } from './enclosure.ts';
 import type { Fault } from './faults/fault.ts';

@@ -1,6 +1,6 @@
-import { missingPgBouncer } from '../../support/pgbouncer.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
-import { missingTools } from '../../support/tools.ts';
+import { missingPgBouncer } from '../../support/programs/pgbouncer.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { missingTools } from '../../support/programs/tools.ts';
 import { flawedForms, shortForm, type ShortForm, TOOLS } from './short.ts';
 
 const form: ShortForm = {

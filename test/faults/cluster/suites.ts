@@ -1,6 +1,6 @@
-import { etcdBinary } from '../../support/etcd-binary.ts';
-import { pgBouncerPrograms } from '../../support/pgbouncer.ts';
-import { requestedPostgres } from '../../support/postgres-programs.ts';
+import { etcdBinary } from '../../support/programs/etcd-binary.ts';
+import { pgBouncerPrograms } from '../../support/programs/pgbouncer.ts';
+import { requestedPostgres } from '../../support/programs/postgres-programs.ts';
 import type { Cluster } from './cluster.ts';
 import { EtcdCluster } from './etcd/cluster.ts';
 import { KILLS } from './etcd/kills.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingTools } from '../../support/tools.ts';
+import { missingTools } from '../../support/programs/tools.ts';
 import { besiege } from './siege.ts';
 
 describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () => {

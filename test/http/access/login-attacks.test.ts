@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Browser, signInAt } from '../../support/browser.ts';
-import { freePorts } from '../../support/etcd.ts';
+import { freePorts } from '../../support/programs/etcd.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { type Server, startServer } from '../../support/server.ts';
 

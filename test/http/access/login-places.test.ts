@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { csrfTokenOf } from '../../../src/http/session.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
-import { Postgres } from '../../support/postgres.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { startServer } from '../../support/server.ts';
 
 const NAME = 'ippool.example.com';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { PROFILES } from '../../../src/http/limits/profiles.ts';
 import { Browser, signInAt } from '../../support/browser.ts';
-import { freePorts } from '../../support/etcd.ts';
+import { freePorts } from '../../support/programs/etcd.ts';
 import { type OidcSite, startProvider } from '../../support/oidc.ts';
 import { type Server, startServer } from '../../support/server.ts';
 

@@ -7,7 +7,7 @@ import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { rateLimits } from '../../../src/compose/limits.ts';
 import { PROFILES } from '../../../src/http/limits/profiles.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
-import { missingRedis, RedisServer } from '../../support/redis.ts';
+import { missingRedis, RedisServer } from '../../support/programs/redis.ts';
 import { startSite } from '../../support/site.ts';
 
 /** Bulk requests that the profile permits within an hour. */

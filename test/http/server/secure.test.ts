@@ -9,7 +9,7 @@ import tls, { connect, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { ServerTls } from '../../../src/config/server-tls.ts';
 import { listen } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
-import { type Certificates, makeCertificates } from '../../support/certificates.ts';
+import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
 import { sendRaw } from '../../support/raw.ts';
 import { allocate, call } from '../../support/requests.ts';
 import { LIMIT_MS } from '../../support/limit.ts';

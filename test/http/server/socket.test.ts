@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { PoolError } from '../../../src/errors.ts';
 import { listenOnSocket } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
-import { missingTools } from '../../support/tools.ts';
+import { missingTools } from '../../support/programs/tools.ts';
 
 const RACER = fileURLToPath(new URL('socket-race.ts', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ippool-socket-'));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { AWS } from '../../../src/provider/aws/type.ts';
-import { makeCertificates } from '../../support/certificates.ts';
+import { makeCertificates } from '../../support/programs/certificates.ts';
 import { testContext } from '../context.ts';
 import { setEnvironment } from '../environment.ts';
 import { type Reply, serve } from '../fake-server.ts';

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { pathOf } from '../../support/tools.ts';
+import { pathOf } from '../../support/programs/tools.ts';
 import type { FakeServer } from '../fake-server.ts';
 
 /** Whether moto, an emulator of AWS, is installed. If not, it says what is therefore left out: CI does not install it. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { contains, overlaps, parseCidr } from '../../../src/net/cidr.ts';
 import type { NetworkInterface, Subnet, VirtualNetwork } from '../../../src/provider/azure/resources.ts';
-import { makeCertificates } from '../../support/certificates.ts';
+import { makeCertificates } from '../../support/programs/certificates.ts';
 import { type Reply, serve } from '../fake-server.ts';
 
 export const SUBSCRIPTION = '0b1f6471-1bf0-4dda-aec3-111122223333';

@@ -12,7 +12,7 @@ import {
   toNetwork,
   toSubnet,
 } from '../../../src/provider/gcp/resources.ts';
-import { missingTools, pathOf } from '../../support/tools.ts';
+import { missingTools, pathOf } from '../../support/programs/tools.ts';
 import { pagesOf, resourcesOf } from '../reading.ts';
 import { FakeGoogle, TOKEN } from './fake.ts';
 import { providerOfFake } from './site.ts';

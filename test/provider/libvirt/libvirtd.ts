@@ -1,5 +1,5 @@
-import { Chroot } from '../../support/chroot.ts';
-import { quoted } from '../../support/machine.ts';
+import { Chroot } from '../../support/programs/chroot.ts';
+import { quoted } from '../../support/programs/machine.ts';
 
 const PACKAGES = [
   'libvirt-daemon',

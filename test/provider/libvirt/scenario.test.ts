@@ -1,6 +1,6 @@
 import { describe } from 'node:test';
 import { LIBVIRT } from '../../../src/provider/libvirt/type.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { describeScenario, type SiteSubnet } from '../site-scenario.ts';
 import { Libvirtd, networkXml, uuidOf } from './libvirtd.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { CreateSubnet, ProviderAction } from '../../../src/drift/action.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { never } from '../reading.ts';
 import { runRealizations } from '../realization-run.ts';
 import { describeWriter } from '../writer.conformance.ts';

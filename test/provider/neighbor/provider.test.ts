@@ -3,7 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Resource } from '../../../src/drift/resource.ts';
 import { addressesOf } from '../../../src/provider/neighbor/table.ts';
 import { NEIGHBOR } from '../../../src/provider/neighbor/type.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { SCOPE } from '../../support/service.ts';
 import { startSite } from '../../support/site.ts';
 import { testContext } from '../context.ts';

@@ -1,6 +1,6 @@
 import { describe } from 'node:test';
 import { NEIGHBOR } from '../../../src/provider/neighbor/type.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { describeScenario, type SiteSubnet } from '../site-scenario.ts';
 import { Wire } from './wire.ts';
 

@@ -1,4 +1,4 @@
-import { Chroot } from '../../support/chroot.ts';
+import { Chroot } from '../../support/programs/chroot.ts';
 
 /** A machine with the interface `wire`, at whose other end is a second machine. Each is a network namespace. */
 export class Wire {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { Chroot } from '../../support/chroot.ts';
-import { freePorts } from '../../support/etcd.ts';
+import { Chroot } from '../../support/programs/chroot.ts';
+import { freePorts } from '../../support/programs/etcd.ts';
 
 export const PASSWORD = 'a "pass" $word';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { NEUTRON } from '../../../src/provider/neutron/type.ts';
 import type { Provider } from '../../../src/provider/provider.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { type TestContext, testContext } from '../context.ts';
 import { describeProvider } from '../provider.conformance.ts';
 import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';

@@ -1,6 +1,6 @@
 import { describe } from 'node:test';
 import { NEUTRON } from '../../../src/provider/neutron/type.ts';
-import { missingChroot } from '../../support/chroot.ts';
+import { missingChroot } from '../../support/programs/chroot.ts';
 import { type ChangeableSite, describeScenario } from '../site-scenario.ts';
 import { OpenStack } from './openstack.ts';
 

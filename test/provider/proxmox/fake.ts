@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Check } from 'typebox/schema';
-import { makeCertificates } from '../../support/certificates.ts';
+import { makeCertificates } from '../../support/programs/certificates.ts';
 import { type Call, CALLS, Refusal } from './description.ts';
 import { FakeSdn } from './fake-sdn.ts';
 

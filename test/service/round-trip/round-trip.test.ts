@@ -4,7 +4,7 @@ import { Export } from '../../../src/api/schemas/exports.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Site } from '../../store/etcd/site.ts';
 import { checkClusterTrip } from './cluster-trip.ts';
 import { randomState } from './random-state.ts';

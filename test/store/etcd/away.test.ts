@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
 

@@ -1,4 +1,4 @@
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { databaseConformance } from '../replicated/database.conformance.ts';
 import { Site } from './site.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { familiesOf } from '../../support/families.ts';
 import { Site } from './site.ts';
 

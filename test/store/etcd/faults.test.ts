@@ -5,7 +5,7 @@ import type { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { allocated } from '../replicated/events.ts';
 import { logStore } from '../replicated/node.ts';
 import { Proxy } from './proxy.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startHistorySite } from '../../support/history-site.ts';
 import { pagesOf } from '../../support/site.ts';
 import { Site } from './site.ts';

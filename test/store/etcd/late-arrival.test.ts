@@ -5,7 +5,7 @@ import { summaryOf } from '../../../src/migration/checksum.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp } from '../../support/app.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { ipOf, rejects, SCOPE, requestOf } from '../../support/service.ts';
 import { added } from '../replicated/events.ts';
 import { Proxy } from './proxy.ts';

@@ -6,7 +6,7 @@ import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { EtcdMembership } from '../../../src/etcd-member/membership.ts';
 import { REMOVED } from '../../../src/store/replicated/fence.ts';
 import { FENCE, JOIN, named, NODE } from '../../../src/store/replicated/names.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { Site } from './site.ts';
 
 /** The members as a node of an unused prefix sees them. */

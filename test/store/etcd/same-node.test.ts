@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import { thisProcess } from '../../../src/host/process-identity.ts';
-import { missingEtcd } from '../../support/etcd-binary.ts';
-import { until } from '../../support/own-members.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { until } from '../../support/programs/own-members.ts';
 import { Site } from './site.ts';
 
 /** A number that no process has any more. */

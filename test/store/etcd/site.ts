@@ -3,8 +3,8 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { EtcdGateway } from '../../support/etcd-gateway.ts';
-import { type Etcd, type EtcdOptions, startEtcd } from '../../support/etcd.ts';
+import { EtcdGateway } from '../../support/programs/etcd-gateway.ts';
+import { type Etcd, type EtcdOptions, startEtcd } from '../../support/programs/etcd.ts';
 import { logStore } from '../replicated/node.ts';
 
 /** An etcd that runs as long as a file of tests. */

@@ -1,4 +1,4 @@
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { databaseConformance } from '../replicated/database.conformance.ts';
 import { Site } from './site.ts';
 

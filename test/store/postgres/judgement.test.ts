@@ -6,7 +6,7 @@ import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { numbered, numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
 import { parseRecord, recordOf, unitText, type Unit } from '../../../src/store/replicated/record.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { RandomLog } from '../replicated/random-log.ts';
 import { Reader } from '../replicated/reader.ts';
 import { Site } from './site.ts';

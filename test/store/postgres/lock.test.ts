@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
 /** Longer than the server lets anybody wait for the lock, or keep it without doing anything. */

@@ -5,7 +5,7 @@ import { Pool } from '../../../src/pool/pool.ts';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { migrate } from '../../../src/store/postgres/migration.ts';
 import { familiesOf } from '../../support/families.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
 describe('a database with step 1 of the schema', { skip: missingPostgres() }, () => {

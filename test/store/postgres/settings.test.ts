@@ -3,7 +3,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import { recordOf } from '../../../src/store/replicated/record.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
 // About 4 s.

@@ -3,7 +3,7 @@ import { Servers } from '../../../src/store/postgres/connection.ts';
 import { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { Postgres, type PostgresOptions } from '../../support/postgres.ts';
+import { Postgres, type PostgresOptions } from '../../support/programs/postgres.ts';
 import { logStore } from '../replicated/node.ts';
 
 /** A PostgreSQL that runs as long as a file of tests. */

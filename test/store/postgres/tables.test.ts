@@ -7,7 +7,7 @@ import { decideRestoreDeleted } from '../../../src/pool/decide/restore-deleted.t
 import { Pool } from '../../../src/pool/pool.ts';
 import type { SiteEvent } from '../../../src/site/events.ts';
 import { familiesOf } from '../../support/families.ts';
-import { missingPostgres } from '../../support/postgres-programs.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
 const ORIGIN = { at: 1000, actor: 'test', request_id: 'r' };

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { POSTGRES_VERSIONS } from '../../support/postgres-programs.ts';
+import { POSTGRES_VERSIONS } from '../../support/programs/postgres-programs.ts';
 
 // npm run test:postgres-versions [-- 13 18]: what depends on the server, on every version that ippool supports. About half a
 // minute each.

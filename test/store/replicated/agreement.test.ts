@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { familiesOf } from '../../support/families.ts';
-import { until } from '../../support/own-members.ts';
+import { until } from '../../support/programs/own-members.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';

@@ -4,7 +4,7 @@ import type { PoolError } from '../../../src/errors.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { Follower } from '../../../src/store/replicated/follower.ts';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
-import { until } from '../../support/own-members.ts';
+import { until } from '../../support/programs/own-members.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 
 /** A follower that is not open yet, and everything that it reports. */

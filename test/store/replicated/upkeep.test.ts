@@ -7,7 +7,7 @@ import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { NODE } from '../../../src/store/replicated/names.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
-import { until } from '../../support/own-members.ts';
+import { until } from '../../support/programs/own-members.ts';
 import { familiesOf } from '../../support/families.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EtcdGateway } from '../../../support/etcd-gateway.ts';
-import type { EtcdMember } from '../../../support/etcd-member.ts';
-import { type Etcd, startEtcd } from '../../../support/etcd.ts';
+import { EtcdGateway } from '../../../support/programs/etcd-gateway.ts';
+import type { EtcdMember } from '../../../support/programs/etcd-member.ts';
+import { type Etcd, startEtcd } from '../../../support/programs/etcd.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Delay, delays } from '../delay.ts';
 import { HERE, type Machine, machines } from '../network.ts';

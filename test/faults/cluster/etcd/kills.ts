@@ -1,4 +1,4 @@
-import type { EtcdMember } from '../../../support/etcd-member.ts';
+import type { EtcdMember } from '../../../support/programs/etcd-member.ts';
 import { type Fault, fired } from '../faults/fault.ts';
 import { restart } from '../faults/restart.ts';
 import { type EtcdCluster, PREFIX } from './cluster.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../../support/debian.ts';
+import { unpacked } from '../../../support/programs/debian.ts';
 import { type Fault, fired } from './fault.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PgBouncer } from '../../../support/pgbouncer.ts';
-import { type Place, Postgres } from '../../../support/postgres.ts';
+import { PgBouncer } from '../../../support/programs/pgbouncer.ts';
+import { type Place, Postgres } from '../../../support/programs/postgres.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Delay, delays } from '../delay.ts';
 import { HERE, type Machine, machines } from '../network.ts';

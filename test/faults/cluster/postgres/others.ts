@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
-import type { Postgres } from '../../../support/postgres.ts';
+import type { Postgres } from '../../../support/programs/postgres.ts';
 import { type Fault, fired } from '../faults/fault.ts';
 import type { PostgresCluster } from './cluster.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS } from '../limit.ts';
 
 /** Debian's Chromium, which .ci/run installs. */
 export function startChromium(): Promise<Browser> {

@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
-import { runCli } from './cli.ts';
+import type { ClusterStatus } from '../../../src/api/schemas/cluster.ts';
+import { runCli } from '../cli.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';
-import { MAIN, type Server, startServer } from './server.ts';
-import { LIMIT_MS } from './limit.ts';
+import { MAIN, type Server, startServer } from '../server.ts';
+import { LIMIT_MS } from '../limit.ts';
 
 /** Nodes with their own etcd, made by the commands of the guide. {@link remove} deletes all of them. */
 export class OwnMembers {

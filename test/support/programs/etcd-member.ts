@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdBinary } from './etcd-binary.ts';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS } from '../limit.ts';
 
 /** Generous, for a busy machine: a member usually starts within a second or two, including the election. */
 

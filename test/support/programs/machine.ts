@@ -3,11 +3,11 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Finished } from './cli.ts';
+import type { Finished } from '../cli.ts';
 import { etcdBinary } from './etcd-binary.ts';
-import { MAIN } from './server.ts';
+import { MAIN } from '../server.ts';
 import { missingTools } from './tools.ts';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS } from '../limit.ts';
 
 const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', curl: 'curl' };
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unpacked } from './debian.ts';
 import { freePorts } from './etcd.ts';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS } from '../limit.ts';
 import { missingProgram, pathOf } from './tools.ts';
 
 /** The path of Prometheus or promtool: from the PATH, otherwise unpacked from Debian's package. @throws Error when neither is possible */

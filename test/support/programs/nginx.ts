@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unpacked } from './debian.ts';
 import { missingProgram, pathOf } from './tools.ts';
-import { LIMIT_MS } from './limit.ts';
+import { LIMIT_MS } from '../limit.ts';
 
 /** The path of nginx: from the PATH, otherwise unpacked from Debian's package. @throws Error if neither works */
 export function nginxBinary(): string {
