@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after } from 'node:test';
 import { loadConfig, type Raw } from '../../src/config/load.ts';
 import { PoolError } from '../../src/errors.ts';
 
-/** A folder that is removed after the tests. */
+/** A folder that is removed when the process exits. Several test files share it. */
 export const dir = mkdtempSync(join(tmpdir(), 'ippool-config-'));
-after(() => rmSync(dir, { recursive: true }));
+process.on('exit', () => rmSync(dir, { recursive: true }));
 
 let files = 0;
 
