@@ -15,7 +15,8 @@ import { createTestApp } from '../support/app.ts';
 
 /** The application with further middleware, as a Koa user adds it. */
 async function start(add: readonly Middleware[], options: Parameters<typeof createTestApp>[0] = {}) {
-  const { app, ...rest } = await createTestApp(options);
+  const { koa, ...rest } = await createTestApp(options);
+  const app = koa();
   for (const middleware of add) app.use(middleware);
   return { ...rest, api: request(app.callback()) };
 }

@@ -84,8 +84,8 @@ export interface TestApp
     Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalUpkeep' | 'follower'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
-  /** The application, for further middleware. Take its callback after adding it. */
-  readonly app: Koa;
+  /** Returns the application, for further middleware. Take its callback after adding it. */
+  readonly koa: () => Koa;
   readonly pool: Pool;
   /** The state of all families, that of `pool` included. */
   readonly families: Families;
@@ -214,14 +214,18 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       others: [],
     }),
   };
-  const app = createApp({ ...http, apis: [...apis, ovnApi(cases.ovn, serverOf(http))] });
-  const handler = isHot ? hotPath(http, app.callback()) : app.callback();
+  // Building the routes takes most of the time, and many tests send no request.
+  let app: Koa | undefined;
+  let routes: ReturnType<Koa['callback']> | undefined;
+  const koa = () => (app ??= createApp({ ...http, apis: [...apis, ovnApi(cases.ovn, serverOf(http))] }));
+  const regular: TestApp['handler'] = (request, response) => (routes ??= koa().callback())(request, response);
+  const handler = isHot ? hotPath(http, regular) : regular;
   const pass = (ms: number) => {
     clock.now += ms;
     clock.elapsed += ms;
   };
   const states = { pool, site, observed, proposalTable, families };
-  return { handler, app, ...states, health, feed, deliveries, ...cases, clock, pass, log };
+  return { handler, koa, ...states, health, feed, deliveries, ...cases, clock, pass, log };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */
