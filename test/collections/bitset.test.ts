@@ -38,9 +38,7 @@ class NaiveSet {
 
 describe('Bitset', () => {
   for (const size of SIZES) {
-    it(`behaves as a Set does, ${size} offsets`, (t) => {
-      const seed = Date.now() % 2 ** 31;
-      t.diagnostic(`seed ${seed}`);
+    it(`behaves as a Set does, ${size} offsets`, () => {
       fc.assert(
         fc.property(fc.array(step(size), { maxLength: 60 }), (steps) => {
           const set = new Bitset(size);
@@ -55,7 +53,7 @@ describe('Bitset', () => {
             [...model.members].sort((a, b) => a - b),
           );
         }),
-        { numRuns: size > 2 ** 20 ? 20 : 100, seed, interruptAfterTimeLimit: 20_000 },
+        { numRuns: size > 2 ** 20 ? 20 : 100 },
       );
     });
 

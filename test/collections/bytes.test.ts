@@ -27,9 +27,7 @@ const text = fc.oneof(
 );
 
 describe('bytes', () => {
-  it('return the values in the order in which they were written', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('return the values in the order in which they were written', () => {
     const writer = new ByteWriter();
     fc.assert(
       fc.property(fc.array(fc.oneof(whole, text), { maxLength: 8 }), fc.nat(7), (values, start) => {
@@ -41,7 +39,7 @@ describe('bytes', () => {
         }
         assert.equal(reader.at, writer.at);
       }),
-      { numRuns: 300, seed, interruptAfterTimeLimit: 10_000 },
+      { numRuns: 300 },
     );
   });
 

@@ -6,9 +6,7 @@ import { HashIndex } from '../../src/collections/hash-index.ts';
 
 describe('HashIndex', () => {
   for (const seed of [0, 12_345]) {
-    it(`behaves as a list of pairs does, seed ${seed}`, (t) => {
-      const random = Date.now() % 2 ** 31;
-      t.diagnostic(`seed ${random}`);
+    it(`behaves as a list of pairs does, seed ${seed}`, () => {
       // Texts of one shard and one home slot come up all the time, so that probes run into each other and around the end.
       const texts = fc.oneof(fc.constantFrom(...crowd(seed)), fc.string({ maxLength: 3 }));
       const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'look'), texts, fc.nat());
@@ -33,7 +31,7 @@ describe('HashIndex', () => {
           }
           for (const text of new Set(model.values())) assert.deepEqual(inOrder(index.all(text)), having(text));
         }),
-        { numRuns: 100, seed: random, interruptAfterTimeLimit: 10_000 },
+        { numRuns: 100 },
       );
     });
   }

@@ -60,9 +60,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 for (const [name, make] of Object.entries(kinds)) {
   describe(`intervals: ${name}`, () => {
     for (const low of lows) {
-      it(`does what a sorted array does, from ${String(low)}`, (t) => {
-        const seed = Date.now() % 2 ** 31;
-        t.diagnostic(`seed ${seed}`);
+      it(`does what a sorted array does, from ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.array(step, { maxLength: 50 }), (order, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -71,13 +69,11 @@ for (const [name, make] of Object.entries(kinds)) {
             assert.equal(table.size, model.all.length);
             for (let at = -1; at <= SIZE; at += 53) look(table, model, low + BigInt(at));
           }),
-          { numRuns: 15, seed, interruptAfterTimeLimit: 10_000 },
+          { numRuns: 15 },
         );
       });
 
-      it(`continues behind the last one when the table changes meanwhile, from ${String(low)}`, (t) => {
-        const seed = Date.now() % 2 ** 31;
-        t.diagnostic(`seed ${seed}`);
+      it(`continues behind the last one when the table changes meanwhile, from ${String(low)}`, () => {
         fc.assert(
           fc.property(fill, fc.integer({ min: -9, max: SIZE }), fc.array(step), (order, start, steps) => {
             const [table, model] = filled(make(low), low, order);
@@ -97,7 +93,7 @@ for (const [name, make] of Object.entries(kinds)) {
             }
             assert.equal(expected, undefined);
           }),
-          { numRuns: 15, seed, interruptAfterTimeLimit: 10_000 },
+          { numRuns: 15 },
         );
       });
     }

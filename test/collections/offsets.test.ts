@@ -38,9 +38,7 @@ const step: fc.Arbitrary<Step> = fc
 for (const [name, make] of Object.entries(kinds)) {
   describe(`offsets: ${name}`, () => {
     for (const low of lows) {
-      it(`does what an array of booleans does, from ${String(low)}`, (t) => {
-        const seed = Date.now() % 2 ** 31;
-        t.diagnostic(`seed ${seed}`);
+      it(`does what an array of booleans does, from ${String(low)}`, () => {
         fc.assert(
           fc.property(fc.array(step, { maxLength: 120 }), fc.boolean(), (steps, combed) => {
             const set = make(low, BigInt(SIZE));
@@ -57,7 +55,7 @@ for (const [name, make] of Object.entries(kinds)) {
             for (let at = -3; at < SIZE + 3; at += 2) compare(set, low, model, at);
             assert.equal(set.count, BigInt(model.filter(Boolean).length));
           }),
-          { numRuns: 30, seed, interruptAfterTimeLimit: 10_000 },
+          { numRuns: 30 },
         );
       });
     }

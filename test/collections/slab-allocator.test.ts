@@ -6,9 +6,7 @@ import { byteAt, SlabAllocator } from '../../src/collections/slab-allocator.ts';
 const BLOCK = 64 * 1024;
 
 describe('Slabs', () => {
-  it('keep what is in one slot from all others', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('keep what is in one slot from all others', () => {
     const length = fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 3 * BLOCK }));
     const step = fc.record({ op: fc.constantFrom('put', 'put', 'free'), length, nth: fc.nat() });
     fc.assert(
@@ -27,7 +25,7 @@ describe('Slabs', () => {
         for (const { slot, content } of held) assertHolds(slabs, slot, content);
         assert.equal(new Set(held.map(({ slot }) => slot)).size, held.length);
       }),
-      { numRuns: 20, seed, interruptAfterTimeLimit: 10_000 },
+      { numRuns: 20 },
     );
   });
 

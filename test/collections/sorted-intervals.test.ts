@@ -21,7 +21,7 @@ describe('Sorted', () => {
         );
         for (const member of members) assert.equal(table.get(member)?.offset, member);
       }),
-      { numRuns: 100, interruptAfterTimeLimit: 5000 },
+      { numRuns: 100 },
     );
   });
 
@@ -43,7 +43,7 @@ describe('Sorted', () => {
         }
         assert.deepEqual(table.values(), model);
       }),
-      { numRuns: 30, interruptAfterTimeLimit: 5000 },
+      { numRuns: 30 },
     );
   });
 
@@ -72,7 +72,7 @@ describe('Sorted', () => {
           }
         }
       }),
-      { numRuns: 60, interruptAfterTimeLimit: 5000 },
+      { numRuns: 60 },
     );
   });
 

@@ -49,9 +49,7 @@ const step = fc.tuple(
 );
 
 describe('Runs', () => {
-  it('does what a plain list of runs does, with offsets up to 2^112', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('does what a plain list of runs does, with offsets up to 2^112', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const set = new SparseOffsets(LOW, SIZE);
@@ -64,7 +62,7 @@ describe('Runs', () => {
           assert.equal(set.count, total(model.runs));
         }
       }),
-      { numRuns: 200, seed, interruptAfterTimeLimit: 10_000 },
+      { numRuns: 200 },
     );
   });
 

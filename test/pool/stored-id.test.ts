@@ -126,9 +126,7 @@ describe('ids of any history', () => {
     id: fc.option(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.nat(20)), { nil: undefined }),
   });
 
-  it('find exactly the allocations that a map of ids holds, also after a restart', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('find exactly the allocations that a map of ids holds, also after a restart', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let pool = twoNetworks();
@@ -166,7 +164,7 @@ describe('ids of any history', () => {
         }
         for (const id of everUsed) assert.equal(placeOf(pool, id), places.get(id), id);
       }),
-      { numRuns: 300, seed },
+      { numRuns: 300 },
     );
   });
 });

@@ -62,10 +62,10 @@ describe('GET /api/v1/events', () => {
     const { post, next, list } = await start(t);
     const first = next(7);
     await new Promise((resolve) => setTimeout(resolve, 100));
-    for (const size of [3, 1, 3]) {
+    for (const [bulk, size] of [3, 1, 3].entries()) {
       const requests = Array.from({ length: size }, (_, n) => ({
         network: 'default',
-        vm_id: `vm-${size}-${n}-${Math.random()}`,
+        vm_id: `vm-${bulk}-${n}`,
       }));
       assert.equal((await post('/allocations/bulk', { requests, atomic: true })).status, 200);
     }

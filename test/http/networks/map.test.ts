@@ -48,8 +48,8 @@ describe('GET /api/v1/networks/{network}/map', () => {
   it('has letters for labels and for the age, the most frequent value first', async () => {
     const { add, give, get, pass } = await startSite();
     await add('10.1.0.0/29', { name: 'vms', gateway: 'none' });
-    for (const team of ['db', 'web', 'web', undefined]) {
-      await give({ network: 'vms', vm_id: `vm-${Math.random()}`, ...(team !== undefined && { labels: { team } }) });
+    for (const [n, team] of ['db', 'web', 'web', undefined].entries()) {
+      await give({ network: 'vms', vm_id: `vm-${n}`, ...(team !== undefined && { labels: { team } }) });
       pass(4 * DAY_MS);
     }
     const mapBy = async (by: string) => (await get<NetworkMap>(`/networks/vms/map?by=${by}`)).body;

@@ -51,8 +51,8 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
   no_owner: ({ give }) => give({ network: 'default' }),
   no_lease: async ({ add, give }) => {
     await add('10.8.0.0/24', { name: 'leases' });
-    for (const ttl of [1e7, 1e7, undefined])
-      await give({ network: 'leases', vm_id: `lease-${ttl}`, nic: `${Math.random()}`, ttl });
+    for (const [n, ttl] of [1e7, 1e7, undefined].entries())
+      await give({ network: 'leases', vm_id: `lease-${ttl}`, nic: `eth${n}`, ttl });
   },
   old_reservation: ({ post }) =>
     post('/networks/default/reservations', { range: '172.16.0.9', vm_id: 'late', reason: 'soon' }),

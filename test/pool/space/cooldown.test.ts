@@ -59,9 +59,7 @@ class NaiveCooldown {
 }
 
 describe('Cooldown', () => {
-  it('behaves as a list of all releases does', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('behaves as a list of all releases does', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const cooldown = emptyCooldown();
@@ -87,7 +85,7 @@ describe('Cooldown', () => {
           compare(cooldown, model);
         }
       }),
-      { numRuns: 200, seed },
+      { numRuns: 200 },
     );
   });
 

@@ -109,9 +109,7 @@ describe('pickRun', () => {
     ['dense', false],
     ['sparse', true],
   ] as const) {
-    it(`finds the same run as a complete search, ${name}`, (t) => {
-      const seed = Date.now() % 2 ** 31;
-      t.diagnostic(`seed ${seed}`);
+    it(`finds the same run as a complete search, ${name}`, () => {
       const low = fc.constantFrom(0n, -7n, 2n ** 70n);
       const count = fc.integer({ min: 1, max: 9 });
       fc.assert(
@@ -134,7 +132,7 @@ describe('pickRun', () => {
           });
           assert.equal(found, expected === undefined ? undefined : from + BigInt(expected));
         }),
-        { numRuns: 1000, seed },
+        { numRuns: 1000 },
       );
     });
   }

@@ -42,9 +42,7 @@ const allocation = fc
 const step = fc.record({ op: fc.constantFrom('add', 'add', 'replace', 'delete'), nth: fc.nat(), allocation });
 
 describe('AllocationRecords', () => {
-  it('return every fact of an allocation while others are added and deleted', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('return every fact of an allocation while others are added and deleted', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const records = new AllocationRecords();
@@ -75,7 +73,7 @@ describe('AllocationRecords', () => {
           }
         }
       }),
-      { numRuns: 50, seed, interruptAfterTimeLimit: 10_000 },
+      { numRuns: 50 },
     );
   });
 

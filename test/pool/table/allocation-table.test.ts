@@ -24,9 +24,7 @@ interface Reading {
 
 for (const [kind, space] of Object.entries(SPACES)) {
   describe(`AllocationTable in ${kind}`, () => {
-    it('behaves as a list does, and has consistent snapshot views', (t) => {
-      const seed = Date.now() % 2 ** 31;
-      t.diagnostic(`seed ${seed}`);
+    it('behaves as a list does, and has consistent snapshot views', () => {
       fc.assert(
         fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
           const records = new AllocationRecords();
@@ -66,7 +64,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
           for (const reading of readings) while (reading.expected.length > 0) assertNext(reading);
           for (const { rest } of readings) assert.equal(rest.next().done, true);
         }),
-        { numRuns: 150, seed, interruptAfterTimeLimit: 20_000 },
+        { numRuns: 150 },
       );
     });
 

@@ -40,9 +40,7 @@ const step: fc.Arbitrary<{ op: 'put' | 'end' | 'due'; offset: number; at: number
 );
 
 describe('LeaseExpiry', () => {
-  it('finds the existing allocations that have expired', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('finds the existing allocations that have expired', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const standing = new Standing();
@@ -59,7 +57,7 @@ describe('LeaseExpiry', () => {
           assert.equal(leases.next, ends.length === 0 ? undefined : Math.min(...ends));
         }
       }),
-      { numRuns: 200, seed },
+      { numRuns: 200 },
     );
   });
 

@@ -4,13 +4,11 @@ import { Export } from '../../../src/api/schemas/exports.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Pool } from '../../../src/pool/pool.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { Site } from '../../store/etcd/site.ts';
-import { checkClusterTrip } from './cluster-trip.ts';
+import { SEED } from '../../faults/random.ts';
 import { randomState } from './random-state.ts';
 import { checkRoundTrip, exportFrom, exportOf, restore, serviceOn, withoutExpired } from './round-trip.ts';
 
-// The long form, with folders and a cluster, is `npm run test:round-trip`.
+// The long form, with folders and a cluster, is round-trip.faults.test.ts.
 
 const STATES = 60;
 
@@ -35,8 +33,7 @@ describe('export and import of random states in two VRFs', () => {
     ['in parts, as in a cluster', 5],
   ] as const) {
     it(`give the same bytes again ${how}`, async (t) => {
-      const first = Date.now() % 2 ** 31;
-      for (let seed = first; seed < first + STATES; seed++) {
+      for (let seed = SEED; seed < SEED + STATES; seed++) {
         await checkRoundTrip(randomState(seed), undefined, atOnce).catch((error: unknown) => {
           t.diagnostic(`seed ${seed}`);
           throw error;
@@ -44,12 +41,6 @@ describe('export and import of random states in two VRFs', () => {
       }
     });
   }
-
-  it('give the same bytes again through a data folder and a cluster', { skip: missingEtcd() }, async (t) => {
-    const site = await Site.start();
-    t.after(() => site.stop());
-    for (const seed of [3, 4, 5]) await checkClusterTrip(site, randomState(seed));
-  });
 
   it('continue after an error in between, which says so', async () => {
     const state = randomState(6);

@@ -78,8 +78,6 @@ describe('cooling and sticky addresses in a shared log', () => {
   }
 
   it('are the same for a node that starts as for one that ran all the time', async (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40, size: 'max' }), async (steps) => {
         const { take, compare } = await service(t);
@@ -90,7 +88,7 @@ describe('cooling and sticky addresses in a shared log', () => {
         }
         await compare();
       }),
-      { numRuns: 40, seed, endOnFailure: true },
+      { numRuns: 40, endOnFailure: true },
     );
   });
 

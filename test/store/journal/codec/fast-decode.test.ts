@@ -102,9 +102,7 @@ describe('journal.FastDecoder', () => {
     assert.equal(new FastDecoder().event(lineOf(twice)), undefined);
   });
 
-  it('decodes an event like JSON.parse, or not at all, after any change of its text', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('decodes an event like JSON.parse, or not at all, after any change of its text', () => {
     const form = new FastDecoder();
     let known = 0;
     fc.assert(
@@ -116,14 +114,12 @@ describe('journal.FastDecoder', () => {
         // The comma after an event belongs to the snapshot.
         assert.deepEqual(read, parsed(text.endsWith(',') ? text.slice(0, -1) : text));
       }),
-      { numRuns: 20_000, seed },
+      { numRuns: 20_000 },
     );
     assert.ok(known > 1500, `${known} known`);
   });
 
-  it('decodes a record like the general decoder, or not at all', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('decodes a record like the general decoder, or not at all', () => {
     const form = new FastDecoder();
     let known = 0;
     const crc = fc.nat();
@@ -145,7 +141,7 @@ describe('journal.FastDecoder', () => {
           assert.deepEqual(read, { record, crc: sealed?.crc });
         },
       ),
-      { numRuns: 20_000, seed },
+      { numRuns: 20_000 },
     );
     assert.ok(known > 1500, `${known} known`);
   });

@@ -46,9 +46,7 @@ const ofAnotherFamily = fc.record(
 const event: fc.Arbitrary<DomainEvent> = fc.oneof(allocation, withOptional, incomplete, ofNetwork, ofAnotherFamily);
 
 describe('journal: an event that is written and read back', () => {
-  it('does not change in a record, in any family, and with vrf and id', (t) => {
-    const seed = Date.now() % 2 ** 31;
-    t.diagnostic(`seed ${seed}`);
+  it('does not change in a record, in any family, and with vrf and id', () => {
     let [fast, general] = [0, 0];
     fc.assert(
       fc.property(fc.array(event, { maxLength: 8 }), (events) => {
@@ -72,7 +70,7 @@ describe('journal: an event that is written and read back', () => {
           if ('vrf' in each || 'id' in each) assert.equal(known, undefined, 'the general path');
         }
       }),
-      { numRuns: 3000, seed },
+      { numRuns: 3000 },
     );
     assert.ok(fast > 300 && general > 300, `${fast} fast, ${general} general`);
   });

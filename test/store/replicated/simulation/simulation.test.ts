@@ -1,11 +1,11 @@
 import { describe, it } from 'node:test';
 import { Bloom } from '../../../../src/store/history-index/bloom.ts';
+import { SEED } from '../../../faults/random.ts';
 import { withoutThreads } from './virtual-time.ts';
 
 withoutThreads();
 const { Cluster } = await import('./cluster.ts');
 
-const SEED = Number(process.env.IPPOOL_SEED ?? Math.floor(Math.random() * 2 ** 31));
 const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 40);
 
 /** Half a minute of a cluster in which everything goes wrong that can. */
