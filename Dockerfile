@@ -13,7 +13,7 @@ FROM ${BUSYBOX} AS busybox
 
 FROM ${BASE} AS system
 COPY --from=busybox /bin/busybox /busybox
-COPY src/container/system.mjs src/container/elf.mjs src/container/files.mjs /layout/
+COPY scripts/container/system.mjs scripts/container/elf.mjs scripts/container/files.mjs /layout/
 RUN node /layout/system.mjs /image
 
 FROM ${BASE} AS build
@@ -23,8 +23,9 @@ COPY package.json package-lock.json ./
 RUN npm ci --no-workspaces --ignore-scripts --no-audit --no-fund --no-update-notifier
 COPY tsconfig.json LICENSE ./
 COPY config/ippool.service ./config/
+COPY scripts ./scripts
 COPY src ./src
-RUN node src/container/app.mjs /image && install -d -m 0700 /data/ippool
+RUN node scripts/container/app.mjs /image && install -d -m 0700 /data/ippool
 
 FROM scratch
 # Two layers: an upgrade of ippool transfers only the second, of 1 MB.

@@ -3,7 +3,7 @@
 
 # ./ipam is the command under the name of go-ipam.
 build:
-	node src/setup.mjs
+	node scripts/setup.mjs
 	ln -sf src/bin.cjs ipam
 
 test:

@@ -6,4 +6,4 @@ const { existsSync } = require('node:fs');
 const { runCommands } = require('./code-cache.cjs');
 
 if (existsSync(`${__dirname}/../dist/.compiled`)) runCommands();
-else void import('./setup.mjs').then(() => process.exitCode || runCommands());
+else void import('../scripts/setup.mjs').then(() => process.exitCode || runCommands());

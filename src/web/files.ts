@@ -6,5 +6,5 @@ interface WebFile {
   readonly gzip: string;
 }
 
-/** The files of the console. src/bundle.mjs puts them here: the sources alone have none. */
+/** The files of the console. scripts/bundle.mjs puts them here: the sources alone have none. */
 export const FILES: readonly WebFile[] = [];

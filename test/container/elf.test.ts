@@ -7,7 +7,7 @@ import { describe, it } from 'node:test';
 
 // JavaScript without declarations: the image is laid out before TypeScript is installed.
 const { blankAddonNames, loadedParts } = (await import(
-  new URL('../../src/container/elf.mjs', import.meta.url).href
+  new URL('../../scripts/container/elf.mjs', import.meta.url).href
 )) as {
   blankAddonNames: (elf: Buffer, libraries: readonly Buffer[]) => void;
   loadedParts: (elf: Buffer) => Buffer;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 
 // JavaScript without declarations: the image is laid out before TypeScript is installed.
-const { ownerIn } = (await import(new URL('../../src/container/files.mjs', import.meta.url).href)) as {
+const { ownerIn } = (await import(new URL('../../scripts/container/files.mjs', import.meta.url).href)) as {
   ownerIn: (found: string) => string | undefined;
 };
 

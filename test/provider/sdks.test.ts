@@ -39,7 +39,7 @@ describe('the SDKs of clouds', () => {
   let image: string;
   before(async () => {
     image = mkdtempSync(join(tmpdir(), 'ippool-image-'));
-    await promisify(execFile)(process.execPath, [join(ROOT, 'src/container/app.mjs'), image]);
+    await promisify(execFile)(process.execPath, [join(ROOT, 'scripts/container/app.mjs'), image]);
   });
   after(() => rmSync(image, { recursive: true }));
 

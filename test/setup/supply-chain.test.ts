@@ -46,7 +46,7 @@ describe('an installation', () => {
   });
 
   it('of a clone, or in the image, runs none either', () => {
-    assert.match(read('src/setup.mjs'), /'ci',[^;]*'--ignore-scripts'/);
+    assert.match(read('scripts/setup.mjs'), /'ci',[^;]*'--ignore-scripts'/);
     assert.match(read('Dockerfile'), /npm ci .*--ignore-scripts/);
   });
 });

@@ -46,7 +46,7 @@ try {
     const settings = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json'];
     const sources = [...settings, 'config/ippool.service', ...filesBelow('src')];
     stage('compile', join(root, 'dist', '.compiled'), sources, () => {
-      run(process.execPath, [join('src', 'build.mjs')]);
+      run(process.execPath, [join('scripts', 'build.mjs')]);
     });
     if (isAll) {
       // For projects that import the client.

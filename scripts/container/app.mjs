@@ -1,5 +1,5 @@
 // @ts-check
-// Lays out ippool in the container image: `node src/container/app.mjs FOLDER` makes one file of the sources and all packages,
+// Lays out ippool in the container image: `node scripts/container/app.mjs FOLDER` makes one file of the sources and all packages,
 // with their licenses and a bill of materials.
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const packages = await bundle({
 });
 chmodSync(program, 0o755);
 for (const alias of Object.keys(bin)) if (alias !== name) symlinkSync(name, join(root, 'usr/bin', alias));
-copyFileSync(join(ROOT, 'src/container/healthcheck.sh'), join(root, 'usr/bin/healthcheck'));
+copyFileSync(join(ROOT, 'scripts/container/healthcheck.sh'), join(root, 'usr/bin/healthcheck'));
 
 const documents = join(root, 'usr/share/doc', name);
 mkdirSync(documents, { recursive: true });
