@@ -18,9 +18,9 @@ RUN node /layout/system.mjs /image
 
 FROM ${BASE} AS build
 WORKDIR /app
-# --no-workspaces: without the tools for tests. --ignore-scripts: `prepare` would compile before the sources are there.
+# --ignore-scripts: `prepare` would compile before the sources are there.
 COPY package.json package-lock.json ./
-RUN npm ci --no-workspaces --ignore-scripts --no-audit --no-fund --no-update-notifier
+RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund --no-update-notifier
 COPY tsconfig.json LICENSE ./
 COPY config/ippool.service ./config/
 COPY scripts ./scripts

@@ -1,8 +1,6 @@
 // @ts-check
-// Bundles the sources with all packages that they use: for dist/, which npm installs, and for the container image.
+// Runs esbuild on the sources: for dist/, which leaves the packages in node_modules, and for the container image, which contains them.
 import { readdirSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -17,7 +15,7 @@ export const ROOT = fileURLToPath(new URL('..', import.meta.url));
  * @param {import('esbuild').BuildOptions} options in addition to those that every bundle has
  * @returns {Promise<Package[]>} the packages in it, sorted by name
  */
-export async function bundle({ plugins = [], ...options }) {
+export async function bundle(options) {
   /** @type {string[]} */
   const inConsole = [];
   const { metafile } = await build({
@@ -31,11 +29,7 @@ export async function bundle({ plugins = [], ...options }) {
     loader: { '.service': 'text' },
     // licenseTexts() has them all.
     legalComments: 'none',
-    // Packages ask for two versions of the same 146 KB of media types.
-    alias: { 'mime-db': createRequire(import.meta.resolve('koa')).resolve('mime-db') },
     plugins: [
-      ...plugins,
-      { name: 'json', setup: ({ onLoad }) => onLoad({ filter: /\.json$/ }, loadJson) },
       {
         name: 'console',
         setup: ({ onLoad }) =>
@@ -45,8 +39,6 @@ export async function bundle({ plugins = [], ...options }) {
             return { contents: source };
           }),
       },
-      // Half a megabyte of tables for other character sets than Unicode: a body is UTF-8.
-      { name: 'utf-8', setup: ({ onLoad }) => onLoad({ filter: CHARACTER_SETS }, () => ({ contents: '' })) },
     ],
     logLevel: 'warning',
     ...options,
@@ -69,8 +61,7 @@ export function licenseTexts(packages) {
 }
 
 /**
- * Writes a bill of materials. That of `npm sbom --omit dev` would lack these packages: whoever installs ippool has their code, but
- * does not install them.
+ * Writes a bill of materials for the container image, which has the code of these packages but no node_modules for a scanner to read.
  *
  * @param {readonly Package[]} packages @param {string} path
  */
@@ -89,7 +80,6 @@ export function writeBomOf(packages, path) {
   writeBom(path, { name, version }, [...unique.values()]);
 }
 
-const CHARACTER_SETS = /iconv-lite.encodings.(?:[sd]bcs-|tables)/;
 /** The folder of a package in the path of one of its files; it may be inside that of another. */
 const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/;
 
@@ -98,19 +88,4 @@ function packageIn(folder) {
   /** @type {{ name: string, version: string, license?: string }} */
   const { name, version, license = 'unknown' } = JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8'));
   return { name, version, license, folder };
-}
-
-/**
- * Embeds JSON as text: V8 parses it twice as fast with JSON.parse as in a program.
- *
- * @param {{ path: string }} file
- */
-async function loadJson({ path }) {
-  let data = JSON.parse(await readFile(path, 'utf8'));
-  // Only media types that file names have are ever looked up: half of them.
-  if (path.endsWith('mime-db/db.json')) {
-    data = Object.fromEntries(Object.entries(data).filter(([, { extensions }]) => extensions));
-  }
-  const text = JSON.stringify(JSON.stringify(data));
-  return { contents: `module.exports = JSON.parse(${text});`, loader: /** @type {const} */ ('js') };
 }

@@ -1,7 +1,10 @@
 // @ts-check
-// Prepares a checkout before `npm start` and `npm test`: installs packages if the lock file has changed since the last
-// time, and compiles if a source has changed. A start needs only the packages that the bundle contains; `--all` adds the tools
-// for tests and the types of the client. Plain JavaScript without dependencies, because it runs before they are installed.
+// Prepares a checkout: installs the packages of the lock file if they are missing, and compiles if a source has changed.
+// Plain JavaScript without dependencies, because it runs before they are installed.
+//
+//   (no flag)   what `npm start` needs: the dependencies, and the three packages of the build
+//   --all       also the tools for tests
+//   --prepare   npm's hook after an install and before packing: keeps what npm has installed, and adds the types of the client
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +15,10 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const needed = [20, 19];
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 /** Not if bin.cjs imports this: then the arguments are those of `ippool`. */
-const isAll = process.argv[1] === fileURLToPath(import.meta.url) && process.argv[2] === '--all';
+const flag = process.argv[1] === fileURLToPath(import.meta.url) ? process.argv[2] : undefined;
+const BUILD_TOOLS = ['esbuild', 'preact', 'uplot'];
+/** npm writes this list of what it has installed last, so an interrupted install leaves none. */
+const INSTALLED = join('node_modules', '.package-lock.json');
 /** The open folder of the checkout, for its lock. */
 const checkout = openSync(root, 'r');
 
@@ -20,71 +26,108 @@ try {
   if (major < (needed[0] ?? 0) || (major === needed[0] && minor < (needed[1] ?? 0))) {
     throw new Error(`Node ${needed.join('.')} or later is needed, this is ${process.versions.node}`);
   }
-  // An installed package has no sources and needs no set-up.
+  // An installed package has no sources and needs no setup.
   if (existsSync(join(root, 'tsconfig.build.json'))) {
     lock();
-    const packages = join(root, 'node_modules');
-    const locked = ['package.json', 'package-lock.json'];
-    // The tools for tests are a workspace. Once installed, they stay.
-    const hasAll = isAll || existsSync(join(packages, '.installed-all'));
-    const what = hasAll ? 'install all packages' : 'install packages';
-    stage(what, join(packages, hasAll ? '.installed-all' : '.installed'), locked, () => {
-      // --no-global: `npm install --global .` runs this as its prepare script and passes on its own location.
-      run('npm', [
-        'ci',
-        '--no-global',
-        // --legacy-peer-deps: without the optional peers, which the lock file has because the tests use them.
-        ...(hasAll ? [] : ['--no-workspaces', '--legacy-peer-deps']),
-        '--include=dev',
-        '--ignore-scripts',
-        '--prefer-offline',
-        '--no-audit',
-        '--no-fund',
-        '--loglevel=error',
-      ]);
-    });
-    const settings = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'package-lock.json'];
-    const sources = [...settings, 'config/ippool.service', ...filesBelow('src')];
-    stage('compile', join(root, 'dist', '.compiled'), sources, () => {
-      run(process.execPath, [join('scripts', 'build.mjs')]);
-    });
-    if (isAll) {
-      // For projects that import the client.
-      stage('declare types', join(root, 'dist', '.typed'), sources, () => {
-        run(process.execPath, [join('node_modules', 'typescript', 'bin', 'tsc'), '-p', 'tsconfig.build.json']);
-      });
-    }
+    install();
+    compile();
   }
 } catch (error) {
-  process.stderr.write(`ippool: set-up failed: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`ippool: setup failed: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
 } finally {
   // bin.cjs continues in this process.
   closeSync(checkout);
 }
 
+function install() {
+  const [locked, installed] = [packagesIn('package-lock.json'), packagesIn(INSTALLED)];
+  // npm also runs `prepare` without an install: for `npm install --global .` and `npx .`.
+  if (flag === '--prepare' && existsSync(join(root, INSTALLED))) return;
+  // Once installed, the tools for tests stay.
+  const wantsAll = flag !== undefined || has('typescript');
+  const isCurrent = Object.entries(locked).every(([path, { version, dev, optional, devOptional }]) => {
+    const isNeeded = path !== '' && !optional && !devOptional && (wantsAll || !dev);
+    return path in installed ? installed[path]?.version === version : !isNeeded;
+  });
+  if (isCurrent) return;
+  process.stderr.write(`ippool: install ${wantsAll ? 'all packages' : 'packages'} …\n`);
+  // --no-global: `npm install --global .` passes its own location on to its scripts.
+  const flags = ['--no-global', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
+  if (wantsAll) return run('npm', ['ci', '--include=dev', ...flags]);
+  // A third of the time of a full install. `npm ci` cannot pick among the devDependencies; `npm install` follows the lock file too,
+  // and --save-prod exempts the named packages from --omit=dev.
+  rmSync(join(root, 'node_modules'), { recursive: true, force: true });
+  const tools = BUILD_TOOLS.map((name) => `${name}@${locked[`node_modules/${name}`]?.version}`);
+  run('npm', ['install', '--omit=dev', '--no-save', '--save-prod', ...flags, ...tools]);
+}
+
+function compile() {
+  const settings = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'config/ippool.service'];
+  const scripts = ['scripts/build.mjs', 'scripts/bundle.mjs', 'scripts/web/bundle.mjs'];
+  const hash = createHash('sha256');
+  for (const input of [...settings, ...scripts, ...filesBelow('src')]) {
+    hash.update(`\0${input}\0`).update(readFileSync(join(root, input)));
+  }
+  const locked = packagesIn('package-lock.json');
+  for (const name of BUILD_TOOLS) hash.update(`\0${locked[`node_modules/${name}`]?.version}`);
+  const digest = hash.digest('hex');
+
+  const compiled = join(root, 'dist', '.compiled');
+  if (!isStamped(compiled, digest) && !BUILD_TOOLS.every(has)) {
+    const problem =
+      `dist/ is ${existsSync(compiled) ? 'out of date' : 'missing'}, and the devDependencies that build it are not installed. ` +
+      'Run `npm ci --include=dev`, which builds it; `npm prune --omit=dev` then removes them again.';
+    if (flag !== '--prepare') throw new Error(problem);
+    // `npm ci --omit=dev` must succeed: dist/ may be copied in afterwards.
+    process.stderr.write(`ippool: ${problem}\n`);
+    return;
+  }
+  stage('compile', compiled, digest, [join('scripts', 'build.mjs')]);
+  if (flag === '--prepare' && has('typescript')) {
+    const tsc = [join('node_modules', 'typescript', 'bin', 'tsc'), '-p', 'tsconfig.build.json'];
+    stage('declare types', join(root, 'dist', '.typed'), digest, tsc);
+  }
+}
+
+/** @param {string} name */
+function has(name) {
+  return existsSync(join(root, 'node_modules', name, 'package.json'));
+}
+
+/**
+ * @param {string} lockFile
+ * @returns {Record<string, { version?: string, dev?: boolean, optional?: boolean, devOptional?: boolean }>} by their paths
+ */
+function packagesIn(lockFile) {
+  const path = join(root, lockFile);
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).packages : {};
+}
+
 /**
  * Waits until no other process sets up this checkout. flock(2) on the folder leaves no file behind, and the kernel
  * releases the lock when this process and its tools have ended, even after kill -9. flock(1) locks the descriptor that it
- * inherits. If it is missing, or the file system has no locks, two set-ups may run at the same time.
+ * inherits. If it is missing, or the file system has no locks, two setups may run at the same time.
  */
 function lock() {
   spawnSync('flock', ['-x', '3'], { stdio: ['ignore', 'ignore', 'ignore', checkout] });
 }
 
+/** @param {string} stamp @param {string} digest */
+function isStamped(stamp, digest) {
+  return existsSync(stamp) && readFileSync(stamp, 'utf8') === digest;
+}
+
 /**
- * Runs a stage if its inputs have changed since it wrote its stamp.
- * @param {string} name @param {string} stamp @param {string[]} inputs @param {() => void} work
+ * Runs a script with Node, unless its stamp has the digest of its inputs.
+ * @param {string} name @param {string} stamp @param {string} digest @param {string[]} args
  */
-function stage(name, stamp, inputs, work) {
-  const hash = createHash('sha256').update(process.versions.modules);
-  for (const input of inputs) hash.update(`\0${input}\0`).update(readFileSync(join(root, input)));
-  const digest = hash.digest('hex');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === digest) return;
+function stage(name, stamp, digest, args) {
+  if (isStamped(stamp, digest)) return;
   process.stderr.write(`ippool: ${name} …\n`);
   // An interrupted stage must not leave a stamp.
   rmSync(stamp, { force: true });
-  work();
+  run(process.execPath, args);
   writeFileSync(stamp, digest);
 }
 

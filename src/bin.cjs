@@ -1,9 +1,18 @@
 #!/usr/bin/env node
-// The command `ippool`, in CommonJS: the loader of modules would add a quarter to the start of Node.
-// In a new checkout it first runs the set-up, because npm does not run `prepare` for the global install of a folder. An installed
-// package is already compiled, and includes the stamp. The set-up writes the stamp last, when all files of dist/ exist.
+// The command `ippool`. In a fresh clone it first runs the setup, which writes dist/.compiled when all files of dist/ exist.
+// An installed package is already compiled, and includes that file.
 const { existsSync } = require('node:fs');
-const { runCommands } = require('./code-cache.cjs');
+const { enableCompileCache } = require('node:module');
+const { join } = require('node:path');
 
-if (existsSync(`${__dirname}/../dist/.compiled`)) runCommands();
-else void import('../scripts/setup.mjs').then(() => process.exitCode || runCommands());
+const DIST = join(__dirname, '../dist');
+
+function run() {
+  // Node 22.1 and later. The default folder is in /tmp, where another user could plant code for a hook that runs as root.
+  // If dist/ is read-only, Node runs without a cache.
+  enableCompileCache?.(join(DIST, '.cache'));
+  return import('../dist/main.js');
+}
+
+if (existsSync(join(DIST, '.compiled'))) void run();
+else void import('../scripts/setup.mjs').then(() => process.exitCode || run());

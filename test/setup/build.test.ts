@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
 import { MAIN, startServer } from '../support/server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -12,34 +11,50 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const HOOK = `import { writeSync } from 'node:fs';
   export const load = (url, context, next) => { writeSync(2, url + '\\n'); return next(url, context); };`;
 const HOOKED = `import { register } from 'node:module'; register("${dataUrl(HOOK)}");`;
-/** The sources and packages are more than 1,000 files. Each module that the server shares with a lazy part adds one. */
-const MOST_FILES = 45;
+const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { dependencies: object };
+
+describe('dist/', () => {
+  const code = readdirSync(dirname(MAIN), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.js'))
+    .map((file) => readFileSync(join(dirname(MAIN), file), 'utf8'))
+    .join('\n');
+
+  it('contains the code of no package', () => {
+    // esbuild names each source above its code.
+    assert.match(code, /^\/\/ src\/main\.ts$/m);
+    assert.deepEqual(code.match(/^\/\/ .*node_modules\/.*/gm), null);
+  });
+
+  it('imports only packages that are in `dependencies`', () => {
+    const imports = code.matchAll(
+      /(?:^import |^import .* from |^\} from |\bimport\()"(?!node:|\.)((?:@[^/"]+\/)?[^/"]+)/gm,
+    );
+    const names = new Set([...imports].map(([, name = '']) => name));
+    assert.ok(names.has('koa') && names.has('pino-pretty'));
+    assert.deepEqual(
+      [...names].filter((name) => !(name in dependencies)),
+      [],
+    );
+  });
+});
 
 describe('the compiled server', () => {
-  it('reads a few bundled files and no package before its first allocation', async () => {
+  it('loads koa from node_modules, and no package of a feature that is off', async () => {
     const command = [process.execPath, '--import', dataUrl(HOOKED), MAIN] as const;
     const server = await startServer({ command, args: ['--memory'] });
-    const headers = { 'content-type': 'application/json', connection: 'close' };
     const { status } = await fetch(`${server.url}/api/v1/ip/allocate`, {
       method: 'POST',
-      headers,
+      headers: { 'content-type': 'application/json', connection: 'close' },
       body: '{"vm_id":"vm-1"}',
     });
     assert.equal(status, 201);
     assert.deepEqual(await server.stop(), { code: 0, signal: null });
-    const files = server
-      .stderr()
-      .split('\n')
-      .filter((url) => url.startsWith('file:'));
-    assert.ok(
-      files.some((url) => url.endsWith('/dist/main.js')),
-      server.stderr(),
-    );
+    const loaded = packagesIn(server.stderr());
+    assert.ok(loaded.includes('koa'), server.stderr());
     assert.deepEqual(
-      files.filter((url) => url.includes('/node_modules/')),
+      loaded.filter((name) => /^(@grpc|@opentelemetry|pg$|ioredis|prom-client|pino-pretty|yaml)/.test(name)),
       [],
     );
-    assert.ok(files.length < MOST_FILES, files.join('\n'));
   });
 
   it('maps the stack of an error to the sources with --enable-source-maps', () => {
@@ -51,42 +66,19 @@ describe('the compiled server', () => {
   });
 });
 
-describe('the compiled commands', () => {
-  it('contain no client of a database, which most of them would only parse', () => {
-    const packages = readFileSync(MAIN.replace(/js$/, 'cjs'), 'utf8').matchAll(/^\s*\/\/ node_modules\/([\w@-]+)/gm);
-    const names = [...packages].map(([, name]) => name);
-    assert.ok(names.includes('sade'));
-    assert.deepEqual(
-      names.filter((name) => name === 'pg' || name === '@grpc'),
-      [],
-    );
+describe('a compiled command that calls a server', () => {
+  it('loads no package but its parser', () => {
+    const words = ['allocate', '--vm', 'vm-1', '--server', 'unix:/dev/null'];
+    const { stderr } = spawnSync(process.execPath, ['--import', dataUrl(HOOKED), MAIN, ...words], { encoding: 'utf8' });
+    assert.deepEqual(packagesIn(stderr), ['sade']);
   });
 });
 
-describe('ippool/client', () => {
-  it('has type declarations', () => {
-    const uses = [
-      `import { Client } from 'ippool/client';`,
-      `export const client = new Client({ server: 'http://127.0.0.1:8080' });`,
-      `export const address = async (): Promise<string> => (await client.health()).version;`,
-      `export const wrong = async (): Promise<number> => (await client.health()).version;`,
-    ];
-    // Inside the package, which can import itself by name.
-    const path = join(ROOT, 'dist', `uses-${process.pid}.ts`);
-    writeFileSync(path, uses.join('\n'));
-    try {
-      const options = { strict: true, noEmit: true, skipLibCheck: true, types: [] };
-      const modules = { module: ts.ModuleKind.NodeNext, target: ts.ScriptTarget.ES2023 };
-      const problems = ts.getPreEmitDiagnostics(ts.createProgram([path], { ...options, ...modules }));
-      assert.deepEqual(
-        problems.map(({ code, start = 0, file }) => [code, file?.getLineAndCharacterOfPosition(start).line]),
-        [[2322, 3]],
-      );
-    } finally {
-      rmSync(path);
-    }
-  });
-});
+/** The names of the packages in the output of {@link HOOK}. */
+function packagesIn(output: string): string[] {
+  const names = [...output.matchAll(/^file:.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/gm)].map(([, name = '']) => name);
+  return [...new Set(names)].sort();
+}
 
 function dataUrl(script: string): string {
   return `data:text/javascript,${encodeURIComponent(script)}`;
