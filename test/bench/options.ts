@@ -62,7 +62,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   cluster    three nodes: rates, one hot network, loss of the leader, a start with many allocations
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
-  peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; those that are not installed are fetched by apt
+  peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
 
 Without a name: all but tree, console, plan, discovery, cluster, postgres, churn, and peers.
 

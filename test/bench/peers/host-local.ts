@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../support/programs/debian.ts';
+import { cached } from '../../support/programs/cache.ts';
 import type { Case, Peer, PeerOptions, Sample } from './peer.ts';
 import type { Place } from './place.ts';
 import { callsDuring, kept } from './syncs.ts';
@@ -22,9 +22,7 @@ echo $i
 times`;
 
 export async function startHostLocal(place: Place, { seconds, quick }: PeerOptions): Promise<Peer> {
-  const program = existsSync(INSTALLED)
-    ? INSTALLED
-    : join(unpacked(['containernetworking-plugins']), 'usr/lib/cni/host-local');
+  const program = existsSync(INSTALLED) ? INSTALLED : join(cached('cni'), 'usr/lib/cni/host-local');
   const root = join(place.folder, 'host-local');
   const env = {
     CNI_COMMAND: 'ADD',

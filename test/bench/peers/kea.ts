@@ -2,7 +2,7 @@ import { type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../support/programs/debian.ts';
+import { cached } from '../../support/programs/cache.ts';
 import { pathOf } from '../../support/programs/tools.ts';
 import { cpuMicroseconds } from '../machine.ts';
 import { libraries } from '../../support/programs/libraries.ts';
@@ -13,19 +13,6 @@ import { callsOf, kept } from './syncs.ts';
 
 const PORT = '10067';
 const START_MS = 20_000;
-/** Packages of Debian 12, with dependencies that may be missing. */
-const PACKAGES = [
-  ...['kea-dhcp4-server', 'kea-admin', 'kea-common', 'liblog4cplus-2.0.5', 'libmariadb3', 'mariadb-common', 'libpq5'],
-  ...[
-    'libldap-2.5-0',
-    'libsasl2-2',
-    'libgssapi-krb5-2',
-    'libkrb5-3',
-    'libk5crypto3',
-    'libkrb5support0',
-    'libkeyutils1',
-  ],
-];
 /** The first rate that is tried, leases a second, and the factor to the next. */
 const FIRST_RATE = 1000;
 const FACTOR = 1.25;
@@ -118,7 +105,7 @@ function settings(folder: string): object {
 function programs(): { server: string; load: string; env: NodeJS.ProcessEnv } {
   const [server, load] = [pathOf('kea-dhcp4'), pathOf('perfdhcp')];
   if (server !== undefined && load !== undefined) return { server, load, env: {} };
-  const root = unpacked(PACKAGES);
+  const root = cached('kea');
   return { server: join(root, 'usr/sbin/kea-dhcp4'), load: join(root, 'usr/sbin/perfdhcp'), env: libraries(root) };
 }
 

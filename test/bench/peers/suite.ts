@@ -11,8 +11,7 @@ import { Place } from './place.ts';
 import { startPostgres } from './postgres.ts';
 import { type Figures, figuresOf, type Measured, peersTable, type Samples } from './report.ts';
 
-// Compares ippool with other products, interleaved on the same machine and disk. Missing programs are downloaded with apt
-// and unpacked, not installed.
+// Compares ippool with other products, interleaved on the same machine and disk. `npm run test:setup` installs them.
 
 const PEERS: Readonly<Record<string, StartPeer>> = {
   postgres: startPostgres,

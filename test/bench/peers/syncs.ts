@@ -1,7 +1,7 @@
 import { constants, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../support/programs/debian.ts';
+import { RUN_SETUP } from '../../support/programs/cache.ts';
 import { pathOf } from '../../support/programs/tools.ts';
 import { collected, ended, type Place } from './place.ts';
 
@@ -64,5 +64,7 @@ export function kept({ writes, syncs }: Calls): string {
 }
 
 function strace(): string[] {
-  return [pathOf('strace') ?? join(unpacked(['strace']), 'usr/bin/strace')];
+  const path = pathOf('strace');
+  if (path === undefined) throw new Error(`strace was not found. ${RUN_SETUP}`);
+  return [path];
 }

@@ -2,7 +2,6 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { unpacked } from '../../support/programs/debian.ts';
 import { SEED } from '../random.ts';
 import { enclose, isEnclosed, KILLED } from './enclosure.ts';
 import type { Fault } from './faults/fault.ts';
@@ -53,9 +52,8 @@ async function round(): Promise<never> {
 
 if (isEnclosed) await round();
 
-// The package mirror is not reachable from inside the namespaces.
-suite.prepare();
-unpacked(['libfaketime']);
+const missing = suite.missing();
+if (missing !== false) throw new Error(missing);
 const folder = mkdtempSync(join(tmpdir(), 'ippool-rounds-'));
 const file = join(folder, 'rows');
 try {

@@ -1,6 +1,8 @@
-import { etcdBinary } from '../../support/programs/etcd-binary.ts';
-import { pgBouncerPrograms } from '../../support/programs/pgbouncer.ts';
-import { requestedPostgres } from '../../support/programs/postgres-programs.ts';
+import { cached } from '../../support/programs/cache.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { missingPgBouncer } from '../../support/programs/pgbouncer.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { missingProgram, missingTools } from '../../support/programs/tools.ts';
 import type { Cluster } from './cluster.ts';
 import { EtcdCluster } from './etcd/cluster.ts';
 import { KILLS } from './etcd/kills.ts';
@@ -23,23 +25,29 @@ import type { ProgramOf } from './service.ts';
 export interface Suite {
   /** In the order in which they strike. The guide of the database has a row for each. */
   readonly faults: readonly Fault[];
-  /** Downloads what is missing: the package mirror is not reachable from inside the namespaces. */
-  readonly prepare: () => void;
+  /** Why the suite cannot run on this machine, or false. */
+  readonly missing: () => string | false;
   readonly start: (program: ProgramOf) => Promise<Cluster>;
 }
 
 export const SUITES = {
   etcd: {
     faults: [...NODES, ...KILLS, ...PAUSES, ...PARTITIONS, ...STORAGE, ...CLOCK, ...LATE],
-    prepare: etcdBinary,
+    missing: () => missingForAll() || missingEtcd(),
     start: (program) => EtcdCluster.start(program),
   },
   postgres: {
     faults: [...NODES, ...SERVER, ...BOUNCER, ...FAILOVER, ...STATEMENTS, ...OTHERS, ...CLOCK, ...LATE],
-    prepare: () => {
-      pgBouncerPrograms();
-      requestedPostgres();
-    },
+    missing: () =>
+      missingForAll() ||
+      missingPostgres() ||
+      missingPgBouncer() ||
+      (process.getuid?.() !== 0 && 'needs root, to run PostgreSQL as another user'),
     start: (program) => PostgresCluster.start(program),
   },
 } as const satisfies Record<string, Suite>;
+
+function missingForAll(): string | false {
+  const tools = { ip: 'iproute2', iptables: 'iptables', mount: 'mount', unshare: 'util-linux' };
+  return missingTools(tools) || missingProgram(() => cached('libfaketime'));
+}

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { installClients } from '../clients.ts';
+import { clientsOf } from '../clients.ts';
 import { setEnvironment, without } from '../environment.ts';
 import { collect, never } from '../reading.ts';
 import { creationIn } from '../writing.ts';
@@ -21,7 +21,7 @@ interface Client {
 async function open(t: TestContext) {
   const site = await providerOfFake(t);
   t.after(setEnvironment(without(/^(https?|all)_proxy$/i)));
-  const load = installClients(new URL('clients', import.meta.url), 'azure-clients');
+  const load = clientsOf('azure');
   const { NetworkManagementClient } = load('@azure/arm-network') as Record<string, new (...all: unknown[]) => Client>;
   const credential = { getToken: () => Promise.resolve({ token: TOKEN, expiresOnTimestamp: Infinity }) };
   const options = { endpoint: site.fake.origin, tlsOptions: { ca: site.secrets.ca } };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { googleClients } from './clients.ts';
+import { clientsOf } from '../clients.ts';
 
 /** A message, an enum, or a service in protos.json, the form that protobuf.js gives to protocol files. */
 interface Definition {
@@ -40,7 +40,7 @@ export class Protocol {
 
   /** @param namespace such as `google.cloud.compute.v1` */
   constructor(client: string, namespace: string) {
-    const file = googleClients().resolve(`${client}/build/protos/protos.json`);
+    const file = clientsOf('google').resolve(`${client}/build/protos/protos.json`);
     const root = JSON.parse(readFileSync(file, 'utf8')) as Definition;
     this.#types = namespace.split('.').reduce((outer, name) => outer.nested![name]!, root).nested!;
     this.#routes = Object.entries(this.#types).flatMap(([service, { methods = {} }]) =>

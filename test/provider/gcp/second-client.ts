@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { googleClients } from './clients.ts';
+import { clientsOf } from '../clients.ts';
 import { TOKEN } from './fake.ts';
 import { openFake, seededFake } from './site.ts';
 
@@ -40,7 +40,7 @@ async function change(subnetworks: InstanceType<Client>, operations: InstanceTyp
 }
 
 async function withLibrary(url: string) {
-  const compute = googleClients()('@google-cloud/compute') as Record<string, Client>;
+  const compute = clientsOf('google')('@google-cloud/compute') as Record<string, Client>;
   const options = { apiEndpoint: '127.0.0.1', port: Number(new URL(url).port), protocol: 'http', projectId: 'shop' };
   const list = async (client: string, request: object) => (await new compute[client]!(options).list(request))[0];
   return {

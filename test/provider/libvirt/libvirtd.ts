@@ -1,16 +1,6 @@
 import { Chroot } from '../../support/programs/chroot.ts';
 import { quoted } from '../../support/programs/machine.ts';
 
-const PACKAGES = [
-  'libvirt-daemon',
-  'libvirt-clients',
-  'qemu-system-x86',
-  'dnsmasq-base',
-  'iptables',
-  'iproute2',
-  'busybox',
-];
-
 /** Debian's libvirtd with QEMU and dnsmasq, in a network namespace of its own. */
 export class Libvirtd {
   readonly chroot: Chroot;
@@ -24,7 +14,7 @@ export class Libvirtd {
   }
 
   static async start(): Promise<Libvirtd> {
-    const libvirtd = new Libvirtd(await Chroot.start({ packages: PACKAGES, network: 'own' }));
+    const libvirtd = new Libvirtd(await Chroot.start({ name: 'libvirt', network: 'own' }));
     await libvirtd.chroot.run(String.raw`
       ip link set lo up
       for name in iptables ip6tables; do ln -s /usr/sbin/$name-legacy /run/bin/$name; done

@@ -64,7 +64,7 @@ const SEEDED: readonly Resource[] = [
   { kind: 'vm', id: DB, name: 'db' },
 ];
 
-describe('libvirt, with a real libvirtd', { skip: missingChroot() }, () => {
+describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, () => {
   let libvirtd: Libvirtd;
   const context = () => testContext({ environment: libvirtd.environment });
   before(async () => {

@@ -9,7 +9,7 @@ function definitionOf({ number, name, cidr, gateway, addresses }: SiteSubnet): s
   return networkXml(number + 1, name, `<ip address="${gateway}" prefix="${cidr.slice(-2)}"><dhcp>${hosts}</dhcp></ip>`);
 }
 
-describe('libvirt, with a real libvirtd', { skip: missingChroot() }, () => {
+describe('libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, () => {
   describeScenario('libvirt', async () => {
     const libvirtd = await Libvirtd.start();
     const defined = new Set<number>();

@@ -10,7 +10,7 @@ import { assertInvalid, carryOut, creationIn, sendNext, targetOf, type WritableS
 import { domainXml, Libvirtd, networkXml, uuidOf } from './libvirtd.ts';
 import { writableLibvirt } from './writable.ts';
 
-describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot() }, () => {
+describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('libvirt') }, () => {
   let libvirtd: Libvirtd;
   let site: WritableSite;
   before(async () => {

@@ -26,7 +26,7 @@ const SEEDED: readonly Resource[] = [
   { kind: 'subnet', id: 'wire/fd00::/64', network: 'wire', cidrs: ['fd00::/64'] },
 ];
 
-describe('the neighbor table of a real kernel', { skip: missingChroot() }, () => {
+describe('the neighbor table of a real kernel', { skip: missingChroot('neighbor') }, () => {
   let wire: Wire;
   const create = (settings = {}) => NEIGHBOR.create(settings, testContext({ environment: wire.environment }));
   before(async () => {

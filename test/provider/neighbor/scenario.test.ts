@@ -17,7 +17,7 @@ function linesOf(subnet: SiteSubnet): string[] {
   ];
 }
 
-describe('the neighbor table', { skip: missingChroot() }, () => {
+describe('the neighbor table', { skip: missingChroot('neighbor') }, () => {
   describeScenario(
     'a real kernel',
     async () => {

@@ -12,7 +12,7 @@ export class Wire {
   }
 
   static async start(): Promise<Wire> {
-    const chroot = await Chroot.start({ packages: ['iproute2', 'busybox'], network: 'own' });
+    const chroot = await Chroot.start({ name: 'neighbor', network: 'own' });
     await chroot.run(`
       ip link set lo up
       busybox unshare -n sh -c 'echo $$ > other.pid; exec sleep infinity' > /dev/null 2>&1 &`);

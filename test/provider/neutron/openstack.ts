@@ -81,8 +81,7 @@ export class OpenStack {
   }
 
   static async start(options: OpenStackOptions): Promise<OpenStack> {
-    const packages = ['python3-neutron', 'neutron-common', 'python3-keystone', 'keystone'];
-    const chroot = await Chroot.start({ packages, network: 'host' });
+    const chroot = await Chroot.start({ name: 'openstack', network: 'host' });
     const [keystone = 0, neutron = 0] = await freePorts(2);
     const site = new OpenStack(chroot, keystone, neutron);
     await site.#start(keystone, neutron, options);

@@ -15,7 +15,7 @@ import { describeNeutronWriter } from './writer.suite.ts';
 const byAccount = (...site: Located[]) => site.sort((a, b) => (a.account < b.account ? -1 : 1));
 const tokensOf = ({ attempts }: TestContext) => attempts.filter(({ operation }) => operation === 'tokens').length;
 
-describe('Neutron and Keystone of Debian', { skip: missingChroot() }, () => {
+describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') }, () => {
   let site: OpenStack;
   let proxy: Proxy;
   let seeded: Seeded;

@@ -38,6 +38,6 @@ async function open(): Promise<ChangeableSite> {
   };
 }
 
-describe('OpenStack', { skip: missingChroot() }, () => {
+describe('OpenStack', { skip: missingChroot('openstack') }, () => {
   describeScenario('Neutron and Keystone of Debian', open, { resize: 'Neutron cannot change the CIDR of a subnet' });
 });

@@ -9,7 +9,7 @@ const FILES = ['conformance', 'judgement', 'migration', 'tables'].map((name) => 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 const named = process.argv.slice(2);
-for (const major of named.length > 0 ? named : Object.keys(POSTGRES_VERSIONS)) {
+for (const major of named.length > 0 ? named : POSTGRES_VERSIONS) {
   process.stdout.write(`PostgreSQL ${major}\n`);
   const env = { ...process.env, POSTGRES_VERSION: major };
   const { status } = spawnSync(process.execPath, ['test/run.mjs', ...FILES], { cwd: ROOT, env, stdio: 'inherit' });

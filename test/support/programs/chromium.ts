@@ -2,10 +2,14 @@ import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { LIMIT_MS } from '../limit.ts';
+import { RUN_SETUP } from './cache.ts';
+import { pathOf } from './tools.ts';
 
-/** Debian's Chromium, which .ci/run installs. */
-export function startChromium(): Promise<Browser> {
-  return chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
+/** Debian's Chromium, which scripts/test-setup.sh installs. */
+export async function startChromium(): Promise<Browser> {
+  const executablePath = pathOf('chromium');
+  if (executablePath === undefined) throw new Error(`chromium was not found. ${RUN_SETUP}`);
+  return chromium.launch({ executablePath, args: ['--no-sandbox'] });
 }
 
 export interface OpenPage {

@@ -5,21 +5,26 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { chrootOf } from './debian.ts';
+import { cached } from './cache.ts';
 import { LIMIT_MS } from '../limit.ts';
 import { quoted } from './machine.ts';
-import { missingTools } from './tools.ts';
+import { missingProgram, missingTools } from './tools.ts';
 
 const PATH = '/usr/sbin:/usr/bin:/sbin:/bin:/run/bin';
 
+type ChrootName = 'libvirt' | 'neighbor' | 'openstack';
+
 /** For `skip`: why a chroot cannot be started, or false. */
-export function missingChroot(): string | false {
-  const missing = missingTools({ unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', 'apt-get': 'apt' });
-  return missing || (process.getuid?.() !== 0 && 'namespaces need root');
+export function missingChroot(name: ChrootName): string | false {
+  const missing = missingTools({ unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount' });
+  return (
+    missing || missingProgram(() => cached(`chroot-${name}`)) || (process.getuid?.() !== 0 && 'namespaces need root')
+  );
 }
 
 interface ChrootOptions {
-  readonly packages: readonly string[];
+  /** scripts/test-setup.sh lists the packages of each chroot. */
+  readonly name: ChrootName;
   /** `own`: it has nothing but its own loopback interface. `host`: its servers listen on that of the tests. */
   readonly network: 'own' | 'host';
 }
@@ -41,8 +46,8 @@ export class Chroot {
     this.#enter = ['--target', pid, '--net', '--pid', '--mount', '--', 'chroot', root, 'env', '--chdir=/tmp'];
   }
 
-  static async start({ packages, network }: ChrootOptions): Promise<Chroot> {
-    const root = chrootOf(packages);
+  static async start({ name, network }: ChrootOptions): Promise<Chroot> {
+    const root = cached(`chroot-${name}`);
     const folder = mkdtempSync(join(tmpdir(), 'ippool-chroot-'));
     const script = [
       `cd ${quoted(root)}`,

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { unpacked } from './debian.ts';
+import { cached } from './cache.ts';
 import { missingProgram, missingTools, pathOf } from './tools.ts';
 
-/** The path of etcd: from the PATH, otherwise unpacked from Debian's package. @throws Error when neither is possible */
+/** The path of etcd: from the PATH, otherwise from the cache. @throws Error when it is missing */
 export function etcdBinary(): string {
-  return pathOf('etcd') ?? join(unpacked(['etcd-server']), 'usr/bin/etcd');
+  return pathOf('etcd') ?? join(cached('etcd'), 'usr/bin/etcd');
 }
 
 /**
@@ -16,5 +16,5 @@ export function missingEtcd(): string | false {
   // setpriv ensures that no member outlives its test.
   const missing = missingTools({ setpriv: 'util-linux' });
   if (missing !== false) return missing;
-  return missingProgram(etcdBinary, 'etcd missing: apt-get install --no-install-recommends etcd-server');
+  return missingProgram(etcdBinary);
 }

@@ -1,18 +1,17 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { fromCondaForge } from './conda.ts';
+import { cached } from './cache.ts';
 import { missingProgram, pathOf } from './tools.ts';
 
-/** The path of helm: from the PATH, otherwise from conda-forge. @throws Error when neither is possible */
+/** The path of helm: from the PATH, otherwise from the cache. @throws Error when it is missing */
 function helmBinary(): string {
-  return pathOf('helm') ?? join(fromCondaForge('kubernetes-helm', '4.1.3'), 'bin/helm');
+  return pathOf('helm') ?? join(cached('helm'), 'bin/helm');
 }
 
 /** For the `skip` of a test that needs helm. @throws Error with the same text when CI is set */
 export function missingHelm(): string | false {
-  const run = () => execFileSync(helmBinary(), ['version'], { stdio: 'pipe' });
-  return missingProgram(run, 'helm missing: https://helm.sh/docs/intro/install/');
+  return missingProgram(helmBinary);
 }
 
 /** Runs helm. Resolves with its output, and rejects with its errors. It finds no cluster, and no files of the user. */

@@ -3,18 +3,18 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from './debian.ts';
+import { cached } from './cache.ts';
 import { missingProgram, pathOf } from './tools.ts';
 import { LIMIT_MS } from '../limit.ts';
 
-/** The path of nginx: from the PATH, otherwise unpacked from Debian's package. @throws Error if neither works */
+/** The path of nginx: from the PATH, otherwise from the cache. @throws Error when it is missing */
 export function nginxBinary(): string {
-  return pathOf('nginx') ?? join(unpacked(['nginx']), 'usr/sbin/nginx');
+  return pathOf('nginx') ?? join(cached('nginx'), 'usr/sbin/nginx');
 }
 
 /** For the `skip` of a test that needs nginx. @throws Error with the same text when CI is set */
 export function missingNginx(): string | false {
-  return missingProgram(nginxBinary, 'nginx missing: apt-get install --no-install-recommends nginx');
+  return missingProgram(nginxBinary);
 }
 
 /** A real nginx in front of the servers, in a temporary folder. @param site the file for conf.d */

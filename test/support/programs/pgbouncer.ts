@@ -3,21 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { libraries } from './libraries.ts';
-import { unpacked } from './debian.ts';
+import { cached } from './cache.ts';
 import type { Place } from './postgres.ts';
 import { missingProgram } from './tools.ts';
 
-/** In Debian 12; the rest is on every machine. */
-const PACKAGES = ['pgbouncer', 'libc-ares2', 'libevent-2.1-7'];
-
-/** The folder of the unpacked packages. @throws Error when apt fails */
-export function pgBouncerPrograms(): string {
-  return unpacked(PACKAGES);
-}
-
 /** For the `skip` of a test that needs PgBouncer. @throws Error with the same text when CI is set */
 export function missingPgBouncer(): string | false {
-  return missingProgram(pgBouncerPrograms, 'PgBouncer missing: apt-get cannot download it');
+  return missingProgram(() => cached('pgbouncer'));
 }
 
 /** A PgBouncer in transaction mode, in front of one server: a connection to it has another one to the server for each transaction. */
@@ -53,7 +45,7 @@ export class PgBouncer {
   }
 
   start(): void {
-    const root = pgBouncerPrograms();
+    const root = cached('pgbouncer');
     const path = join(root, 'usr/sbin/pgbouncer');
     const [program, ...words] = [...this.place.under, 'setpriv', '--pdeathsig', 'KILL', path, this.#config];
     this.#child = spawn(program, words, { env: { ...process.env, ...libraries(root) }, stdio: 'ignore' });

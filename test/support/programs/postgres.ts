@@ -12,16 +12,16 @@ import {
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Client, type QueryResult } from 'pg';
+import { CACHE } from './cache.ts';
 import { freePorts } from './etcd.ts';
 import { postgresPrograms } from './postgres-programs.ts';
 
 /** PostgreSQL refuses to run as root. */
 export const NOBODY = 65_534;
 const START_MS = 30_000;
-const CACHE = fileURLToPath(new URL('../../node_modules/.cache/postgres-data', import.meta.url));
+const EMPTY_DATABASES = join(CACHE, 'postgres-data');
 /** Signals that a machine gives to all processes of a server. */
 const ALL: ReadonlySet<NodeJS.Signals> = new Set(['SIGKILL', 'SIGSTOP', 'SIGCONT']);
 
@@ -187,12 +187,12 @@ export class Postgres {
   /** Takes new data from the cache: `initdb` takes longer than all else of a start. All servers have one system identifier. */
   async #initialize(): Promise<void> {
     const data = join(this.folder, 'data');
-    const kept = join(CACHE, `${(await this.run('initdb', ['--version'])).trim()}, user ${userInfo().uid}`);
+    const kept = join(EMPTY_DATABASES, `${(await this.run('initdb', ['--version'])).trim()}, user ${userInfo().uid}`);
     if (existsSync(kept)) return copied(kept, data);
     const words = ['--auth=trust', '--username=postgres', '--encoding=UTF8', '--locale=C', '--no-sync'];
     await this.run('initdb', [`--pgdata=${data}`, ...words]);
-    mkdirSync(CACHE, { recursive: true });
-    const making = mkdtempSync(join(CACHE, 'making-'));
+    mkdirSync(EMPTY_DATABASES, { recursive: true });
+    const making = mkdtempSync(join(EMPTY_DATABASES, 'making-'));
     await copied(data, join(making, 'data'));
     // Another test file may have finished first; its folder has the same content.
     if (!existsSync(kept)) renameSync(join(making, 'data'), kept);

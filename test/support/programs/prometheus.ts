@@ -1,15 +1,15 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { unpacked } from './debian.ts';
+import { cached } from './cache.ts';
 import { freePorts } from './etcd.ts';
 import { LIMIT_MS } from '../limit.ts';
 import { missingProgram, pathOf } from './tools.ts';
 
-/** The path of Prometheus or promtool: from the PATH, otherwise unpacked from Debian's package. @throws Error when neither is possible */
+/** The path of Prometheus or promtool: from the PATH, otherwise from the cache. @throws Error when it is missing */
 export function prometheusProgram(name: 'prometheus' | 'promtool'): string {
-  return pathOf(name) ?? join(unpacked(['prometheus']), 'usr/bin', name);
+  return pathOf(name) ?? join(cached('prometheus'), 'usr/bin', name);
 }
 
 interface PrometheusOptions {
@@ -76,10 +76,7 @@ export async function startPrometheus({ folder, targets, rules }: PrometheusOpti
  * @throws Error with the same text when CI is set: no test is skipped there
  */
 export function missingPrometheus(): string | false {
-  return missingProgram(
-    () => execFileSync(prometheusProgram('promtool'), ['--version'], { stdio: 'pipe' }),
-    'prometheus missing: apt-get install --no-install-recommends prometheus',
-  );
+  return missingProgram(() => prometheusProgram('promtool'));
 }
 
 /** Runs promtool. Returns what it prints, which is nothing but "SUCCESS" or empty if all is well. */

@@ -3,11 +3,14 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { cached } from './cache.ts';
 import { freePorts } from './etcd.ts';
-import { missingTools } from './tools.ts';
+import { missingProgram, pathOf } from './tools.ts';
+
+const redisBinary = (): string => pathOf('redis-server') ?? join(cached('redis'), 'usr/bin/redis-server');
 
 /** For the `skip` of a test that needs Redis. */
-export const missingRedis = (): string | false => missingTools({ 'redis-server': 'redis-server' });
+export const missingRedis = (): string | false => missingProgram(redisBinary);
 
 /** A real Redis that stores nothing on disk. */
 export class RedisServer {
@@ -25,7 +28,7 @@ export class RedisServer {
     const [port = 0] = await freePorts(1);
     const folder = mkdtempSync(join(tmpdir(), 'ippool-redis-'));
     const words = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
-    const child = spawn('redis-server', words, { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(redisBinary(), words, { stdio: ['ignore', 'pipe', 'inherit'] });
     for await (const text of child.stdout.setEncoding('utf8')) if (/Ready to accept/.test(text as string)) break;
     return new RedisServer(child, folder, port);
   }

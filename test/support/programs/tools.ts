@@ -1,8 +1,9 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { RUN_SETUP } from './cache.ts';
 
 /**
- * For the `skip` of a test that needs programs: the packages to install, or false when nothing is missing.
+ * For the `skip` of a test that needs programs: what is missing, or false when nothing is missing.
  *
  * @param packages Debian package of each command
  * @throws Error with the same text when CI is set: no test is skipped there
@@ -11,24 +12,23 @@ export function missingTools(packages: Readonly<Record<string, string>>): string
   const missing = Object.keys(packages).filter((command) => pathOf(command) === undefined);
   if (missing.length === 0) return false;
   const names = [...new Set(missing.map((command) => packages[command]))];
-  const remedy = `${missing.join(', ')} missing: apt-get install --no-install-recommends ${names.join(' ')}`;
+  const remedy = `Not found: ${missing.join(', ')} (Debian packages: ${names.join(' ')}). ${RUN_SETUP}`;
   if (process.env.CI) throw new Error(remedy);
   return remedy;
 }
 
 /**
- * The same for a program that is downloaded when it is not installed.
+ * The same for a program that may be in the cache.
  *
- * @param find throws when neither works
- * @param remedy what is missing, and how to install it
+ * @param find throws an error that says what is missing
  */
-export function missingProgram(find: () => unknown, remedy: string): string | false {
+export function missingProgram(find: () => unknown): string | false {
   try {
     find();
     return false;
   } catch (error) {
-    if (process.env.CI) throw new Error(remedy, { cause: error });
-    return remedy;
+    if (process.env.CI) throw error;
+    return (error as Error).message;
   }
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unpacked } from '../../../support/programs/debian.ts';
+import { cached } from '../../../support/programs/cache.ts';
 import { type Fault, fired } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
@@ -31,5 +31,5 @@ export const CLOCK: readonly Fault[] = [
 
 function library(): string {
   // The loader expands $LIB, for example to lib/x86_64-linux-gnu.
-  return join(unpacked(['libfaketime']), 'usr/$LIB/faketime/libfaketime.so.1');
+  return join(cached('libfaketime'), 'usr/$LIB/faketime/libfaketime.so.1');
 }

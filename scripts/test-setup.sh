@@ -1,0 +1,147 @@
+#!/usr/bin/env bash
+# Installs the programs that the integration tests, the fault tests, and the benchmarks need, on Debian 12.
+#
+# Command-line tools and libraries are installed with apt. Servers are only unpacked into a cache folder, so that no service
+# starts. Whatever is already there is skipped. With --short, it installs only what .ci/run needs.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+export DEBIAN_FRONTEND=noninteractive
+
+# test/support/programs/cache.ts finds the programs here.
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/ippool-test
+
+short_form() {
+  install_packages chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps redis-tools \
+    shellcheck util-linux
+  has etcd || cached etcd unpack etcd-server
+  has redis-server || cached redis unpack redis-server redis-tools
+  has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
+  cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
+  cached libfaketime unpack libfaketime
+  cached chroot-neighbor make_chroot iproute2 busybox
+  cached node-24 from_conda_forge nodejs=24
+}
+
+full_form() {
+  install_packages bsdutils buildah busybox-static docker-compose fish golang-go man-db mandoc perl-base python3 slowhttptest \
+    strace systemd zsh
+  has nginx || cached nginx unpack nginx
+  has prometheus promtool || cached prometheus unpack prometheus
+  cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
+  cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
+  cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
+  cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
+  has helm || cached helm from_conda_forge kubernetes-helm=4.1.3
+  # The supported versions besides 15, which Debian has.
+  for version in 13.23 14.23 16.14 17.10 18.6; do
+    cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
+  done
+  # For `npm run bench -- peers`.
+  has /usr/lib/cni/host-local || cached cni unpack containernetworking-plugins
+  has kea-dhcp4 perfdhcp ||
+    cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
+}
+
+# PostgreSQL's client library, with those of its dependencies that a minimal system lacks.
+libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
+
+fail() {
+  echo "test-setup: $1" >&2
+  exit "${2:-1}"
+}
+
+has() {
+  for program; do command -v "$program" >/dev/null || return 1; done
+}
+
+as_root() {
+  if [ "$(id -u)" -eq 0 ]; then
+    "$@"
+  else
+    has sudo || fail "\"$*\" needs root. Run that command as root, and then this script again."
+    sudo --preserve-env=DEBIAN_FRONTEND "$@"
+  fi
+}
+
+update_package_lists() {
+  [ -n "${updated:-}" ] || as_root apt-get update -qq
+  updated=true
+}
+
+install_packages() {
+  local missing=()
+  for package; do
+    [ "$(dpkg-query -W -f='${Status}' "$package" 2>/dev/null)" = 'install ok installed' ] || missing+=("$package")
+  done
+  [ "${#missing[@]}" -gt 0 ] || return 0
+  echo "Installing ${missing[*]}"
+  update_package_lists
+  as_root apt-get install -y -qq --no-install-recommends -o Acquire::Retries=3 "${missing[@]}"
+}
+
+# cached NAME FUNCTION ARGUMENT...
+# Calls FUNCTION with the folder to fill and the arguments, unless the same call has completed before.
+cached() {
+  local folder=$cache/$1 recipe="${*:2}"
+  [ "$(cat "$folder/.complete" 2>/dev/null)" != "$recipe" ] || return 0
+  echo "Installing $1 in $folder"
+  rm -rf "$folder"
+  "$2" "$folder" "${@:3}"
+  echo "$recipe" >"$folder/.complete"
+}
+
+# Unpacks Debian packages, without their dependencies.
+unpack() {
+  update_package_lists
+  mkdir -p "$1/debs"
+  (cd "$1/debs" && apt-get download -qq "${download_options[@]}" "${@:2}")
+  extract "$1"
+}
+
+# Unpacks Debian packages with all their dependencies, so that the programs run under chroot. This takes seconds where
+# debootstrap takes minutes, because no package is configured: root is the only user, and update-alternatives has made no links.
+make_chroot() {
+  update_package_lists
+  mkdir -p "$1/debs/partial"
+  apt-get install -qq --yes --download-only --no-install-recommends "${download_options[@]}" -o Debug::NoLocking=true \
+    -o Dir::State::status=/dev/null -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Cache::archives="$1/debs" \
+    base-files dash coreutils "${@:2}"
+  extract "$1"
+  echo 'root:x:0:0::/root:/bin/sh' >"$1/etc/passwd"
+  echo 'root:x:0:' >"$1/etc/group"
+  echo '127.0.0.1 localhost' >"$1/etc/hosts"
+}
+
+download_options=(-o Acquire::Retries=3)
+
+extract() {
+  for deb in "$1"/debs/*.deb; do dpkg -x "$deb" "$1"; done
+  rm -r "$1/debs"
+}
+
+from_conda_forge() {
+  has micromamba || fail "$2 comes from conda-forge. Install micromamba (https://mamba.readthedocs.io), and run this script again."
+  micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2"
+}
+
+# Installs what a folder's lock file lists. The checksum that follows the folder only marks the cache as outdated.
+from_npm() {
+  mkdir "$1"
+  cp "$2/package.json" "$2/package-lock.json" "$1"
+  (cd "$1" && npm ci --prefix . --ignore-scripts --no-audit --no-fund)
+}
+
+case "$*" in
+  '' | --short) ;;
+  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--short]" 2 ;;
+esac
+has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
+
+# All checkouts share the cache, so only one may fill it at a time.
+mkdir -p "$cache"
+exec 9>"$cache/.lock"
+flock 9
+
+short_form
+[ "$*" = --short ] || full_form
+echo "The programs for the tests are installed. Their cache is $cache."
