@@ -129,7 +129,7 @@ describe('a call of the executor', () => {
     assert.equal(log(), 'CreateSubnet DeleteSubnet');
   });
 
-  // All kinds, with throttling and faults, are in test/provider/fake/kill-points.test.ts.
+  // All kinds, with throttling and faults, are in test/provider/fake/kill-points.faults.test.ts.
   it('has its effect once, wherever its node is killed', async () => {
     const world = new World();
     const site = writableFake(() => world.now);

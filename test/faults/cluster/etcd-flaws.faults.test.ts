@@ -1,6 +1,6 @@
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { missingTools } from '../../support/programs/tools.ts';
-import { flawedForms, shortForm, type ShortForm, TOOLS } from './short.ts';
+import { flawedForms, shortForm, type ShortForm, TOOLS } from './forms.ts';
 
 const form: ShortForm = { database: 'etcd', skip: missingTools(TOOLS) || missingEtcd() };
 shortForm(form);

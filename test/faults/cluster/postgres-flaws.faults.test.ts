@@ -1,7 +1,7 @@
 import { missingPgBouncer } from '../../support/programs/pgbouncer.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { missingTools } from '../../support/programs/tools.ts';
-import { flawedForms, shortForm, type ShortForm, TOOLS } from './short.ts';
+import { flawedForms, shortForm, type ShortForm, TOOLS } from './forms.ts';
 
 const form: ShortForm = {
   database: 'postgres',

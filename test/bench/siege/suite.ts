@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { besiege } from './siege.ts';
-import { guessTokens } from './wrong-tokens.ts';
+import { besiege } from '../../faults/siege/siege.ts';
+import { guessTokens } from '../../faults/siege/wrong-tokens.ts';
 
 // npm run test:siege: the time of a hook while 10,000 connections are idle and 1,000 others send their headers slowly. Fails if a
 // hook fails, or if the 99th percentile is more than 5 times that of a quiet server. Then the same beside wrong tokens.
