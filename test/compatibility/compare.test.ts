@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { missingFrom } from './compare.ts';
+
+describe('missingFrom', () => {
+  const recorded = { list: { exit: 0, flags: ['--vm', '--tag'], columns: ['IP', 'VM'] } };
+  const after = (change: object) => missingFrom(recorded, { list: { ...recorded.list, ...change }, added: {} });
+
+  it('accepts new keys, new or reordered items, and columns at the end', () => {
+    assert.deepEqual(after({ labels: [], flags: ['--tag', '--nic', '--vm'], columns: ['IP', 'VM', 'NIC'] }), []);
+  });
+
+  it('reports a missing key', () => assert.deepEqual(missingFrom(recorded, {}), ['list is gone']));
+
+  it('reports a missing item', () => assert.deepEqual(after({ flags: ['--vm'] }), ['list > flags > --tag is gone']));
+
+  it('reports a changed value', () => assert.deepEqual(after({ exit: 1 }), ['list > exit changed from 0 to 1']));
+
+  it('reports a list that became something else', () => {
+    assert.deepEqual(after({ flags: {} }), ['list > flags changed from ["--vm","--tag"] to {}']);
+  });
+
+  for (const columns of [['IP'], ['VM', 'IP'], ['IP', 'NIC', 'VM'], ['IP', 'Owner']]) {
+    it(`reports the columns ${columns.join(', ')}`, () => {
+      assert.deepEqual(after({ columns }), [`list > columns changed from ["IP","VM"] to ${JSON.stringify(columns)}`]);
+    });
+  }
+});

@@ -1,0 +1,53 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type TypeScript from 'typescript';
+import type * as ClientModule from '../../../src/client/client.ts';
+
+// `require` loads the compiler several times faster than `import`, which scans it for exports.
+const ts = createRequire(import.meta.url)('typescript') as typeof TypeScript;
+
+/** The exports of `ippool/client`: values and their members from the build, and the names of types from the source. */
+export async function clientOf(root: string) {
+  const file = createRequire(join(root, 'package.json')).resolve('ippool/client');
+  const exported = (await import(pathToFileURL(file).href)) as typeof ClientModule;
+  const client = new exported.Client({ server: 'http://localhost' });
+  const parts = Object.entries(client).filter(([, part]) => typeof part === 'object');
+  const error = { error: '', code: '', status: 400, details: {}, request_id: '' };
+  return {
+    values: Object.keys(exported),
+    members: {
+      Client: membersOf(client),
+      ...Object.fromEntries(parts.map(([name, part]) => [`Client.${name}`, membersOf(part as object)])),
+      ApiError: membersOf(new exported.ApiError(error)),
+      Unreachable: membersOf(new exported.Unreachable('', '')),
+    },
+    names: exportedNames(join(root, 'src/client/client.ts')).sort(),
+  };
+}
+
+/** Fields, and methods with parentheses, including inherited ones. */
+function membersOf(object: object): string[] {
+  if (object === Object.prototype || object === Error.prototype) return [];
+  const own = Object.entries(Object.getOwnPropertyDescriptors(object))
+    .filter(([name]) => name !== 'constructor')
+    .map(([name, { value }]) => (typeof value === 'function' ? `${name}()` : name));
+  return [...own, ...membersOf(Object.getPrototypeOf(object) as object)].sort();
+}
+
+function exportedNames(file: string): string[] {
+  const { statements } = ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest);
+  return statements.flatMap((statement) => {
+    if (ts.isExportDeclaration(statement)) {
+      const { exportClause: clause, moduleSpecifier: from } = statement;
+      if (!clause) return exportedNames(join(dirname(file), (from as TypeScript.StringLiteral).text));
+      return ts.isNamedExports(clause) ? clause.elements.map(({ name }) => name.text) : clause.name.text;
+    }
+    const modifiers = ts.canHaveModifiers(statement) ? ts.getModifiers(statement) : undefined;
+    if (!modifiers?.some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword)) return [];
+    // Constants are left out: `export type *` offers them only to `typeof`, and real ones are among the values.
+    const { name } = statement as TypeScript.DeclarationStatement;
+    return name?.text ?? [];
+  });
+}

@@ -1,0 +1,83 @@
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { withServer } from './checkout.ts';
+
+const HOOK = 'config/vm-hook.sh';
+
+/** The verbs and variables in the code of the hook script. */
+export function hookOf(root: string) {
+  const code = readFileSync(join(root, HOOK), 'utf8').replaceAll(/^\s*#.*/gm, '');
+  const all = (pattern: RegExp) => [...new Set(Array.from(code.matchAll(pattern), ([, name]) => name))].sort();
+  return {
+    verbs: all(/^\s+([a-z][a-z-]+)\) /gm),
+    reads: all(/\$\{?(IPPOOL_[A-Z_]+)/g),
+    prints: all(/([A-Z_]+)\$suffix=/g),
+  };
+}
+
+const DOMAIN = `<domain><uuid>0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90</uuid>
+<interface><mac address='52:54:00:00:00:01'/></interface><interface><mac address='52:54:00:00:00:02'/></interface></domain>`;
+
+/** Variables, followed by arguments. */
+const CALLS = [
+  'start vm-1 web',
+  'stop vm-1',
+  'IPPOOL_HOST=target migrate-begin vm-1',
+  'destroy vm-1',
+  'IPPOOL_HOST=target migrate-end vm-1',
+  'IPPOOL_HOST=target IPPOOL_RELEASE=never destroy vm-1',
+  'IPPOOL_HOST=target destroy vm-1 172.16.0.99',
+  'IPPOOL_HOST=target IPPOOL_RELEASE=stop stop vm-1',
+  'IPPOOL_NETWORK=default,second IPPOOL_NIC=eth1 IPPOOL_MAC=52:54:00:00:00:09 start vm-2',
+  'destroy vm-2',
+  'destroy vm-unknown',
+  'IPPOOL_NETWORK_2=second guest prepare begin -',
+  'IPPOOL_NETWORK_2=second IPPOOL_HOST=target guest migrate begin -',
+  'guest release end -',
+  'IPPOOL_HOST=target guest release end -',
+  'IPPOOL_NETWORK=unknown start vm-3',
+  'IPPOOL_SECONDS=soon start vm-3',
+  'reboot vm-3',
+  'start',
+];
+
+/** Runs the hook script, which needs curl. Returns the exit code and output of each call, and the allocations after it. */
+export function hookCallsOf(root: string) {
+  return withServer(root, ['--memory'], async ({ url }) => {
+    await fetch(`${url}/api/v1/networks`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ name: 'second', cidr: '10.9.0.0/24' }),
+    });
+    const results: Record<string, object> = {};
+    for (const call of CALLS) results[call] = { ...(await runHook(root, url, call)), after: await allocationsAt(url) };
+    return results;
+  });
+}
+
+function runHook(root: string, url: string, call: string): Promise<object> {
+  const words = call.split(' ');
+  const variables = words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]);
+  const env = { PATH: process.env.PATH, IPPOOL_URL: url, IPPOOL_HOST: 'source', ...Object.fromEntries(variables) };
+  return new Promise((resolve) => {
+    const child = execFile(
+      '/bin/sh',
+      [join(root, HOOK), ...words.slice(variables.length)],
+      { env },
+      (error, stdout) => {
+        resolve({ exit: error ? error.code : 0, prints: stdout.split('\n').filter(Boolean) });
+      },
+    );
+    child.stdin?.on('error', () => undefined).end(DOMAIN); // only the calls of libvirt read it
+  });
+}
+
+async function allocationsAt(url: string): Promise<string> {
+  const all = (await (await fetch(`${url}/api/v1/allocations`)).json()) as Record<string, string | undefined>[];
+  const lines = all.map(({ ip, vm_id, nic, mac, host, hostname }) => [ip, vm_id, nic, mac, host, hostname]);
+  return lines
+    .map((line) => line.filter(Boolean).join(' '))
+    .sort()
+    .join(', ');
+}

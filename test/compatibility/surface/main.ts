@@ -1,0 +1,46 @@
+// Prints the public surface of a built checkout as JSON: node --import tsx main.ts CHECKOUT
+// It is a process of its own because it replaces the environment, the working directory, and standard output.
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { apiOf, type OpenApi } from './api.ts';
+import { withServer } from './checkout.ts';
+import { clientOf } from './client.ts';
+import { hookOf } from './hook.ts';
+import { outputOf } from './output.ts';
+import { routesOf } from './routes.ts';
+import { commandsOf, errorsOf, settingsOf } from './tables.ts';
+import { cliOf, watchEnvironment } from './terminal.ts';
+import { readServerVariables } from './variables.ts';
+
+const root = realpathSync(process.argv[2] ?? '.');
+const folder = mkdtempSync(join(tmpdir(), 'ippool-surface-'));
+process.chdir(folder);
+try {
+  const surface = await withServer(
+    root,
+    ['--data', 'data', '--ovn', '--webhook-allow', '127.0.0.1'],
+    async ({ url }) => {
+      const document = (await (await fetch(`${url}/api/v1/openapi.json`)).json()) as OpenApi;
+      const routes = await routesOf(root, url, document);
+      const run = await cliOf(root);
+      const variables = watchEnvironment(root, { IPPOOL_SERVER: url, USER: 'anna' });
+      const output = await outputOf(run, url);
+      await readServerVariables(root);
+      return {
+        api: apiOf(document),
+        routes,
+        errors: await errorsOf(root),
+        commands: await commandsOf(root),
+        output,
+        settings: await settingsOf(root),
+        variables: [...variables].sort(),
+        client: await clientOf(root),
+        hook: hookOf(root),
+      };
+    },
+  );
+  console.log(JSON.stringify(surface));
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
