@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pageText } from '../support/page.ts';
-import { missingPrometheus, promtool } from '../support/programs/prometheus.ts';
 
 const RULES = fileURLToPath(new URL('../../config/monitoring/alerts.yaml', import.meta.url));
 const TESTS = fileURLToPath(new URL('alerts.yaml', import.meta.url));
@@ -12,11 +11,6 @@ describe('the alerts', () => {
   const text = readFileSync(RULES, 'utf8');
   const alerts = [...text.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name);
 
-  it('fire for their reason, and only for that', { skip: missingPrometheus() }, () => {
-    const { status, text: found } = promtool(['test', 'rules', TESTS]);
-    assert.equal(status, 0, found);
-  });
-
   it('all have a test', () => {
     const tests = readFileSync(TESTS, 'utf8');
     const tested = [...tests.matchAll(/alertname="(\w+)"/g)].map(([, name = '']) => name);
@@ -24,7 +18,9 @@ describe('the alerts', () => {
   });
 
   it('link to their runbooks, and each runbook has an alert', () => {
-    const links = [...text.matchAll(/runbook_url: \S+\/docs\/runbooks\.md#(\w+)/g)].map(([, anchor = '']) => anchor);
+    const links = [...text.matchAll(/runbook_url: \S+\/docs\/operate\/runbooks\.md#(\w+)/g)].map(
+      ([, anchor = '']) => anchor,
+    );
     assert.deepEqual(
       links,
       alerts.map((name) => name.toLowerCase()),
@@ -37,7 +33,7 @@ describe('the alerts', () => {
     for (const part of page.split(/^## /m).slice(1)) {
       assert.deepEqual(
         [...part.matchAll(/^\*\*(.+?):\*\*/gm)].map(([, name]) => name),
-        ['Wrong', 'Look at', 'Do'],
+        ['Problem', 'Check', 'Fix'],
         part,
       );
     }

@@ -30,8 +30,8 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     }
   });
 
-  it('are those of docs/operate/monitoring.md', () => {
-    const rows = tableRows('docs/operate/monitoring.md', 'metric', 'labels');
+  it('are those of docs/reference/metrics.md', () => {
+    const rows = tableRows('docs/reference/metrics.md', 'metric', 'labels');
     const documented = new Map(
       rows.flatMap(([names = '', labels = '']) =>
         [...names.matchAll(/`(ippool_\w+)`/g)].map(

@@ -5,7 +5,7 @@ import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine } from '../support/programs/machine.ts';
 import { shellBlocks } from '../support/page.ts';
 
-// Runs the commands of docs/operate/etcd.md literally. About 25 s.
+// Runs the commands of docs/operate/etcd.md literally.
 describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, () => {
   const steps = (heading: string) => {
     const lines = shellBlocks('docs/operate/etcd.md', `## ${heading}`).flat();
@@ -25,7 +25,7 @@ describe('the guide to a cluster', { skip: missingEtcd() || missingMachine() }, 
     const machine = await made(t);
     await follow(machine, steps('Three nodes'));
     for (const port of [8081, 8082, 8083]) await machine.until(ready(port));
-    for (const line of steps('Look at a cluster')) {
+    for (const line of steps('Check the status')) {
       const { code, stdout, stderr } = await machine.run(line);
       assert.equal(code, 0, stderr);
       assert.match(stdout, /Cluster ID: +100|"cluster_id":100/);
