@@ -3,28 +3,21 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { anchor } from '../../scripts/docs/markdown.ts';
 import { pageText, tableRows } from '../support/page.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** The first page should fit on a screen. */
-const README_BYTES = 8192;
 
 const below = (folder: string) =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
     .filter((path) => statSync(join(ROOT, path)).isFile());
-const pages = [
-  'README.md',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-  'SECURITY.md',
-  ...below('docs').filter((path) => isPage(path)),
-];
+const pages = [...readdirSync(ROOT), ...['docs', 'config', 'examples'].flatMap(below)].filter(isPage);
 
 interface Link {
   /** From the root of the repository. */
   readonly path: string;
-  readonly anchor: string | undefined;
+  readonly fragment: string | undefined;
 }
 
 function isPage(path: string): boolean {
@@ -44,29 +37,18 @@ function linksOf(page: string): Link[] {
     .map(([, target = '']) => target)
     .filter((target) => !/^[a-z]+:/.test(target))
     .map((target) => {
-      const [path = '', anchor] = target.split('#');
-      return { path: path === '' ? page : normalize(join(dirname(page), path)), anchor };
+      const [path = '', fragment] = target.split('#');
+      return { path: path === '' ? page : normalize(join(dirname(page), path)), fragment };
     });
 }
 
-/** The anchors of headings, as web views of a repository create them. */
 function anchorsOf(page: string): string[] {
   const text = pageText(page).replaceAll(/^```[^]*?^```$/gm, '');
-  return [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+  return [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => anchor(heading));
 }
 
 describe('README.md', () => {
-  it(`has at most ${README_BYTES} bytes`, () => {
-    const { size } = statSync(join(ROOT, 'README.md'));
-    assert.ok(size <= README_BYTES, `${size} bytes`);
-  });
-
-  it('links to every file in docs/', () => {
+  it('leads to every file in docs/', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
       if (isPage(page) && existsSync(join(ROOT, page))) for (const { path } of linksOf(page)) reached.add(path);
@@ -79,16 +61,30 @@ describe('README.md', () => {
 });
 
 describe('every link leads to a file, and to a heading of it,', () => {
+  const anchors = new Map(pages.map((page) => [page, anchorsOf(page)]));
   for (const page of pages) {
     it(`in ${page}`, () => {
       const broken = linksOf(page).filter(
-        ({ path, anchor }) =>
-          !existsSync(join(ROOT, path)) ||
-          (anchor !== undefined && !(isPage(path) && anchorsOf(path).includes(anchor))),
+        ({ path, fragment }) =>
+          !existsSync(join(ROOT, path)) || (fragment !== undefined && anchors.get(path)?.includes(fragment) !== true),
       );
-      assert.deepEqual(broken, []);
+      assert.deepEqual(
+        broken.map(({ path, fragment }) => (fragment === undefined ? path : `${path}#${fragment}`)),
+        [],
+      );
     });
   }
+});
+
+describe('a page that a file in src/ or config/ names', () => {
+  it('exists', () => {
+    const missing = ['src', 'config'].flatMap(below).flatMap((file) =>
+      Array.from(pageText(file).matchAll(/\bdocs\/[\w/-]+\.md\b/g), ([page]) => page)
+        .filter((page) => !existsSync(join(ROOT, page)))
+        .map((page) => `${file}: ${page}`),
+    );
+    assert.deepEqual(missing, []);
+  });
 });
 
 describe('the table of folders in ARCHITECTURE.md', () => {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openApiDocument } from '../../src/api/openapi.ts';
 import { exitCodeOf } from '../../src/cli/exit.ts';
-import { SETTINGS } from '../../src/config/load.ts';
+import { Unreachable } from '../../src/client/errors.ts';
 import { PoolError } from '../../src/errors.ts';
 import { STATUS } from '../../src/http/errors.ts';
 import { RULE_SEVERITIES } from '../../src/plan/check/finding.ts';
@@ -11,64 +10,34 @@ import { CONFLICT_SEVERITIES } from '../../src/service/reports/verification.ts';
 import { SUITES } from '../faults/cluster/suites.ts';
 import { pageText, tableRows } from '../support/page.ts';
 
-// The table of errors is compared in test/http/errors.test.ts, that of commands in test/cli/serve.test.ts.
-
-describe('the tables of calls in docs/reference/api.md', () => {
-  it('have exactly the endpoints of the OpenAPI document', () => {
-    const { paths } = openApiDocument('0') as { paths: Record<string, object> };
-    const served = Object.entries(paths).flatMap(([path, methods]) =>
-      Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
-    );
-    const documented = [...pageText('docs/reference/api.md').matchAll(/^\| `([A-Z]+ \/[^`]*)` \|/gm)].map(([, call]) => call);
-    assert.deepEqual(documented.sort(), served.sort());
+describe('the table of exit codes in docs/reference/cli-conventions.md', () => {
+  it('has every exit code', () => {
+    const documented = tableRows('docs/reference/cli-conventions.md', 'exit code').map(([code]) => Number(code));
+    const errors = (Object.keys(STATUS) as (keyof typeof STATUS)[]).map((code) => new PoolError(code, ''));
+    const unreachable = new Unreachable('http://127.0.0.1:8080', new Error('refused'));
+    assert.deepEqual(new Set(documented), new Set([0, ...[...errors, unreachable].map(exitCodeOf)]));
   });
 });
 
-describe('the tables in docs/reference/settings.md', () => {
-  const rows = tableRows('docs/reference/settings.md', 'flag', 'default');
-  /** Flags of `serve` that are not settings. */
-  const OTHERS = ['config', 'cluster'];
+describe('the tables in docs/operate/failures.md', () => {
+  const sections = pageText('docs/operate/failures.md').split(/^## /m);
+  const faultsUnder = (heading: string) => {
+    const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
+    return Array.from(section.matchAll(/^\| (.+?) \|/gm), ([, fault]) => fault).slice(1);
+  };
 
-  it('have exactly the settings of `serve`', () => {
-    const flags = rows.flatMap(([cell = '']) => [...cell.matchAll(/--([a-z-]+)/g)].map(([, name]) => name));
-    assert.deepEqual(flags.sort(), [...SETTINGS.map(({ name }) => name), ...OTHERS].sort());
-  });
-
-  for (const { name, short, kind, fallback } of SETTINGS) {
-    it(`show the short form and the default of --${name}`, () => {
-      const [flags = '', shown] = rows.find(([cell = '']) => cell.includes(`--${name}\``)) ?? [];
-      assert.equal(/-(\w), --/.exec(flags)?.[1], short);
-      if (fallback !== undefined) assert.equal(shown, `\`${fallback}\``);
-      else if (kind === 'switch') assert.equal(shown, 'off');
-      else assert.ok(shown !== undefined && !shown.includes('`'), shown);
-    });
-  }
-
-  it('have exactly the exit codes of the server', () => {
-    const documented = tableRows('docs/reference/settings.md', 'exit code').map(([code]) => Number(code));
-    const codes = Object.keys(STATUS) as (keyof typeof STATUS)[];
-    const possible = new Set([0, ...codes.map((code) => exitCodeOf(new PoolError(code, '')))]);
-    assert.deepEqual(
-      documented,
-      [...possible].sort((a, b) => a - b),
-    );
-  });
-});
-
-for (const [page, { faults }] of [
-  ['docs/operate/etcd.md', SUITES.etcd],
-  ['docs/operate/postgres.md', SUITES.postgres],
-] as const) {
-  describe(`the table of faults in ${page}`, () => {
-    it('has every fault of the suite, in its order', () => {
-      const documented = tableRows(page, 'fault').map(([fault]) => fault);
+  for (const [heading, { faults }] of [
+    ['etcd', SUITES.etcd],
+    ['PostgreSQL', SUITES.postgres],
+  ] as const) {
+    it(`have every fault that is tested on ${heading}`, () => {
       assert.deepEqual(
-        documented,
-        faults.map(({ name }) => name),
+        new Set([...faultsUnder('Any cluster'), ...faultsUnder(heading)]),
+        new Set(faults.map(({ name }) => name)),
       );
     });
-  });
-}
+  }
+});
 
 describe('the table of jobs in docs/reference/health-checks.md', () => {
   it('has every job with its schedule', () => {

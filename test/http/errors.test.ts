@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ErrorBody } from '../../src/api/schema.ts';
-import { STATUS } from '../../src/http/errors.ts';
-import { tableRows } from '../support/page.ts';
 import { startSite } from '../support/site.ts';
 
 describe('the message of an error has the problem and the remedy, for', () => {
@@ -62,31 +60,5 @@ describe('the message of an error has the problem and the remedy, for', () => {
     const error = async (rows: object[]) => (await post<ErrorBody>('/import', { allocations: rows })).body.error;
     assert.match(await error([{ ip: '10.9.0.1' }]), /1 row is refused/);
     assert.match(await error([{ ip: '10.9.0.1' }, { ip: 'x' }]), /2 rows are refused/);
-  });
-});
-
-describe('the table of errors in docs/reference/api.md', () => {
-  /** Codes that occur only at startup: they have an exit code, and no response contains them. */
-  const starts = [
-    'usage',
-    'data_corrupt',
-    'data_io',
-    'data_locked',
-    'data_mismatch',
-    'listen_failed',
-    'member_ended',
-    'node_removed',
-  ];
-
-  it('lists exactly the codes of responses, with their statuses', () => {
-    const documented = new Map<string, string[]>();
-    for (const [statuses = '', codes = ''] of tableRows('docs/reference/api.md', 'status', 'code')) {
-      for (const [, code = ''] of codes.matchAll(/`(\w+)`/g)) {
-        documented.set(code, [...(documented.get(code) ?? []), ...(statuses.match(/\d{3}/g) ?? [])]);
-      }
-    }
-    const sent = Object.entries(STATUS).filter(([code]) => !starts.includes(code));
-    assert.deepEqual([...documented.keys()].sort(), sent.map(([code]) => code).sort());
-    for (const [code, status] of sent) assert.ok(documented.get(code)?.includes(String(status)), code);
   });
 });

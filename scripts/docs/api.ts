@@ -1,0 +1,106 @@
+import type { Endpoint } from '../../src/api/endpoints.ts';
+import type { Operation } from '../../src/api/operations/operation.ts';
+import { type Area, AREAS, endpointsOf } from './api-areas.ts';
+import { type Example, EXAMPLES, requestOf } from './api-examples.ts';
+import { anchor, code, codeList, page, plain, sentence, shell, table } from './markdown.ts';
+import { rateClassOf, rolesOf } from './permissions.ts';
+import { descriptionOf, fieldsOf, responseText, type Schema, typeOf } from './schema.ts';
+
+const MIB = 1024 * 1024;
+
+export function apiIndexPage(): string {
+  return page(
+    'HTTP API',
+    'Each area below has a page with the parameters, fields, roles, and examples of its calls. A running service also serves the complete schemas at `GET /api/v1/openapi.json` (OpenAPI 3.1).',
+    '[API conventions](api-conventions.md) explains authentication, retries, pagination, and dry runs. See also [Errors](errors.md) and [Roles](roles.md).',
+    ...AREAS.flatMap((area) => [
+      `## ${area.title}`,
+      table(
+        ['call', 'purpose'],
+        endpointsOf(area).map(({ id, operation }) => [
+          `[${code(id)}](api/${area.name}.md#${anchor(id)})`,
+          plain(operation.summary),
+        ]),
+      ),
+    ]),
+  );
+}
+
+export function apiPage(area: Area): string {
+  return page(
+    `HTTP API: ${area.title}`,
+    area.intro,
+    '[All calls](../api.md) · [Conventions](../api-conventions.md) · [Errors](../errors.md) · [Rate limits](../../operate/limits.md)',
+    ...endpointsOf(area).flatMap(section),
+  );
+}
+
+function section(endpoint: Endpoint): string[] {
+  const { id, operation } = endpoint;
+  return [
+    `## ${code(id)}`,
+    sentence(operation.summary),
+    shell(EXAMPLES.filter(({ call }) => call === id).map(curl)),
+    table(['name', 'in', 'type', 'description'], inputRows(operation)),
+    facts(endpoint)
+      .map((fact) => `- ${fact}`)
+      .join('\n'),
+  ];
+}
+
+function inputRows({ parameters = [], body }: Operation): string[][] {
+  return [
+    ...parameters.map(({ name, in: place, type, description }) => [
+      code(name),
+      place,
+      typeOf(type.schema),
+      plain(description),
+    ]),
+    ...fieldsOf(body ?? {}).map(({ name, schema, isRequired }) => [
+      isRequired ? `${code(name)} (required)` : code(name),
+      'body',
+      typeOf(schema),
+      plain(descriptionOf(schema)),
+    ]),
+  ];
+}
+
+function facts(endpoint: Endpoint): string[] {
+  const { bodyLimit, isFrozen, hasETag, errors } = endpoint.operation;
+  const roles = rolesOf(endpoint);
+  const rateClass = rateClassOf(endpoint);
+  return [
+    ...responses(endpoint.operation),
+    errors.length > 0 && `Errors: ${errors.toSorted((a, b) => a - b).join(', ')}`,
+    roles ? `Roles: ${roles.join(', ')}` : 'Needs no token',
+    rateClass !== undefined && `Rate limit class: ${code(rateClass)}`,
+    bodyLimit !== undefined && `The body may have up to ${bodyLimit / MIB} MiB`,
+    hasETag === true && 'Returns an [ETag](../api-conventions.md#concurrent-changes)',
+    isFrozen === true && '[Lenient](../api-conventions.md#unknown-fields) about unknown names',
+  ].filter((fact) => fact !== false);
+}
+
+/** One line for each distinct response, and one for the other media types. */
+function responses({ responses: schemas, contentType, texts = [], lines, isStream }: Operation): string[] {
+  const statuses = new Map<string, string[]>();
+  for (const [status, schema] of Object.entries<Schema | null>(schemas)) {
+    const text = contentType === undefined ? responseText(schema) : code(contentType);
+    statuses.set(text, [...(statuses.get(text) ?? []), status]);
+  }
+  const types = [...texts, ...(lines ? ['application/x-ndjson'] : []), ...(isStream ? ['text/event-stream'] : [])];
+  return [
+    ...Array.from(statuses, ([text, all]) => `Response ${all.join(' or ')}: ${text}`),
+    ...(types.length > 0 ? [`Also available as ${codeList(types)}`] : []),
+  ];
+}
+
+function curl(example: Example): string {
+  const { method, path } = requestOf(example);
+  const url = `http://127.0.0.1:8080${path}`;
+  return [
+    'curl',
+    ...(method === 'GET' || (method === 'POST' && example.body) ? [] : ['-X', method]),
+    ...(example.body ? ['--json', `'${JSON.stringify(example.body)}'`] : []),
+    path.includes('?') ? `'${url}'` : url,
+  ].join(' ');
+}

@@ -1,0 +1,38 @@
+import { type Role, ROLES } from '../../src/access/roles.ts';
+import { areaOf, ENDPOINTS } from './api-areas.ts';
+import { anchor, code, codeList, page, shell, table } from './markdown.ts';
+import { isForOwnTokens, rolesOf } from './permissions.ts';
+
+const PURPOSES: Readonly<Record<Role, string>> = {
+  viewer: 'Read networks, allocations, reports, and metrics. Also called `read`.',
+  approver:
+    'Read as a viewer, and approve or reject proposals. Only for [people who sign in](../operate/oidc.md), not for tokens.',
+  auditor: 'Read the history, the audit log, and events.',
+  allocator: 'Read as a viewer, and allocate, renew, and release addresses. Use it for hooks.',
+  operator: 'Act as an allocator and an auditor, and change networks, reservations, and plans. Also called `write`.',
+  admin: 'Do everything, including managing tokens, tenants, providers, webhooks, and nodes.',
+};
+
+export function rolesPage(): string {
+  const open = ENDPOINTS.filter((endpoint) => !rolesOf(endpoint)).map(({ id }) => id);
+  const rows = ENDPOINTS.flatMap((endpoint) => {
+    const roles = rolesOf(endpoint);
+    if (!roles) return [];
+    const marks = [...ROLES.map((role) => roles.includes(role)), isForOwnTokens(endpoint)];
+    const link = `[${code(endpoint.id)}](api/${areaOf(endpoint).name}.md#${anchor(endpoint.id)})`;
+    return [[link, ...marks.map((isPermitted) => (isPermitted ? 'yes' : ''))]];
+  });
+  return page(
+    'Roles',
+    'Every [token](../operate/security.md) has one role:',
+    shell(['ippool token create hv-7 --role allocator --own']),
+    table(
+      ['role', 'may'],
+      ROLES.map((role) => [code(role), PURPOSES[role]]),
+    ),
+    '## Calls',
+    `These calls need no token: ${codeList(open)}.`,
+    'A token with `--own` may make only those calls of its role that are also marked in the last column.',
+    table(['call', ...ROLES, '`--own`'], rows),
+  );
+}

@@ -1,0 +1,57 @@
+import { code, codeList } from './markdown.ts';
+
+/** The parts of JSON Schema that the API reference shows. */
+export interface Schema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly const?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly anyOf?: readonly Schema[];
+  readonly allOf?: readonly Schema[];
+  readonly items?: Schema;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly required?: readonly string[];
+}
+
+interface Field {
+  readonly name: string;
+  readonly schema: Schema;
+  readonly isRequired: boolean;
+}
+
+/** The top-level fields of an object. For a union, those of all alternatives, each once. */
+export function fieldsOf({ properties = {}, required = [], anyOf = [], allOf = [] }: Schema): Field[] {
+  const fields = [
+    ...Object.entries(properties).map(([name, schema]) => ({ name, schema, isRequired: required.includes(name) })),
+    ...allOf.flatMap(fieldsOf),
+    ...anyOf.flatMap(fieldsOf).map((field) => ({ ...field, isRequired: false })),
+  ];
+  return fields.filter(({ name }, index) => fields.findIndex((field) => field.name === name) === index);
+}
+
+/** A nullable field has two descriptions, of which the shorter only states the format. */
+export function descriptionOf({ description = '', anyOf = [] }: Schema): string {
+  const inner = anyOf.length === 2 && anyOf[1]?.type === 'null' ? (anyOf[0]?.description ?? '') : '';
+  return inner.length > description.length ? inner : description;
+}
+
+/** Such as "string", or the allowed values. Null is left out, because it only means "not set". */
+export function typeOf(schema: Schema): string {
+  return [...new Set(alternativesOf(schema))].join(', ');
+}
+
+function alternativesOf(schema: Schema): string[] {
+  if (schema.anyOf) return schema.anyOf.flatMap(alternativesOf);
+  const values = schema.enum ?? (schema.const === undefined ? undefined : [schema.const]);
+  if (values) return values.map((value) => code(typeof value === 'string' && value ? value : JSON.stringify(value)));
+  return schema.type === 'null' ? [] : [schema.type ?? 'any'];
+}
+
+/** Names the fields of a response. */
+export function responseText(schema: Schema | null): string {
+  if (schema === null) return 'no body';
+  if (schema.anyOf?.some(({ items }) => items)) return [...new Set(schema.anyOf.map(responseText))].join('; or ');
+  const names = fieldsOf(schema.items ?? schema).map(({ name }) => name);
+  if (names.length === 0) return 'JSON';
+  return `${schema.items ? 'an array of objects' : 'an object'} with ${codeList(names)}`;
+}
