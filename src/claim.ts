@@ -1,7 +1,7 @@
 // What a change requires of the state that it meets in a log that several nodes write.
 
 /** An address: IPv4 as a number, IPv6 as decimal digits. So nothing has to be parsed to test a claim. */
-export type Place = number | string;
+export type EncodedAddress = number | string;
 
 /**
  * A condition of a change. All claims of a change are tested before any part of it is applied; if one does not hold, the
@@ -9,13 +9,13 @@ export type Place = number | string;
  */
 export type Claim =
   /** The span contains no allocation, and none that has changed or ended since the decision. */
-  | readonly [kind: 'take', network: string, first: Place, last?: Place]
+  | readonly [kind: 'take', network: string, first: EncodedAddress, last?: EncodedAddress]
   /** Nothing has the key in its space. */
   | readonly [kind: 'own', space: string, key: string]
   /** There is an allocation of exactly this span, unchanged since the decision. */
-  | readonly [kind: 'hold', network: string, first: Place, last?: Place]
+  | readonly [kind: 'hold', network: string, first: EncodedAddress, last?: EncodedAddress]
   /** The span contains no allocation other than those that the change names with `hold`. */
-  | readonly [kind: 'clear', network: string, first: Place, last: Place]
+  | readonly [kind: 'clear', network: string, first: EncodedAddress, last: EncodedAddress]
   /** The aspect of the state is unchanged since the decision. */
   | readonly [kind: 'same', aspect: string]
   /** The counter stays within the limit that the state has for it. */

@@ -35,7 +35,7 @@ export function isAccessEvent(event: { readonly type: string }): event is Access
 }
 
 /** The event family of who may do what; see {@link ../store/families.ts}. */
-export class AccessFamily {
+export class AccessReducer {
   readonly name = 'access';
   readonly types = Object.keys(TYPES) as AccessEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
@@ -82,8 +82,8 @@ class AccessOffline {
     this.#tokens = tokens;
   }
 
-  empty(): AccessFamily {
-    return new AccessFamily();
+  empty(): AccessReducer {
+    return new AccessReducer();
   }
 
   isEmpty(): boolean {

@@ -16,4 +16,4 @@ export const BODY_LIMIT = 64 * 1024;
 export const BULK_BODY_LIMIT = 8 * 1024 * 1024;
 
 /** Of a container whose free space is listed in the tree. With more, it is left out. */
-export const MOST_FREE_BLOCKS = 2500;
+export const MAX_FREE_BLOCKS = 2500;

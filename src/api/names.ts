@@ -78,7 +78,7 @@ export function parameterRule(
   const members = (body && membersOf(body)) ?? new Map<string, unknown>();
   const isLenient = isFrozen && lines === undefined && method !== 'delete';
   return (name, values) => {
-    if (members.has(name)) throw misplaced(name, `write ${name} in the body, not in the URL`);
+    if (members.has(name)) throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseUnless(isLenient, name, name, known, values);
   };
 }
@@ -97,7 +97,7 @@ export function strayMemberRule({ parameters = [] }: Operation): ((value: unknow
     const object = Object(value) as object;
     const names = Object.keys(object);
     for (const name of names) {
-      if (known.includes(name)) throw misplaced(name, `write ${name} in the URL, not in the body`);
+      if (known.includes(name)) throw misplacedError(name, `write ${name} in the URL, not in the body`);
     }
     return names;
   };
@@ -106,7 +106,7 @@ export function strayMemberRule({ parameters = [] }: Operation): ((value: unknow
 const queryNames = (parameters: readonly Parameter[]): readonly string[] =>
   parameters.filter(({ in: place }) => place === 'query').map(({ name }) => name);
 
-function misplaced(name: string, remedy: string): PoolError {
+function misplacedError(name: string, remedy: string): PoolError {
   const field = name.slice(0, MAX_SHOWN);
   return new PoolError('invalid_request', `${field} is in the wrong place: ${remedy}`, { field });
 }

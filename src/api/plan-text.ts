@@ -1,4 +1,4 @@
-import { guarded } from './csv-cell.ts';
+import { escapeFormula } from './csv-cell.ts';
 import type { Plan, PlannedBlock } from './schemas/plans.ts';
 
 // Plans as text, for people and for other programs.
@@ -77,7 +77,7 @@ function csvOf({ blocks }: Plan): string {
 }
 
 function cellOf(value: string | number | null): string {
-  const text = guarded(String(value ?? ''));
+  const text = escapeFormula(String(value ?? ''));
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 

@@ -19,13 +19,13 @@ export const NODE_FLAGS: readonly Flag[] = [
 ];
 
 /** A data folder, a database with the setting that names it, or the data folder of a node that runs its own etcd. */
-export interface Place {
+export interface DataLocation {
   readonly kind: 'folder' | 'etcd' | 'postgres' | 'node';
   readonly value: string;
 }
 
 /** The settings of `serve` for a database, with its other flags. */
-export async function configOf(input: Input, { kind, value }: Place): Promise<Config> {
+export async function configOf(input: Input, { kind, value }: DataLocation): Promise<Config> {
   const { loadConfig } = await import('../config/load.ts');
   const settings = defined(Object.fromEntries(NODE_FLAGS.map(({ name }) => [name, input.text(name)])));
   const setting = kind === 'node' ? { cluster: join(value, 'cluster.json') } : { [kind]: value };
@@ -41,7 +41,7 @@ interface PlaceFlags {
 }
 
 /** The places that flags name. */
-export function placesOf(input: Input, names: PlaceFlags): Place[] {
+export function locationsOf(input: Input, names: PlaceFlags): DataLocation[] {
   const places = [
     { kind: 'folder', value: names.folder === undefined ? undefined : input.text(names.folder) },
     { kind: 'etcd', value: input.list(names.etcd)?.join(',') },
@@ -51,6 +51,6 @@ export function placesOf(input: Input, names: PlaceFlags): Place[] {
   return places.flatMap(({ kind, value }) => (value === undefined ? [] : [{ kind, value }]));
 }
 
-export function nameOf({ kind, value }: Place): string {
+export function nameOf({ kind, value }: DataLocation): string {
   return { folder: value, node: value, etcd: 'etcd', postgres: 'PostgreSQL' }[kind];
 }

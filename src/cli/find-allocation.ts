@@ -7,12 +7,12 @@ import { spanOf } from './allocation.ts';
 import type { Input } from './parse/input.ts';
 
 /** What the search for an allocation is limited to. */
-export interface Place {
+export interface SearchArea {
   readonly network: string | undefined;
   readonly vrf: string | undefined;
 }
 
-export function placeOf(input: Input): Place {
+export function searchAreaOf(input: Input): SearchArea {
   return { network: input.text('network'), vrf: input.text('vrf') };
 }
 
@@ -21,7 +21,7 @@ export function placeOf(input: Input): Place {
  *
  * @throws ApiError; PoolError `allocation_not_found`
  */
-export async function findAllocation(client: Client, text: string, place: Place): Promise<NetworkAllocation> {
+export async function findAllocation(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
   if (!parseAddress(text) && !isLikeAddress(text)) return allocationWithId(client, text);
   for await (const allocation of client.allocations.list({ ...place, ip: text })) return allocation;
   const isKnown = place.network !== undefined || (await hasNetwork(client, text));
@@ -34,7 +34,7 @@ export async function findAllocation(client: Client, text: string, place: Place)
  *
  * @throws PoolError `address_mismatch`
  */
-export async function findWhole(client: Client, text: string, place: Place): Promise<NetworkAllocation> {
+export async function findWhole(client: Client, text: string, place: SearchArea): Promise<NetworkAllocation> {
   const allocation = await findAllocation(client, text, place);
   const address = parseAddress(text);
   if (allocation.end_ip === undefined || !address || parseAddress(allocation.ip)?.value === address.value)

@@ -1,5 +1,5 @@
 /** The first few of many values in the order of their keys, without a sort of all. Equal ones stay in the order in which they were added. */
-export class FirstFew<Key, Value> {
+export class TopK<Key, Value> {
   readonly #count: number;
   readonly #compare: (a: Key, b: Key) => number;
   #entries: { readonly key: Key; readonly value: Value }[] = [];

@@ -1,11 +1,11 @@
 /** 16 MiB, which is enough for 8 million hashes. With more, the filter excludes less. */
-const MOST_WORDS = 2 ** 22;
+const MAX_WORDS = 2 ** 22;
 /** Lists that are looked at in one step. */
 const STEP = 32;
 /** If more than one list in so many has been replaced, it is faster to begin anew. */
 const REPLACED = 4;
 /** Repeated hashes that are remembered for the next search. With more, it begins anew. */
-const MOST_REPEATED = 10_000;
+const MAX_REPEATED = 10_000;
 /** Hashes that are looked at in the time in which a suspect is counted. */
 const COUNTED = 16;
 const TAKEN = -1;
@@ -45,7 +45,7 @@ export class RepeatedHashes {
       const searched = fresh.length > 0 ? lists : [...added, ...[...known].filter((list) => all.has(list))];
       repeated = yield* countSuspects([...keys, ...fresh], searched);
     } else repeated = yield* countSuspects(yield* findSeen(lists), lists);
-    this.#previous = repeated.keys.size <= MOST_REPEATED ? { all, repeated } : undefined;
+    this.#previous = repeated.keys.size <= MAX_REPEATED ? { all, repeated } : undefined;
     return repeated;
   }
 }
@@ -154,7 +154,7 @@ function countOf(lists: readonly HashList[]): number {
 
 /** A Bloom filter with all three bits of a hash in one word, so that a test reads memory once (Putze, Sanders, Singler, 2007). */
 function makeFilter(words: number): Int32Array {
-  return new Int32Array(Math.min(MOST_WORDS, powerOfTwoAbove(words)));
+  return new Int32Array(Math.min(MAX_WORDS, powerOfTwoAbove(words)));
 }
 
 function bitsOf(high: number): number {

@@ -11,7 +11,7 @@ const CLUSTER_COMMIT = 250;
 const CLUSTER_TIMEOUT_MS = 2800;
 
 /** What the use cases need to know of the settings. @param cluster undefined: a single node */
-export function caseSettings(
+export function serviceOptions(
   { defaultGateway, deletedRetention, checks, networkNames, schedules }: Config,
   cluster: ReplicatedStore | undefined,
 ) {

@@ -118,7 +118,7 @@ export class ClusterNode {
     const tend = async () => {
       if (this.#endpoint !== undefined && turn % STATE_TURNS === 0)
         this.#own = await this.#membership.state(this.#endpoint);
-      if (turn++ % SPACE_TURNS === 0) await this.#space.look();
+      if (turn++ % SPACE_TURNS === 0) await this.#space.poll();
       await this.cluster.tend();
     };
     const tick = () => void tend().catch(() => undefined); // the next turn retries

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Config, OFFLINE } from '../config/config.ts';
-import { isAlone, sharedPlace } from '../config/shared-place.ts';
+import { isAlone, clusterBackend } from '../config/shared-place.ts';
 import type { PoolError } from '../errors.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
@@ -16,7 +16,7 @@ import { listen, listenOnSocket } from '../http/server/server.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
 import type { Origin } from '../pool/events.ts';
-import { Pool } from '../pool/pool.ts';
+import { AddressSpace } from '../pool/pool.ts';
 import { Applier } from '../service/core/applier.ts';
 import { ChangeCounts } from '../service/reports/change-counts.ts';
 import { Clock } from '../service/core/clock.ts';
@@ -26,8 +26,8 @@ import { Health } from '../service/core/health.ts';
 import { SearchOrigin } from '../service/core/search-origin.ts';
 import { useCases } from '../service/use-cases.ts';
 import { Batches } from '../store/batches.ts';
-import { caseSettings } from './case-settings.ts';
-import { familiesWithStates } from './families.ts';
+import { serviceOptions } from './case-settings.ts';
+import { reducersWithStates } from './families.ts';
 import { DefaultNetwork } from './default-network.ts';
 import { providerAccess } from './discovery.ts';
 import { ChangeLog } from './change-log.ts';
@@ -38,7 +38,7 @@ import { signingIn } from './oidc.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
 import { sweepExpired } from './sweep.ts';
-import { telling } from './telling.ts';
+import { backgroundWorkers } from './telling.ts';
 
 // Wiring and nothing else: the only file that names all concrete parts, except those of cluster-node.ts.
 
@@ -127,13 +127,13 @@ export async function openFolder(dir: string | undefined, fatal: (error: PoolErr
 /** @param origin of the events that add the network of the settings; undefined: no network is added or changed */
 async function build(config: Config, log: Logger, fatal: (error: PoolError) => void, origin?: Origin) {
   const now = () => Date.now();
-  const pool = new Pool(randomInt(2 ** 32));
-  const searchOrigin = sharedPlace(config)
+  const pool = new AddressSpace(randomInt(2 ** 32));
+  const searchOrigin = clusterBackend(config)
     ? new SearchOrigin(pool, isAlone(config) ? () => 0 : Math.random)
     : undefined;
-  const { families, ...states } = familiesWithStates(pool);
-  const { tokens, site, observed } = states;
-  const applier = new Applier(families, searchOrigin);
+  const { reducers, ...states } = reducersWithStates(pool);
+  const { tokens, system, observed } = states;
+  const applier = new Applier(reducers, searchOrigin);
   const defaultNetwork = new DefaultNetwork(config, pool);
   const accept = () => {
     if (origin) defaultNetwork.accept(origin, applier.isEmpty);
@@ -142,7 +142,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
   const batches = new Batches(() => performance.now());
   const { store, cluster, node } = await openableStore({
     config,
-    families,
+    reducers,
     searchOrigin,
     accept,
     fatal,
@@ -164,13 +164,13 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     pool,
     ...states,
     providerAccess: reach.access,
-    families,
+    reducers,
     position: () => feed.position,
     store,
     feed,
     clock,
     random: Math.random,
-    ...caseSettings(config, cluster),
+    ...serviceOptions(config, cluster),
   });
   const signIn = config.oidc && signingIn(config.oidc, { tokens, useCase: cases.tokens, now: time, log });
   // Loaded only when needed: a sidecar on loopback has no limits.
@@ -180,7 +180,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
       ? undefined
       : await (await import('./limits.ts')).rateLimits({ ...config.limits, profile }, tokens, log);
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
-  const tell = telling({ cases, site, store, cluster: node?.cluster, config, log, now: time });
+  const tell = backgroundWorkers({ cases, system, store, cluster: node?.cluster, config, log, now: time });
   const http: AppOptions = {
     useCases: cases,
     deliveries: tell.deliveries,
@@ -198,7 +198,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     logRequests: config.logLevel === 'trace',
     revisions: cluster,
     // Whoever has the data folder needs no token.
-    identify: origin ? byToken({ tokens, now: time, people: signIn?.people, store }) : anonymous,
+    identify: origin ? byToken({ tokens, now: time, authenticator: signIn?.authenticator, store }) : anonymous,
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../web/files.ts')).FILES : undefined,
     requests,

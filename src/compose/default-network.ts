@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Config, DEFAULT_STICKY, DEFAULT_STRATEGY } from '../config/config.ts';
-import { sharedPlace } from '../config/shared-place.ts';
+import { clusterBackend } from '../config/shared-place.ts';
 import { formatAddress } from '../net/address.ts';
 import { contains, firstHost, formatCidr } from '../net/cidr.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../pool/decide/network.ts';
 import { PoolError } from '../errors.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 import { DEFAULT_NETWORK_ID } from '../service/networks/networks.ts';
 import type { Store } from '../store/store.ts';
 import { StartSettings } from './start-settings.ts';
@@ -19,11 +19,11 @@ const ATTEMPTS = 16;
 /** The network of the settings of `serve`: added to an empty store, and never replaced afterwards. */
 export class DefaultNetwork {
   readonly #config: Config;
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   /** Sentences for the log: where the settings of this start differ from the network. */
   differences: readonly string[] = [];
 
-  constructor(config: Config, pool: Pool) {
+  constructor(config: Config, pool: AddressSpace) {
     this.#config = config;
     this.#pool = pool;
   }
@@ -61,7 +61,7 @@ export class DefaultNetwork {
     const flag = isOther
       ? `--network ${formatCidr(setting)}`
       : `--gateway ${gateway ? formatAddress(gateway.family, gateway.value) : ''}`;
-    const shared = sharedPlace(this.#config);
+    const shared = clusterBackend(this.#config);
     const [place, remedy] = shared
       ? [shared.place, `another ${shared.setting}`]
       : [resolve(data), 'another --data folder'];
@@ -81,7 +81,7 @@ export class DefaultNetwork {
    */
   async bringUp(store: Pick<Store, 'commit'>, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
     for (let attempt = 1; ; attempt++) {
-      if (sharedPlace(this.#config)) this.accept(origin(), isEmpty()); // a journal checks before it changes its folder
+      if (clusterBackend(this.#config)) this.accept(origin(), isEmpty()); // a journal checks before it changes its folder
       const events = this.settle(origin(), isEmpty());
       if (events.length === 0) return;
       try {

@@ -1,44 +1,44 @@
-import { AccessFamily, limitsOf } from '../access/family.ts';
+import { AccessReducer, limitsOf } from '../access/family.ts';
 import { TokenTable } from '../access/token-table.ts';
-import { ProviderFamily } from '../drift/observed/family.ts';
+import { ProviderReducer } from '../drift/observed/family.ts';
 import { Observed } from '../drift/observed/observed.ts';
-import { ProposalFamily } from '../drift/proposals/family.ts';
+import { ProposalReducer } from '../drift/proposals/family.ts';
 import { ProposalTable } from '../drift/proposals/table.ts';
-import { DriftFamily } from '../drift/records/family.ts';
+import { DriftReducer } from '../drift/records/family.ts';
 import { DriftRecords } from '../drift/records/records.ts';
-import { PlanFamily } from '../plan/family.ts';
+import { PlanReducer } from '../plan/family.ts';
 import { PlanTable } from '../plan/plan-table.ts';
-import { PoolFamily } from '../pool/family.ts';
-import { Pool } from '../pool/pool.ts';
-import { SiteFamily } from '../site/family.ts';
-import { Site } from '../site/site.ts';
-import { Families } from '../store/families.ts';
+import { PoolReducer } from '../pool/family.ts';
+import { AddressSpace } from '../pool/pool.ts';
+import { SystemReducer } from '../site/family.ts';
+import { SystemState } from '../site/site.ts';
+import { Reducers } from '../store/families.ts';
 
 /** All event families, with the states that they lead to. */
-export function allFamilies(
-  pool = new Pool(),
+export function allReducers(
+  pool = new AddressSpace(),
   tokens = new TokenTable(),
-  site = new Site(),
+  system = new SystemState(),
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
   proposalTable = new ProposalTable(),
-): Families {
-  return new Families([
-    new PoolFamily(pool, limitsOf(tokens)),
-    new AccessFamily(tokens),
-    new SiteFamily(site),
-    new PlanFamily(plans),
-    new ProviderFamily(observed),
-    new DriftFamily(records),
-    new ProposalFamily(proposalTable),
+): Reducers {
+  return new Reducers([
+    new PoolReducer(pool, limitsOf(tokens)),
+    new AccessReducer(tokens),
+    new SystemReducer(system),
+    new PlanReducer(plans),
+    new ProviderReducer(observed),
+    new DriftReducer(records),
+    new ProposalReducer(proposalTable),
   ]);
 }
 
 /** All event families of a service, with new states next to that of its pool. */
-export function familiesWithStates(pool: Pool) {
-  const [tokens, site, plans] = [new TokenTable(), new Site(), new PlanTable()];
+export function reducersWithStates(pool: AddressSpace) {
+  const [tokens, system, plans] = [new TokenTable(), new SystemState(), new PlanTable()];
   const [observed, records, proposalTable] = [new Observed(), new DriftRecords(), new ProposalTable()];
-  const families = allFamilies(pool, tokens, site, plans, observed, records, proposalTable);
-  return { families, tokens, site, plans, observed, records, proposalTable };
+  const reducers = allReducers(pool, tokens, system, plans, observed, records, proposalTable);
+  return { reducers, tokens, system, plans, observed, records, proposalTable };
 }

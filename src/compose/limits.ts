@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import type { TokenTable } from '../access/token-table.ts';
 import type { LimitSettings } from '../config/limit-settings.ts';
 import type { Log } from '../http/error-handler.ts';
-import { insured, localCounter, sharedCounter } from '../http/limits/counter.ts';
+import { withFallback, localCounter, sharedCounter } from '../http/limits/counter.ts';
 import { PROFILES } from '../http/limits/profiles.ts';
 import { RateLimits } from '../http/limits/rate-limits.ts';
 
@@ -41,6 +41,6 @@ export async function rateLimits(
       resolve();
     });
   });
-  const counter = insured(sharedCounter(quotas, client), memory, { log, elapsed: () => performance.now() });
+  const counter = withFallback(sharedCounter(quotas, client), memory, { log, elapsed: () => performance.now() });
   return { limits: new RateLimits({ quotas, counter, proxies, tokens }), close: () => client.disconnect() };
 }

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import { sharedPlace } from '../config/shared-place.ts';
+import { clusterBackend } from '../config/shared-place.ts';
 import { PoolError } from '../errors.ts';
 import { packageVersion } from '../host/version.ts';
 import { anonymous } from '../http/access.ts';
@@ -12,11 +12,11 @@ import { Metrics } from '../http/metrics/metrics.ts';
 import type { Requests } from '../http/metrics/requests.ts';
 import type { Metric } from '../http/metrics/sample.ts';
 import { listen, type RunningServer } from '../http/server/server.ts';
-import type { Pool } from '../pool/pool.ts';
-import { FullDates } from '../service/reports/full-dates.ts';
+import type { AddressSpace } from '../pool/pool.ts';
+import { ExhaustionDates } from '../service/reports/full-dates.ts';
 import type { ChangeCounts } from '../service/reports/change-counts.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
-import type { Upkeep, UseCases } from '../service/use-cases.ts';
+import type { BackgroundTasks, UseCases } from '../service/use-cases.ts';
 import type { Batches } from '../store/batches.ts';
 import type { OpenableStore } from './stores.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
@@ -27,8 +27,8 @@ interface Parts extends Pick<OpenableStore, 'store'> {
   readonly node: OpenableStore['node'] | undefined;
   readonly config: Config;
   readonly requests: Requests | undefined;
-  readonly pool: Pool;
-  readonly cases: UseCases & Upkeep;
+  readonly pool: AddressSpace;
+  readonly cases: UseCases & BackgroundTasks;
   readonly changes: ChangeCounts;
   readonly batches: Batches;
   /** Of the calls and the syncs of providers. */
@@ -43,12 +43,12 @@ export function metricsOf(parts: Parts): Metrics | undefined {
   const kind = kindOf(config);
   return new Metrics({
     requests,
-    outcomes: cases.outcomes,
+    counters: cases.counters,
     addresses: cases.addressCounts,
     version: packageVersion(),
     others: [
       ...poolMetrics(pool, changes),
-      fullDateMetric(new FullDates(cases.usage, () => Date.now())),
+      fullDateMetric(new ExhaustionDates(cases.usage, () => Date.now())),
       ...storeMetrics(kind, store, batches),
       ...(kind === 'journal' ? folderMetrics(resolve(config.data)) : []),
       ...(cluster && node
@@ -71,7 +71,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
 /** Where the data are. A node that only reads never accepts changes, which is no reason for an alert. */
 function kindOf(config: Config): string {
   if (config.memory) return 'memory';
-  if (!sharedPlace(config)) return 'journal';
+  if (!clusterBackend(config)) return 'journal';
   if (config.readsOnly) return 'postgres-read';
   return config.postgres === undefined ? 'etcd' : 'postgres';
 }
@@ -91,16 +91,16 @@ function driftMetric({ drifts }: UseCases): Metric {
   };
 }
 
-function proposalMetric({ proposalUpkeep }: Upkeep): Metric {
+function proposalMetric({ proposalCleanup }: BackgroundTasks): Metric {
   return {
     name: 'ippool_proposals',
     help: 'Proposals by status, including those that have ended and are not yet forgotten',
     type: 'gauge',
-    read: () => [...proposalUpkeep.count()].map(([status, value]) => ({ labels: { status }, value })),
+    read: () => [...proposalCleanup.count()].map(([status, value]) => ({ labels: { status }, value })),
   };
 }
 
-function unattendedMetric({ executor }: Upkeep): Metric {
+function unattendedMetric({ executor }: BackgroundTasks): Metric {
   return {
     name: 'ippool_proposals_unattended',
     help: 'Proposals that are half done, without a comment since, or a later one for their subnet that is done',
@@ -109,7 +109,7 @@ function unattendedMetric({ executor }: Upkeep): Metric {
   };
 }
 
-function poolMetrics(pool: Pool, { byType }: ChangeCounts): Metric[] {
+function poolMetrics(pool: AddressSpace, { byType }: ChangeCounts): Metric[] {
   return [
     {
       name: 'ippool_leak_suspects',
@@ -126,7 +126,7 @@ function poolMetrics(pool: Pool, { byType }: ChangeCounts): Metric[] {
   ];
 }
 
-function fullDateMetric(dates: FullDates): Metric {
+function fullDateMetric(dates: ExhaustionDates): Metric {
   return {
     name: 'ippool_network_full_timestamp_seconds',
     help: 'When a network will be full if its use goes on as in the last weeks, for the 100 first ones; seconds since 1970',

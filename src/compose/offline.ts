@@ -3,12 +3,12 @@ import type { TokenAdded } from '../access/events.ts';
 import type { Config } from '../config/config.ts';
 import type { ClusterState } from '../migration/cluster-state.ts';
 import { exportText } from '../service/transfer/export-text.ts';
-import type { Families } from '../store/families.ts';
+import type { Reducers } from '../store/families.ts';
 import type { Membership } from '../store/membership.ts';
 import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
 import { recover } from '../store/journal/recover.ts';
 import { formatOf, later, load, repair, setTime, verify } from '../store/journal/offline.ts';
-import { allFamilies } from './families.ts';
+import { allReducers } from './families.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
 
@@ -44,13 +44,13 @@ export function word(): string {
 }
 
 /** All event families of a data folder, without a state. */
-export function emptyFamilies(): Families {
-  return allFamilies();
+export function emptyReducers(): Reducers {
+  return allReducers();
 }
 
 /** Operations on a data folder that no server uses. */
 export const offline = {
-  verify: (dir: string) => verify(dir, emptyFamilies()),
+  verify: (dir: string) => verify(dir, emptyReducers()),
   /** The format version of a folder, and the newest one that this ippool knows. */
   format: async (dir: string) => ({ version: await formatOf(dir), newest: FORMAT_VERSION }),
   /**
@@ -58,11 +58,11 @@ export const offline = {
    * Call it while no server uses the folder; one may start meanwhile.
    */
   look: async (dir: string) => {
-    const families = emptyFamilies();
-    await recover(dir, families);
+    const reducers = emptyReducers();
+    await recover(dir, reducers);
     const facts = { allocations: 0, newest: 0, expiring: [] as { readonly name: string; readonly at: number }[] };
-    for (const event of families.snapshot().events) {
-      if (families.kindOf(event) === 'allocations') facts.allocations++;
+    for (const event of reducers.snapshot().events) {
+      if (reducers.kindOf(event) === 'allocations') facts.allocations++;
       facts.newest = Math.max(facts.newest, event.at ?? 0);
       const { type, name, expires_at: at } = event as Partial<TokenAdded>;
       if (type === 'token_added' && name !== undefined && at !== undefined) facts.expiring.push({ name, at });
@@ -70,12 +70,12 @@ export const offline = {
     return facts;
   },
   /** @param now milliseconds since 1970 */
-  repair: (dir: string, acceptLoss: boolean, now: number) => repair(dir, emptyFamilies(), acceptLoss, now),
+  repair: (dir: string, acceptLoss: boolean, now: number) => repair(dir, emptyReducers(), acceptLoss, now),
   /** @param time milliseconds since 1970 */
-  later: (dir: string, time: number) => later(dir, emptyFamilies(), time),
+  later: (dir: string, time: number) => later(dir, emptyReducers(), time),
   /** @param time milliseconds since 1970 */
-  setTime: (dir: string, time: number) => setTime(dir, emptyFamilies(), time),
+  setTime: (dir: string, time: number) => setTime(dir, emptyReducers(), time),
   /** The state of a folder as the server exports it, in pieces of text. @param now milliseconds since 1970 */
   export: async (dir: string, now: number) =>
-    exportText((await load(dir, emptyFamilies())).export({ now, includes: () => true })),
+    exportText((await load(dir, emptyReducers())).export({ now, includes: () => true })),
 } as const;

@@ -3,7 +3,7 @@ import type { TokenTable } from '../access/token-table.ts';
 import type { OidcSettings } from '../config/oidc-settings.ts';
 import type { AppOptions } from '../http/app-options.ts';
 import { Login } from '../oidc/login.ts';
-import { People } from '../oidc/people.ts';
+import { Authenticator } from '../oidc/people.ts';
 import { Provider } from '../oidc/provider.ts';
 import type { Tokens } from '../service/access/tokens.ts';
 
@@ -19,7 +19,7 @@ interface SigningInOptions {
 export function signingIn(
   { issuer, audience, roleClaim, roles, tenantClaim, browser }: OidcSettings,
   { tokens, useCase, now, log }: SigningInOptions,
-): { readonly people: People; readonly login: AppOptions['login'] } {
+): { readonly authenticator: Authenticator; readonly login: AppOptions['login'] } {
   const { clientId, clientSecret, publicUrl } = browser ?? {};
   const provider = new Provider(
     { issuer, clientId: clientId ?? audience, clientSecret },
@@ -27,7 +27,7 @@ export function signingIn(
   );
   provider.start(); // a wrong issuer shows now, and not when the first person signs in
   const names = { role: roleClaim, roles, tenant: tenantClaim };
-  const people = new People(provider, { audience, clientId }, names, now, tokens.signOuts);
-  if (publicUrl === undefined) return { people, login: undefined };
-  return { people, login: { login: new Login(provider, publicUrl), people, tokens: useCase } };
+  const authenticator = new Authenticator(provider, { audience, clientId }, names, now, tokens.signOuts);
+  if (publicUrl === undefined) return { authenticator, login: undefined };
+  return { authenticator, login: { login: new Login(provider, publicUrl), authenticator, tokens: useCase } };
 }

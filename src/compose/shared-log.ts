@@ -1,5 +1,5 @@
 import { isAccessEvent } from '../access/family.ts';
-import { isSiteEvent } from '../site/family.ts';
+import { isSystemEvent } from '../site/family.ts';
 import type { Config } from '../config/config.ts';
 import { isProviderEvent } from '../drift/observed/family.ts';
 import { isProposalEvent } from '../drift/proposals/family.ts';
@@ -11,13 +11,13 @@ import { isPlanEvent } from '../plan/family.ts';
 import { isPoolEvent } from '../pool/family.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
-import type { Families } from '../store/families.ts';
+import type { Reducers } from '../store/families.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
 
 export interface SharedLogOptions {
   readonly config: Config;
-  readonly families: Families;
+  readonly reducers: Reducers;
   readonly searchOrigin: SearchOrigin;
   /** Called when the process must end: the node's own etcd member has exited, or another process uses this node's id. */
   readonly fatal: (error: PoolError) => void;
@@ -35,12 +35,12 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** The store that all nodes share, in whichever database. */
 export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
-  const { config, families, searchOrigin, fatal, onBatch, log, now, clock, word } = options;
+  const { config, reducers, searchOrigin, fatal, onBatch, log, now, clock, word } = options;
   return new LogStore({
     engine,
     node: config.nodeId,
     self: thisProcess(),
-    families,
+    reducers,
     formatOfType,
     overtaken: (events) => searchOrigin.overtaken(events.filter((event): event is PoolEvent => isPoolEvent(event))),
     fatal,
@@ -58,6 +58,6 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
 function formatOfType(type: string): number | undefined {
   if (isProposalEvent({ type })) return 5;
   if (isProviderEvent({ type }) || isDriftEvent({ type })) return 4;
-  if (isSiteEvent({ type }) || isPlanEvent({ type }) || type === 'networks_reshaped') return 3;
+  if (isSystemEvent({ type }) || isPlanEvent({ type }) || type === 'networks_reshaped') return 3;
   return isAccessEvent({ type }) || type.startsWith('container_') ? 2 : undefined;
 }

@@ -2,11 +2,11 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import { sharedPlace } from '../config/shared-place.ts';
+import { clusterBackend } from '../config/shared-place.ts';
 import { notify } from '../host/systemd.ts';
 import { packageVersion } from '../host/version.ts';
 import { countOf } from '../net/count.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import type { DefaultNetwork } from './default-network.ts';
 
@@ -44,7 +44,7 @@ export function logReady(
   config: Config,
   log: Logger,
   url: string,
-  pool: Pool,
+  pool: AddressSpace,
   own: Pick<DefaultNetwork, 'network' | 'differences'>,
 ): void {
   const { network, differences } = own;
@@ -62,7 +62,7 @@ export function logReady(
   const what = network
     ? `${network.cidrText} with gateway ${network.gatewayText ?? 'none'}, ${network.allocated} of ${network.allocated + network.available} addresses allocated${count > 1 ? `, and ${count - 1} more ${count === 2 ? 'network' : 'networks'}` : ''}`
     : `no network of its own, ${count === 1 ? '1 other' : `${count} others`}`;
-  const shared = sharedPlace(config);
+  const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);
   if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
     log.warn(`every user of this machine can change the data in ${data}, tokens included. Run: chmod o-w ${data}`);

@@ -4,7 +4,7 @@ import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
-import type { Families } from '../store/families.ts';
+import type { Reducers } from '../store/families.ts';
 import { Journal } from '../store/journal/journal.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
@@ -18,7 +18,7 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 
 interface StoreOptions {
   readonly config: Config;
-  readonly families: Families;
+  readonly reducers: Reducers;
   /** Required for a cluster. */
   readonly searchOrigin: SearchOrigin | undefined;
   /** Called when a journal has been read and before its folder is changed; throws to refuse the folder. */
@@ -51,12 +51,12 @@ export interface OpenableStore {
 }
 
 export async function openableStore(options: StoreOptions): Promise<OpenableStore> {
-  const { config, families, searchOrigin, fatal, onBatch, log, now } = options;
+  const { config, reducers, searchOrigin, fatal, onBatch, log, now } = options;
   const { etcd: endpoints, postgres } = config;
   if (!searchOrigin) return { store: config.memory ? new MemoryStore() : journalOf(options) };
   const shared = {
     config,
-    families,
+    reducers,
     searchOrigin,
     fatal,
     onBatch,
@@ -73,12 +73,12 @@ export async function openableStore(options: StoreOptions): Promise<OpenableStor
   return { store: cluster, cluster, node };
 }
 
-function journalOf({ config, families, accept, fatal, onBatch, log, now }: StoreOptions): Journal {
+function journalOf({ config, reducers, accept, fatal, onBatch, log, now }: StoreOptions): Journal {
   return new Journal({
     dir: resolve(config.data),
     requireExisting: config.requireExisting,
     lockWaitMs: config.lockWaitMs,
-    families,
+    reducers,
     accept,
     fatal,
     onBatch,

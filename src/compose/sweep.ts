@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import type { Clock } from '../service/core/clock.ts';
-import type { Upkeep, UseCases } from '../service/use-cases.ts';
+import type { BackgroundTasks, UseCases } from '../service/use-cases.ts';
 import { logClockSet } from './startup-log.ts';
 
 interface SweepOptions {
   readonly config: Config;
-  readonly cases: UseCases & Upkeep;
+  readonly cases: UseCases & BackgroundTasks;
   readonly clock: Clock;
   readonly log: Logger;
   /** Whether other nodes share the store. */

@@ -15,7 +15,7 @@ import { PoolError } from '../errors.ts';
 import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
 import { SETTINGS } from './settings.ts';
 import { completedUrl, parsePostgres, platformUrl, POSTGRES_RULE } from './postgres-url.ts';
-import { parseSchema, placeSetting, SCHEMA_RULE } from './shared-place.ts';
+import { parseSchema, backendSetting, SCHEMA_RULE } from './shared-place.ts';
 import { limitSettings } from './limit-settings.ts';
 import { parseSchedules, SCHEDULES_RULE } from './schedule.ts';
 import { readSettingsFile } from './settings-file.ts';
@@ -86,7 +86,7 @@ export function loadConfig(
   const written = (name: string) => text(name, (value) => value, 'must be one text');
   const member = cluster && memberOf({ ...cluster, data_dir: nodeFolder(String(flags.cluster), cluster) }, written);
   const own = member ? [['etcd', 0] as const] : [];
-  const place = placeSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);
+  const place = backendSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);
   const endpoints = member
     ? [endpointOf(member)]
     : place === 'etcd'

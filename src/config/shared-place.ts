@@ -16,19 +16,19 @@ export interface SharedSettings {
 }
 
 /** The place of the data in a shared database, for messages, and the setting that names another one there. */
-export interface SharedPlace {
+export interface ClusterBackend {
   readonly place: string;
   readonly setting: string;
 }
 
 /** Undefined: this node has its data for itself. */
-export function sharedPlace({
+export function clusterBackend({
   etcd,
   etcdPrefix,
   postgres,
   postgresSchema,
   postgresFrom,
-}: SharedSettings): SharedPlace | undefined {
+}: SharedSettings): ClusterBackend | undefined {
   if (etcd) return { place: `etcd at ${etcdPrefix}`, setting: '--etcd-prefix' };
   if (postgres === undefined) return undefined;
   const from = postgresFrom === undefined ? '' : ` that ${postgresFrom} names,`;
@@ -36,7 +36,7 @@ export function sharedPlace({
 }
 
 /** Says where the data are, instead of `--data`. */
-export type PlaceSetting = 'memory' | 'etcd' | 'postgres' | 'postgres-read';
+export type BackendSetting = 'memory' | 'etcd' | 'postgres' | 'postgres-read';
 
 /**
  * Which setting says where the data are: a flag takes precedence over a variable, and that over a file.
@@ -44,7 +44,9 @@ export type PlaceSetting = 'memory' | 'etcd' | 'postgres' | 'postgres-read';
  * @param places the settings that are set, each with the rank of its source
  * @throws PoolError `usage` when one source has several
  */
-export function placeSetting(places: readonly (readonly [PlaceSetting, rank: number])[]): PlaceSetting | undefined {
+export function backendSetting(
+  places: readonly (readonly [BackendSetting, rank: number])[],
+): BackendSetting | undefined {
   const first = Math.min(...places.map(([, rank]) => rank));
   const [setting, second] = places.flatMap(([name, rank]) => (rank === first ? [name] : []));
   if (second === undefined) return setting;

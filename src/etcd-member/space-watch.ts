@@ -13,7 +13,7 @@ export class SpaceWatch {
   }
 
   /** @throws PoolError `store_unavailable` */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { members } = await this.#membership.cluster();
     for (const { id, node, state } of members) {
       if (!state) continue;

@@ -4,7 +4,7 @@ import { isPermitted, type OperationId } from '../access/rules.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
 import { PoolError } from '../errors.ts';
-import type { People } from '../oidc/people.ts';
+import type { Authenticator } from '../oidc/people.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { digestOf } from './secret.ts';
 import { sessionOf } from './session.ts';
@@ -47,21 +47,21 @@ export const anonymous = ({ headers }: IncomingMessage, requestId: string): Scop
 };
 
 /** People who have signed in with the provider of the site. */
-export type SignedIn = Pick<People, 'byAccessToken' | 'bySession'>;
+export type SignedIn = Pick<Authenticator, 'byAccessToken' | 'bySession'>;
 
 export interface TokenOptions {
   readonly tokens: Pick<TokenTable, 'isEmpty' | 'find'>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  readonly people?: SignedIn | undefined;
+  readonly authenticator?: SignedIn | undefined;
   /** Knows what other nodes have committed: one of them may have created an unknown token a moment ago. Absent: there is none. */
   readonly store?: { barrier(): Promise<void> } | undefined;
 }
 
 /** Requires a token as soon as there is one, or when people can sign in. Otherwise, everybody is {@link anonymous}. */
-export function byToken({ tokens, now, people, store }: TokenOptions): Identify {
+export function byToken({ tokens, now, authenticator, store }: TokenOptions): Identify {
   return (request, requestId, operation) => {
-    if (tokens.isEmpty && !people) return anonymous(request, requestId);
+    if (tokens.isEmpty && !authenticator) return anonymous(request, requestId);
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
       const { actor, person, behind, role, isApprover, networks, tenant, host } = caller;
@@ -71,8 +71,10 @@ export function byToken({ tokens, now, people, store }: TokenOptions): Identify 
     };
     const secret = sent ?? sessionOf(request);
     // A JWT; our own tokens have no dots.
-    if (secret?.includes('.') && people) {
-      return (sent === undefined ? people.bySession(secret) : people.byAccessToken(secret)).then(permitted);
+    if (secret?.includes('.') && authenticator) {
+      return (sent === undefined ? authenticator.bySession(secret) : authenticator.byAccessToken(secret)).then(
+        permitted,
+      );
     }
     if (secret === undefined) throw unauthorized('The request has no token');
     const digest = digestOf(secret);

@@ -8,7 +8,7 @@ interface Ciphers {
 }
 
 /** Callers whose ciphers are kept; 2 KB each. */
-const MOST = 1000;
+const MAX_CALLERS = 1000;
 
 /**
  * The ids of records as callers see them. They are positions in the log of everybody, so their gaps would tell a limited caller how
@@ -60,7 +60,7 @@ export class CallerIds {
     const key = this.#useCases.tokens.idKeyOf(scope) ?? this.#otherKey;
     const known = this.#ciphers.get(key);
     if (known) return known;
-    if (this.#ciphers.size >= MOST) this.#ciphers.clear();
+    if (this.#ciphers.size >= MAX_CALLERS) this.#ciphers.clear();
     const bytes = Buffer.from(key, 'hex');
     // Without a chain and padding, each block is on its own, so that one object does for all.
     const seal = createCipheriv('aes-128-ecb', bytes, null).setAutoPadding(false);

@@ -43,8 +43,9 @@ export function foreignRefusal(
 function refuseForeignPage({ host = '', origin, 'sec-fetch-site': site }: IncomingHttpHeaders): void {
   const remedy = 'pages of other sites may not use this service: see --allow-origin';
   if (typeof site === 'string' && site !== 'same-origin' && site !== 'none')
-    throw foreign('Sec-Fetch-Site', site, remedy);
-  if (origin !== undefined && hostOfOrigin(origin) !== host.toLowerCase()) throw foreign('Origin', origin, remedy);
+    throw foreignOriginError('Sec-Fetch-Site', site, remedy);
+  if (origin !== undefined && hostOfOrigin(origin) !== host.toLowerCase())
+    throw foreignOriginError('Origin', origin, remedy);
 }
 
 function refuseTwoHosts(rawHeaders: readonly string[]): void {
@@ -61,7 +62,7 @@ function refuseForeignHost(host: string, allowed: readonly string[]): void {
   const local = !name.includes('.') || name.endsWith('.localhost') || isIP(name.replace(/^\[|\]$/g, '')) !== 0;
   if (local || allowed.some((one) => name === one || (one.startsWith('.') && name.endsWith(one)))) return;
   const flag = /^[\w.-]{1,128}$/.test(name) ? `--allow-host ${name}` : '--allow-host';
-  throw foreign('Host', host, `use the address or machine name of this service, or start it with ${flag}`);
+  throw foreignOriginError('Host', host, `use the address or machine name of this service, or start it with ${flag}`);
 }
 
 /** A name with a dot at its end is the same name, written in full. */
@@ -73,6 +74,6 @@ function hostOfOrigin(origin: string): string | undefined {
   return URL.canParse(origin) ? new URL(origin).host : undefined;
 }
 
-function foreign(field: string, value: string, remedy: string): PoolError {
+function foreignOriginError(field: string, value: string, remedy: string): PoolError {
   return new PoolError('foreign_origin', `${field} ${value.slice(0, 128)} is refused: ${remedy}`, { field });
 }

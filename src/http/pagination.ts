@@ -9,7 +9,7 @@ import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 const MAX_LIMIT = 10_000;
 
 /** How much of a list a request selects, and in which format. */
-export interface Selection {
+export interface PageRequest {
   /** Whether to respond with one JSON object per line instead of an array. */
   readonly lines: boolean;
   /** Undefined: the whole list. */
@@ -21,7 +21,7 @@ export interface Selection {
  * @param defaultLimit of an array; undefined: the whole list
  * @throws PoolError `invalid_request`
  */
-export function selectionOf(ctx: Context, limit: number | undefined, defaultLimit?: number): Selection {
+export function pageRequestOf(ctx: Context, limit: number | undefined, defaultLimit?: number): PageRequest {
   const lines = prefersLines(ctx);
   if (limit === undefined) return { lines, limit: lines ? undefined : defaultLimit };
   if (lines || limit <= MAX_LIMIT) return { lines, limit };
@@ -52,7 +52,7 @@ export function parseCursor<T>(cursor: string | undefined, parse: (text: string)
  */
 export async function respondList<T>(
   ctx: Context,
-  { lines, limit }: Selection,
+  { lines, limit }: PageRequest,
   slices: AsyncGenerator<T[]>,
   view: (entry: T) => object,
   positionOf?: (entry: T) => string,

@@ -1,5 +1,5 @@
 import { backupLines } from '../store/backup/write.ts';
-import type { Families } from '../store/families.ts';
+import type { Reducers } from '../store/families.ts';
 import type { StateOrigin } from '../store/history.ts';
 import { inspect } from '../store/journal/offline.ts';
 import { PoolError } from '../errors.ts';
@@ -22,28 +22,28 @@ export type Receive = (lines: AsyncIterable<string>) => Promise<void>;
  * @param registry the families that may be in it; their state is not used
  * @throws PoolError `data_locked`, `data_corrupt`, `data_mismatch`
  */
-export function backupFolder(dir: string, registry: Families, how: OfflineBackup, receive: Receive): Promise<void> {
-  return inspect(dir, registry, (families, origin) => receive(linesOf(families, origin, how)));
+export function backupFolder(dir: string, registry: Reducers, how: OfflineBackup, receive: Receive): Promise<void> {
+  return inspect(dir, registry, (reducers, origin) => receive(linesOf(reducers, origin, how)));
 }
 
 /** Backs up the database of a cluster, whose nodes may run. @throws PoolError `data_mismatch` when it has no data */
 export async function backupCluster(
   cluster: ClusterState,
-  registry: Families,
+  registry: Reducers,
   how: OfflineBackup,
   receive: Receive,
 ): Promise<void> {
-  const families = registry.empty();
-  const origin = await cluster.read(families);
-  if (families.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
-  await receive(linesOf(families, origin, how));
+  const reducers = registry.empty();
+  const origin = await cluster.read(reducers);
+  if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
+  await receive(linesOf(reducers, origin, how));
 }
 
 function linesOf(
-  families: Families,
+  reducers: Reducers,
   { position, history }: StateOrigin,
   { created, application, withHistory }: OfflineBackup,
 ): AsyncIterable<string> {
-  const snapshot = families.snapshot();
+  const snapshot = reducers.snapshot();
   return backupLines({ created, application, position, snapshot, history: withHistory ? history.after() : undefined });
 }

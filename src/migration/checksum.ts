@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { DomainEvent, Families } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/families.ts';
 
 /** Counts and checksums for comparing the states of two stores. Other families add counts of their own kinds. */
 export interface Summary {
@@ -23,14 +23,14 @@ const ALLOCATIONS = 'allocations';
  * Counts and checksums of a state. A checksum is the sum of the SHA-256 of its parts, 32 bits at a time: it does not depend
  * on their order, in which two stores may differ.
  */
-export function summaryOf(families: Families): Summary {
+export function summaryOf(reducers: Reducers): Summary {
   const allocations = new Sum();
   const others = new Sum();
   const counts: Record<string, number> = { networks: 0, reservations: 0, remembered: 0, [ALLOCATIONS]: 0 };
-  for (const event of families.snapshot().events) {
-    const part = families.afterMove(event);
+  for (const event of reducers.snapshot().events) {
+    const part = reducers.afterMove(event);
     if (part === undefined) continue;
-    const kind = families.kindOf(event);
+    const kind = reducers.kindOf(event);
     if (kind !== undefined) counts[kind] = (counts[kind] ?? 0) + 1;
     (kind === ALLOCATIONS ? allocations : others).add(part);
   }

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { DomainEvent, Families } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/families.ts';
 import { ArchiveIndexer } from '../store/replicated/archive-indexer.ts';
 import type { Past, StateOrigin } from '../store/history.ts';
 import { formatPosition } from '../store/position.ts';
@@ -132,15 +132,15 @@ export class ClusterState {
   }
 
   /** Reads the newest state into families without a state. Nodes may run meanwhile. Returns what led to it. */
-  async read(families: Families): Promise<StateOrigin> {
+  async read(reducers: Reducers): Promise<StateOrigin> {
     const deliver = ({ events }: { readonly events: readonly DomainEvent[] }) => {
       for (const event of events) {
-        const violation = families.admit(event);
+        const violation = reducers.admit(event);
         if (violation !== undefined) throw new PoolError('data_corrupt', `${this.place}: ${violation}`);
       }
     };
     const ignore = () => undefined;
-    const replica = new Replica({ families, deliver, format: FORMAT, own: ignore, overtaken: ignore, ended: ignore });
+    const replica = new Replica({ reducers, deliver, format: FORMAT, own: ignore, overtaken: ignore, ended: ignore });
     await this.#engine.open(true);
     const view = await this.#engine.view();
     await applyAll(await readAll(view), replica, deliver);

@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import type { ClusterState } from './cluster-state.ts';
-import type { DomainEvent, Families } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/families.ts';
 import { createFolder } from '../store/journal/create.ts';
 import { inspect, load } from '../store/journal/offline.ts';
 import { type Summary, summaryOf } from './checksum.ts';
@@ -13,8 +13,8 @@ import { type Summary, summaryOf } from './checksum.ts';
  * @param registry the families that may be in the folder; their state is not used
  * @throws PoolError `data_mismatch` when the cluster has data already; `data_locked` when a server uses the folder
  */
-export function toCluster(dir: string, cluster: ClusterState, registry: Families): Promise<Summary> {
-  return inspect(dir, registry, (families) => copy(families, cluster, () => Promise.resolve()));
+export function toCluster(dir: string, cluster: ClusterState, registry: Reducers): Promise<Summary> {
+  return inspect(dir, registry, (reducers) => copy(reducers, cluster, () => Promise.resolve()));
 }
 
 /**
@@ -27,35 +27,35 @@ export function toCluster(dir: string, cluster: ClusterState, registry: Families
 export async function fromCluster(
   cluster: ClusterState,
   dir: string,
-  registry: Families,
+  registry: Reducers,
   created: number,
 ): Promise<Summary> {
-  const families = await stateOf(cluster, registry);
-  const summary = summaryOf(families);
+  const reducers = await stateOf(cluster, registry);
+  const summary = summaryOf(reducers);
   await cluster.refuseLive(); // a node may have started meanwhile
-  await createFolder(dir, families.snapshot(), new Date(created).toISOString());
+  await createFolder(dir, reducers.snapshot(), new Date(created).toISOString());
   verify(summary, await load(dir, registry));
   return summary;
 }
 
 /** Copies the state of a cluster to another one, in another database. @throws PoolError as the functions above */
-export async function betweenClusters(from: ClusterState, to: ClusterState, registry: Families): Promise<Summary> {
+export async function betweenClusters(from: ClusterState, to: ClusterState, registry: Reducers): Promise<Summary> {
   return copy(await stateOf(from, registry), to, () => from.refuseLive());
 }
 
-async function stateOf(cluster: ClusterState, registry: Families): Promise<Families> {
+async function stateOf(cluster: ClusterState, registry: Reducers): Promise<Reducers> {
   await cluster.refuseLive();
-  const families = registry.empty();
-  await cluster.read(families);
-  if (families.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
-  return families;
+  const reducers = registry.empty();
+  await cluster.read(reducers);
+  if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
+  return reducers;
 }
 
 /** @param confirm called before nodes may start on the copy; rejects when the original has changed */
-export async function copy(families: Families, cluster: ClusterState, confirm: () => Promise<void>): Promise<Summary> {
-  const summary = summaryOf(families);
-  await cluster.write(families.snapshot().events);
-  const written = families.empty();
+export async function copy(reducers: Reducers, cluster: ClusterState, confirm: () => Promise<void>): Promise<Summary> {
+  const summary = summaryOf(reducers);
+  await cluster.write(reducers.snapshot().events);
+  const written = reducers.empty();
   for await (const event of cluster.written()) admit(written, event);
   verify(summary, written);
   await confirm();
@@ -63,13 +63,13 @@ export async function copy(families: Families, cluster: ClusterState, confirm: (
   return summary;
 }
 
-function admit(families: Families, event: DomainEvent): void {
-  const violation = families.admit(event);
+function admit(reducers: Reducers, event: DomainEvent): void {
+  const violation = reducers.admit(event);
   if (violation !== undefined) throw new PoolError('data_corrupt', `The copy contradicts itself: ${violation}`);
 }
 
-export function verify(expected: Summary, families: Families): void {
-  const found = summaryOf(families);
+export function verify(expected: Summary, reducers: Reducers): void {
+  const found = summaryOf(reducers);
   const wrong = (Object.keys(expected) as (keyof Summary)[]).find((name) => expected[name] !== found[name]);
   if (wrong === undefined) return;
   const what = `${wrong} is ${found[wrong]} instead of ${expected[wrong]}`;

@@ -1,7 +1,7 @@
 import { PoolError } from '../errors.ts';
 import type { BackupCommit } from '../store/backup/format.ts';
 import { type BackupFacts, readBackup } from '../store/backup/read.ts';
-import type { DomainEvent, Families } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/families.ts';
 import type { Past } from '../store/history.ts';
 import { createFolder } from '../store/journal/create.ts';
 import { load } from '../store/journal/offline.ts';
@@ -15,7 +15,7 @@ export { checked } from '../store/backup/read.ts';
 /** A backup whose every line is sound, with its state. */
 export interface LoadedBackup extends BackupFacts {
   readonly file: string;
-  readonly families: Families;
+  readonly reducers: Reducers;
   readonly summary: Summary;
 }
 
@@ -35,16 +35,16 @@ const BATCH = 5000;
  * @param name of the file, for messages
  * @throws PoolError as {@link readBackup}; `data_corrupt` when its state contradicts itself
  */
-export async function loadBackup(file: string, registry: Families, name = file): Promise<LoadedBackup> {
-  const families = registry.empty();
+export async function loadBackup(file: string, registry: Reducers, name = file): Promise<LoadedBackup> {
+  const reducers = registry.empty();
   const state = (events: readonly DomainEvent[]) => {
     for (const event of events) {
-      const violation = families.admit(event);
+      const violation = reducers.admit(event);
       if (violation !== undefined) throw new PoolError('data_corrupt', `${name} contradicts itself: ${violation}`);
     }
   };
-  const facts = await readBackup(file, { head: (head) => families.requireKnown(head.families), state }, name);
-  return { ...facts, file, families, summary: summaryOf(families) };
+  const facts = await readBackup(file, { head: (head) => reducers.requireKnown(head.families), state }, name);
+  return { ...facts, file, reducers, summary: summaryOf(reducers) };
 }
 
 /**
@@ -53,9 +53,9 @@ export async function loadBackup(file: string, registry: Families, name = file):
  * @param at milliseconds since 1970
  * @returns whether that took a change
  */
-export function disarm({ families }: LoadedBackup, at: number): boolean {
-  const events = families.afterRestore(at);
-  for (const event of events) families.apply(event);
+export function disarm({ reducers }: LoadedBackup, at: number): boolean {
+  const events = reducers.afterRestore(at);
+  for (const event of events) reducers.apply(event);
   return events.length > 0;
 }
 
@@ -72,15 +72,15 @@ export async function restoreFolder(
   created: number,
   keepIn: string | undefined,
 ): Promise<void> {
-  const { families } = backup;
+  const { reducers } = backup;
   const past = pastOf(backup);
-  await createFolder(dir, families.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
-  verify(summaryOf(families), await load(dir, families));
+  await createFolder(dir, reducers.snapshot(), new Date(created).toISOString(), { past, keepIn, remedy: REMEDY });
+  verify(summaryOf(reducers), await load(dir, reducers));
 }
 
 /** Restores a backup into a cluster without data, with its history. @throws PoolError `data_mismatch` when it has data */
 export async function restoreCluster(backup: LoadedBackup, cluster: ClusterState): Promise<void> {
-  await copy(backup.families, cluster, () => cluster.writeHistory(pastOf(backup)));
+  await copy(backup.reducers, cluster, () => cluster.writeHistory(pastOf(backup)));
 }
 
 function pastOf({ file, head, counts: { history: count } }: LoadedBackup): Past {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { SignOuts } from '../access/sign-outs.ts';
 import { PoolError } from '../errors.ts';
 import { type Provider, TOLERANCE_S } from './provider.ts';
-import { type ClaimNames, type Person, personOf } from './person.ts';
+import { type ClaimNames, type Principal, principalOf } from './person.ts';
 
 /** Tokens that are remembered at most. */
 const REMEMBERED = 10_000;
@@ -18,7 +18,7 @@ export interface Audiences {
 
 /** The session of a person. */
 export interface Session {
-  readonly person: Person;
+  readonly person: Principal;
   /** The SHA-256 of its token, in hexadecimal digits. */
   readonly digest: string;
   /** When its token is refused; milliseconds since 1970. */
@@ -30,7 +30,7 @@ interface Known extends Session {
 }
 
 /** The people who have signed in with the provider of the site. */
-export class People {
+export class Authenticator {
   readonly #provider: Pick<Provider, 'verify'>;
   readonly #audiences: Audiences;
   readonly #names: ClaimNames;
@@ -58,12 +58,12 @@ export class People {
   }
 
   /** Whose access token it is. @throws PoolError `unauthorized`, `forbidden`, `login_unavailable` */
-  async byAccessToken(token: string): Promise<Person> {
+  async byAccessToken(token: string): Promise<Principal> {
     return (await this.#find(token, this.#audiences.audience)).person;
   }
 
   /** Whose session it is. @throws PoolError as {@link byAccessToken} */
-  async bySession(idToken: string): Promise<Person> {
+  async bySession(idToken: string): Promise<Principal> {
     return (await this.session(idToken)).person;
   }
 
@@ -87,7 +87,7 @@ export class People {
     if (party !== undefined && (claims.azp ?? party) !== party) {
       throw new PoolError('unauthorized', 'The session is refused: its ID token was made for another client');
     }
-    const person = personOf(claims, this.#names);
+    const person = principalOf(claims, this.#names);
     this.#known.delete(key);
     const exp = (claims.exp ?? 0) * 1000;
     const found = { person, digest, expires: exp + TOLERANCE_S * 1000, until: Math.min(exp, now + RECHECK_MS) };

@@ -11,7 +11,7 @@ export interface ClaimNames {
   readonly tenant?: string | undefined;
 }
 
-export interface Person {
+export interface Principal {
   /** For the history. No token can have such a name. */
   readonly actor: string;
   /** Issuer and subject, which alone identify somebody (OpenID Connect Core 1.0, section 5.7). Absent: it is a program. */
@@ -31,7 +31,7 @@ type Claims = Readonly<Record<string, unknown>>;
  *
  * @throws PoolError `forbidden` when the claims have no role, or not the tenant that they should
  */
-export function personOf(claims: Claims, names: ClaimNames): Person {
+export function principalOf(claims: Claims, names: ClaimNames): Principal {
   const actor = `oidc:${nameIn(claims)}`;
   const values = textsOf(claimAt(claims, names.role));
   const roles = values.map((value) => (names.roles ? names.roles.get(value) : parseRole(value)));

@@ -1,9 +1,9 @@
 import { PoolError } from '../errors.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
-import { refuseNamesake } from '../pool/decide/misfit.ts';
+import { assertUniqueName } from '../pool/decide/misfit.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import { refuseInactive } from '../pool/network-status.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 import type { PlanSet } from './events.ts';
 
 /**
@@ -12,10 +12,10 @@ import type { PlanSet } from './events.ts';
  * @throws PoolError `plan_outdated` when a block is no longer free, or its container is gone; `network_draining` unless that is
  *   active; `network_exists` for a name that is in use by now
  */
-export function decideApply(pool: Pool, plan: PlanSet, origin: Origin): PoolEvent[] {
+export function decideApply(pool: AddressSpace, plan: PlanSet, origin: Origin): PoolEvent[] {
   const { container: id, vrf, blocks } = plan;
   const container = id === undefined ? undefined : pool.tree.find(id);
-  if (id !== undefined && !container) throw outdated(plan, `the container ${id} does not exist any more`);
+  if (id !== undefined && !container) throw outdatedError(plan, `the container ${id} does not exist any more`);
   if (container) refuseInactive(container);
   const isFree = (cidr: Cidr) =>
     container
@@ -25,15 +25,16 @@ export function decideApply(pool: Pool, plan: PlanSet, origin: Origin): PoolEven
   return blocks.map(({ parent, added }) => {
     const cidr = parseCidr(added.cidr);
     // What lies in a container of the plan is free if that is.
-    if (parent === undefined && !(cidr && isFree(cidr))) throw outdated(plan, `${added.cidr} is not free any more`);
+    if (parent === undefined && !(cidr && isFree(cidr)))
+      throw outdatedError(plan, `${added.cidr} is not free any more`);
     const same = pool.find(added.network) ?? pool.tree.find(added.network); // from an import
-    if (same) throw outdated(plan, `${same.kind} ${same.id} exists already`);
-    refuseNamesake(pool, undefined, vrf, added.name);
+    if (same) throw outdatedError(plan, `${same.kind} ${same.id} exists already`);
+    assertUniqueName(pool, undefined, vrf, added.name);
     return { ...added, ...origin };
   });
 }
 
-function outdated({ plan }: PlanSet, what: string): PoolError {
+function outdatedError({ plan }: PlanSet, what: string): PoolError {
   const remedy = `make it again for what is free now (POST /api/v1/plans/${plan}/rebase, or ippool plan rebase ${plan})`;
   return new PoolError('plan_outdated', `Plan ${plan} cannot be applied, because ${what}: ${remedy}`, { plan });
 }

@@ -1,7 +1,7 @@
 import { type Cidr, lastAddress, sizeOf } from '../net/cidr.ts';
 import type { Container } from '../pool/tree/container.ts';
 import type { Network } from '../pool/network.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 
 /** A network, and the free block that would replace it. */
 interface Move {
@@ -10,7 +10,7 @@ interface Move {
 }
 
 /** Free blocks that are tried, and networks that one plan moves. */
-const MOST = 16;
+const MAX_MOVES = 16;
 
 /**
  * Finds the moves with the fewest allocations that double a largest free block of a container, by emptying the other half.
@@ -18,14 +18,14 @@ const MOST = 16;
  * @param pinned the ids of networks that must stay
  * @returns none if each such half has a container or a network that cannot move, or if there is no room for its networks
  */
-export function findMoves({ tree }: Pool, container: Container, pinned: ReadonlySet<string>): Move[] {
+export function findMoves({ tree }: AddressSpace, container: Container, pinned: ReadonlySet<string>): Move[] {
   const free = tree.free(container);
   const movesFor = (block: Cidr): Move[] => {
     const half = { ...block, base: block.base ^ sizeOf(block) };
     const networks: Network[] = [];
     for (const child of tree.children(container, half.base)) {
       if (child.cidr.base > lastAddress(half)) break;
-      if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MOST) return [];
+      if (child.kind !== 'network' || child.settings.drain || networks.push(child) > MAX_MOVES) return [];
       if (pinned.has(child.id) || child.pools) return []; // the new network would lack the pools that requests name
     }
     const cleared = [block];
@@ -42,7 +42,7 @@ export function findMoves({ tree }: Pool, container: Container, pinned: Readonly
     for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // these are the pool's own free blocks
     return moves.length === networks.length ? moves : [];
   };
-  const blocks = free.largest(MOST);
+  const blocks = free.largest(MAX_MOVES);
   const largest = blocks.filter(
     ({ prefixLength }) => prefixLength === blocks[0]?.prefixLength && prefixLength > container.cidr.prefixLength,
   );

@@ -6,9 +6,9 @@ import { decideAddNetwork } from '../pool/decide/network.ts';
 import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { refuseInactive } from '../pool/network-status.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 import { place, type PlanStrategy, type Shortage, type Space, type Unplaced } from './place.ts';
-import type { Wanted, WantedSubnet } from './wanted.ts';
+import type { PlannedNetwork, PlannedSubnet } from './wanted.ts';
 
 /** A network or container as a plan adds it: the event, without who does so, and when. */
 export type Addition = Omit<NetworkAdded, keyof Origin> | Omit<ContainerChanged, keyof Origin>;
@@ -19,24 +19,24 @@ export interface PlannedBlock {
   readonly parent?: string | undefined;
   readonly priority?: number | undefined;
   readonly added: Addition;
-  readonly subnet?: WantedSubnet;
+  readonly subnet?: PlannedSubnet;
 }
 
 /** What a plan adds, and what has no place. */
 export interface Draft {
   /** In the order of their addresses, each container before what lies in it. */
   readonly blocks: readonly PlannedBlock[];
-  readonly unplaced: readonly (Omit<Unplaced<Wanted>, 'requirement'> & { readonly ref: string })[];
+  readonly unplaced: readonly (Omit<Unplaced<PlannedNetwork>, 'requirement'> & { readonly ref: string })[];
   readonly shortages: readonly Shortage[];
 }
 
 export interface DraftOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly vrf: string;
   /** The container that has the space; undefined: everything in no other container has a CIDR of its own. */
   readonly container: Container | undefined;
   readonly strategy: PlanStrategy;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly PlannedNetwork[];
   /** Makes an id that nobody else has. */
   readonly newId: () => string;
   /** Of a network that says nothing about its gateway. */
@@ -57,7 +57,7 @@ export function draft({ pool, vrf, container, strategy, wanted, newId, defaultGa
     .toSorted((a, b) => byAddress(a.cidr, b.cidr))
     .map(({ requirement, cidr }): PlannedBlock => {
       const { ref, parent, priority, kind, name, settings, subnet } = requirement;
-      if (name !== undefined && names.has(name)) throw twice(ref, name);
+      if (name !== undefined && names.has(name)) throw duplicateError(ref, name);
       if (name !== undefined) names.add(name);
       const gateway = settings.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : settings.gateway;
       const spec = { ...settings, ...(kind === 'network' && { gateway }), cidr, name, vrf };
@@ -77,7 +77,12 @@ export function draft({ pool, vrf, container, strategy, wanted, newId, defaultGa
 
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
 
-function spaceOf({ tree }: Pool, vrf: string, container: Container | undefined, wanted: readonly Wanted[]): Space {
+function spaceOf(
+  { tree }: AddressSpace,
+  vrf: string,
+  container: Container | undefined,
+  wanted: readonly PlannedNetwork[],
+): Space {
   if (container) return { free: tree.free(container), cidr: container.cidr, family: container.cidr.family };
   const family = wanted.find(({ cidr }) => cidr)?.cidr?.family ?? 4;
   const all = { family, base: 0n, prefixLength: 0 };
@@ -93,7 +98,7 @@ function byAddress(a: Cidr, b: Cidr): number {
   return a.base < b.base ? -1 : 1;
 }
 
-function twice(ref: string, name: string): PoolError {
+function duplicateError(ref: string, name: string): PoolError {
   const text = `name of the requirement ${ref} is invalid: another one has the name ${name}, too`;
   return new PoolError('invalid_request', text, { field: 'name', ref });
 }

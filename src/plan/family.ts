@@ -21,7 +21,7 @@ export function isPlanEvent(event: { readonly type: string }): event is PlanEven
 }
 
 /** The event family of plans; see {@link ../store/families.ts}. */
-export class PlanFamily {
+export class PlanReducer {
   readonly name = 'plan';
   readonly types = Object.keys(KINDS) as PlanEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
@@ -58,7 +58,7 @@ export class PlanFamily {
   get offline() {
     const { plans } = this;
     return {
-      empty: () => new PlanFamily(),
+      empty: () => new PlanReducer(),
       isEmpty: () => plans.all.size === 0 && plans.renumberings.all.size === 0,
       kindOf: ({ type }: PlanEvent) => KINDS[type],
       afterReplay: (event: PlanEvent) => event,

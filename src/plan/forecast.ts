@@ -23,7 +23,7 @@ export interface Forecast {
 }
 
 /** Two weeks are the least that tell a trend from the ups and downs of a week. */
-export const LEAST_DAYS = 14;
+export const MIN_DAYS = 14;
 /** Further than this, no forecast is of use. */
 export const HORIZON_DAYS = 730;
 
@@ -44,10 +44,10 @@ const WIDTH = 1.645;
  * https://otexts.com/fpp3/prediction-intervals.html), and widened by how much the trend itself has changed.
  *
  * @param levels one for each day, oldest first
- * @returns undefined for less than {@link LEAST_DAYS}
+ * @returns undefined for less than {@link MIN_DAYS}
  */
 export function forecast(levels: readonly number[]): Forecast | undefined {
-  if (levels.length < LEAST_DAYS) return undefined;
+  if (levels.length < MIN_DAYS) return undefined;
   const weeks = weeksOf(levels);
   const window = bestWindow(weeks);
   const slope = slopeOf(weeks, window);

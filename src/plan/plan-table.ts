@@ -11,7 +11,7 @@ export interface SavedPlan {
 }
 
 /** How many plans are kept of a VRF, so that no tenant takes the room of another. The oldest ones that are applied are forgotten first. */
-export const MOST_PLANS = 100;
+export const MAX_PLANS = 100;
 
 /** The plans that are kept, and the renumberings. */
 export class PlanTable {
@@ -53,7 +53,7 @@ export class PlanTable {
 
   #forgetOne(vrf: string): void {
     const plans = this.ofVrf(vrf);
-    const oldest = plans.length > MOST_PLANS ? plans.find(({ applied }) => applied) : undefined;
+    const oldest = plans.length > MAX_PLANS ? plans.find(({ applied }) => applied) : undefined;
     if (oldest) this.#plans.delete(oldest.set.plan);
   }
 }

@@ -1,7 +1,7 @@
 import { BITS } from '../net/address.ts';
 import { formatCidr, sizeOf } from '../net/cidr.ts';
 import type { Network } from '../pool/network.ts';
-import { capacityOf, DAY_MS, type Finding, type RuleName, type Subject, subjectOf } from './check/finding.ts';
+import { capacityOf, DAY_MS, type Finding, type RuleName, type FindingSubject, subjectOf } from './check/finding.ts';
 
 export const KINDS = ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -14,7 +14,7 @@ export interface Recommendation {
   /** 1 to 100: 100 is urgent. */
   readonly score: number;
   readonly reasons: readonly string[];
-  readonly objects: readonly Subject[];
+  readonly objects: readonly FindingSubject[];
   /** The command that does it, or shows what it would do. */
   readonly command: string;
   /** What it depends on. A dismissal ends when this changes. */
@@ -69,7 +69,7 @@ export function recommendationOf({
 }
 
 /** A further network for one that is nearly full. @param block what is free in its container */
-export function furtherNetwork(network: Network, container: Subject, block: string): Recommendation {
+export function furtherNetwork(network: Network, container: FindingSubject, block: string): Recommendation {
   const { id, cidr, cidrText } = network;
   return {
     id: `allocate:${id}`,

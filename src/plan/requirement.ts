@@ -45,7 +45,7 @@ const PURPOSES: ReadonlyMap<string, Purpose> = new Map([
 /** An IPv6 prefix that ends between two hexadecimal digits is hard to read and to delegate in DNS (RFC 6177, RFC 3596). */
 const NIBBLE = 4;
 /** With more, no IPv4 network is large enough; nor is one with as many. */
-const MOST_HOSTS = 2 ** 31;
+const MAX_HOSTS = 2 ** 31;
 
 /** The prefix length of a network that a plan needs. @throws PoolError `invalid_request` when nothing says how large it is */
 export function lengthOfNetwork(requirement: Requirement, family: Family): number {
@@ -56,7 +56,7 @@ export function lengthOfNetwork(requirement: Requirement, family: Family): numbe
   if (minHosts === undefined && !usual)
     throw invalid(requirement, 'min_hosts', 'it is missing: say how large the network is, with this or prefix_length');
   const grown = (minHosts ?? 1) * Math.max(growth, usual?.growth ?? 1);
-  const hosts = Math.min(Math.ceil(Number(grown.toFixed(6))), Math.max(maxHosts, minHosts ?? 1), MOST_HOSTS);
+  const hosts = Math.min(Math.ceil(Number(grown.toFixed(6))), Math.max(maxHosts, minHosts ?? 1), MAX_HOSTS);
   const length = prefixLengthFor(hosts, { cidr: { family, base: 0n, prefixLength: 0 }, cidrText: 'the family' });
   return family === 4 ? Math.min(length, usual?.prefixLength ?? length) : readable(length, family);
 }

@@ -4,7 +4,7 @@ import { decideMerge } from '../pool/decide/merge.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Origin } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
-import type { Pool } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/pool.ts';
 import { findMoves } from './defragment.ts';
 import type { Recommendation } from './recommend.ts';
 
@@ -22,7 +22,7 @@ export interface PlanStep {
  * @param pinned the ids of networks that a token, tenant, or renumbering refers to: no other network can take their place
  */
 export function stepsOf(
-  pool: Pool,
+  pool: AddressSpace,
   recommendation: Recommendation,
   pinned: ReadonlySet<string>,
   origin: Origin,
@@ -36,7 +36,7 @@ export function stepsOf(
 }
 
 function decideSteps(
-  pool: Pool,
+  pool: AddressSpace,
   { kind, objects, subject = '', block = '' }: Recommendation,
   pinned: ReadonlySet<string>,
   origin: Origin,

@@ -2,18 +2,18 @@ import type { NetworkSpec } from '../pool/decide/network.ts';
 import { invalid, type Requirement } from './requirement.ts';
 
 /** Where the subnet of a planned network is to be. Plans store it as it is. Undefined: it follows from the rest. */
-export interface WantedSubnet {
+export interface PlannedSubnet {
   readonly provider?: string | undefined;
   readonly parent?: string | undefined;
   readonly zone?: string | undefined;
 }
 
 /** A network or container that a plan adds. */
-export interface Wanted extends Requirement {
+export interface PlannedNetwork extends Requirement {
   readonly name?: string | undefined;
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
   /** Undefined: the network is only in the plan. */
-  readonly subnet?: WantedSubnet | undefined;
+  readonly subnet?: PlannedSubnet | undefined;
 }
 
 /** What a blueprint has containers for. */
@@ -29,7 +29,7 @@ export interface Level {
 const NAME_LENGTH = 64;
 
 /** A requirement as often as requested: `web` three times is `web#1` to `web#3`, with the names `web-1` to `web-3`. */
-export function times(wanted: Wanted, count: number): Wanted[] {
+export function times(wanted: PlannedNetwork, count: number): PlannedNetwork[] {
   const { ref, name } = wanted;
   return Array.from({ length: count }, (_, nth) =>
     named({ ...wanted, ref: `${ref}#${nth + 1}` }, name === undefined ? undefined : `${name}-${nth + 1}`),
@@ -43,13 +43,13 @@ export function times(wanted: Wanted, count: number): Wanted[] {
  *
  * @throws PoolError `invalid_request` for a name that becomes too long
  */
-export function repeated(levels: readonly Level[], all: readonly Wanted[]): Wanted[] {
+export function repeated(levels: readonly Level[], all: readonly PlannedNetwork[]): PlannedNetwork[] {
   const [level, ...inner] = levels;
   if (!level) return [...all];
   return level.values.flatMap((value) => {
     const meta = { [level.dimension]: value };
     const name = value.replaceAll(':', '-'); // that of an account
-    const container: Wanted = { ref: value, kind: 'container', name, settings: { meta } };
+    const container: PlannedNetwork = { ref: value, kind: 'container', name, settings: { meta } };
     const parts = repeated(inner, all).map((part) =>
       named(
         {
@@ -65,7 +65,7 @@ export function repeated(levels: readonly Level[], all: readonly Wanted[]): Want
   });
 }
 
-function named(wanted: Wanted, name: string | undefined): Wanted {
+function named(wanted: PlannedNetwork, name: string | undefined): PlannedNetwork {
   if (name === undefined || name.length <= NAME_LENGTH) return { ...wanted, name };
   throw invalid(wanted, 'name', `${name} is longer than ${NAME_LENGTH} characters`);
 }

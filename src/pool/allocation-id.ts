@@ -4,7 +4,7 @@ import { AllocationIds, type DerivedId } from './derived-id.ts';
 import type { IpAllocated } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
-import type { Pool } from './pool.ts';
+import type { AddressSpace } from './pool.ts';
 
 export { AllocationIds, type DerivedId };
 
@@ -27,11 +27,11 @@ export function parseAllocationId(id: string): DerivedId | undefined {
 }
 
 /** The allocation with an id; undefined when it has ended, or when there never was one. */
-export function findById(pool: Pool, id: string): LocatedAllocation | undefined {
+export function findById(pool: AddressSpace, id: string): LocatedAllocation | undefined {
   return findDerived(pool, id) ?? pool.withStoredId(id);
 }
 
-function findDerived(pool: Pool, id: string): LocatedAllocation | undefined {
+function findDerived(pool: AddressSpace, id: string): LocatedAllocation | undefined {
   const parsed = parseAllocationId(id);
   const network = parsed && pool.networksAt(parsed.ip, parsed.vrf)[0]; // networks of a VRF do not overlap
   const offset = parsed && network?.offsetOf(parsed.ip);
@@ -44,7 +44,7 @@ function findDerived(pool: Pool, id: string): LocatedAllocation | undefined {
  * The allocation that already has the id of a new one. Without stored ids there is none: an address is allocated once at a
  * time, and later allocations of it have later times.
  */
-export function findSameId(pool: Pool, event: IpAllocated): LocatedAllocation | undefined {
+export function findSameId(pool: AddressSpace, event: IpAllocated): LocatedAllocation | undefined {
   if (event.id !== undefined) return findById(pool, event.id);
   return pool.hasStoredIds ? pool.withStoredId(new AllocationIds().ofEvent(event)) : undefined;
 }
@@ -53,7 +53,7 @@ export function findSameId(pool: Pool, event: IpAllocated): LocatedAllocation | 
  * The time of a new allocation: now, unless its derived id would be one that is stored with another allocation. Then it is
  * the next millisecond that gives an id of its own.
  */
-export function allocationTime(pool: Pool, network: Network, offset: bigint, now: number): number {
+export function allocationTime(pool: AddressSpace, network: Network, offset: bigint, now: number): number {
   if (!pool.hasStoredIds) return now;
   const ids = new AllocationIds();
   const idAt = (allocated_at: number) => ids.ofDerived({ vrf: network.vrf, ip: network.ipAt(offset), allocated_at });

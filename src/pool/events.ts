@@ -152,7 +152,7 @@ interface Identity {
    * allocation has moved. It has the form of {@link isAllocationId} and no other allocation has it, in any VRF.
    *
    * Set it on `ip_allocated` only; later events repeat it. Decide such an event while no other transaction runs
-   * (`commitAlone` with `ALL`), after `findById` has found no allocation with that id.
+   * (`commitExclusive` with `ALL`), after `findById` has found no allocation with that id.
    */
   readonly id?: string;
 }

@@ -4,7 +4,7 @@ import type { Container } from './tree/container.ts';
 import type { Deletion } from './deleted.ts';
 import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from './events.ts';
 import { byPosition } from './tree/network-order.ts';
-import { type Pool } from './pool.ts';
+import { type AddressSpace } from './pool.ts';
 import { settingsOf } from './network-settings.ts';
 import { snapshotPartsOf, stateOf } from './snapshot.ts';
 
@@ -20,7 +20,7 @@ export interface ExportFilter {
  * have the names of the API and one order, and are absent where they would say nothing. Search cursors are not included:
  * each node of a cluster has its own.
  */
-export function exportOf(pool: Pool, { now, includes }: ExportFilter) {
+export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
   const networks = [...pool.networks].filter(({ id }) => includes(id)).sort(byPosition);
   const parts = networks.map(snapshotPartsOf);
   const containers = [...pool.tree.containers].filter(({ id }) => includes(id)).sort(byPosition);

@@ -9,7 +9,7 @@ import { isDeletion } from './deleted.ts';
 import type { PoolEvent } from './events.ts';
 import { type ExportFilter, exportOf } from './export.ts';
 import { violation } from './rules/invariants.ts';
-import { Pool } from './pool.ts';
+import { AddressSpace } from './pool.ts';
 import { coolingAt } from './space/network-pools.ts';
 import { snapshotOf } from './snapshot.ts';
 
@@ -39,15 +39,15 @@ export function isPoolEvent(event: { readonly type: string }): event is PoolEven
 }
 
 /** The event family of networks and addresses, with its state in a pool. */
-export class PoolFamily {
+export class PoolReducer {
   readonly name = 'pool';
   readonly types = Object.keys(KINDS) as PoolEvent['type'][];
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly claimed: ClaimedPool;
 
   readonly #limitsOf: LimitsOf | undefined;
 
-  constructor(pool = new Pool(), limitsOf?: LimitsOf) {
+  constructor(pool = new AddressSpace(), limitsOf?: LimitsOf) {
     this.pool = pool;
     this.#limitsOf = limitsOf;
     this.claimed = new ClaimedPool(pool);
@@ -80,14 +80,14 @@ export class PoolFamily {
 
 /** The part of the family that offline commands use; see {@link ../store/families.ts}. */
 class PoolOffline {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
 
-  constructor(pool: Pool) {
+  constructor(pool: AddressSpace) {
     this.#pool = pool;
   }
 
-  empty(): PoolFamily {
-    return new PoolFamily();
+  empty(): PoolReducer {
+    return new PoolReducer();
   }
 
   isEmpty(): boolean {

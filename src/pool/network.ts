@@ -2,7 +2,7 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
-import type { Sieve } from './table/glance.ts';
+import type { RecordPredicate } from './table/glance.ts';
 import { AllocationTable } from './table/allocation-table.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
@@ -166,8 +166,8 @@ export class Network {
     return this.#allocations.macs.shared;
   }
   /** The allocations that pass a sieve; see {@link ./sift.ts}. */
-  sift(sieve: Sieve, span = this.assignable.space): ReturnType<AllocationTable['sift']> {
-    return this.#allocations.sift(span, sieve);
+  scan(predicate: RecordPredicate, span = this.assignable.space): ReturnType<AllocationTable['scan']> {
+    return this.#allocations.scan(span, predicate);
   }
   /** See {@link AllocationTable.watch}. */
   watch(watcher: (offset: bigint) => void): void {

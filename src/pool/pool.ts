@@ -19,7 +19,7 @@ import { TimedNetworks } from './timed-networks.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
 
 /** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
-export class Pool {
+export class AddressSpace {
   readonly #networks = new NetworkIndex();
   /** The containers, and what lies in them. */
   readonly tree = new Tree(this.#networks);

@@ -16,7 +16,7 @@ import type { CoolingSpan } from './space/cooling-span.ts';
 import { SNAPSHOT_ACTOR } from './creator.ts';
 import type { Network } from './network.ts';
 import { regionsOf } from './space/network-pools.ts';
-import { Pool } from './pool.ts';
+import { AddressSpace } from './pool.ts';
 import type { Reservation } from './reservation.ts';
 import type { Block } from './tree/tree.ts';
 
@@ -28,7 +28,7 @@ const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
  * The state is that of the moment of the call. The events are created one by one as they are read, so that a caller can spread
  * the work while the pool changes. {@link ./snapshot-view.ts} says what that costs.
  */
-export function snapshotOf(pool: Pool): Iterable<PoolEvent> {
+export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
   const parts = [...pool.networks].map((network) => ({
     ...partsOf(network),
     cursors: regionsOf(network).flatMap(({ cursor }) => cursor.last ?? []),
@@ -56,8 +56,8 @@ export function snapshotOf(pool: Pool): Iterable<PoolEvent> {
  * The state that events alone lead to. The response to a request that adds something comes from it: another node may have removed
  * that from the shared state by then.
  */
-export function stateOf(events: readonly PoolEvent[]): Pool {
-  const pool = new Pool();
+export function stateOf(events: readonly PoolEvent[]): AddressSpace {
+  const pool = new AddressSpace();
   for (const event of events) pool.apply(event);
   return pool;
 }

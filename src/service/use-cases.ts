@@ -3,8 +3,8 @@ import { Observed } from '../drift/observed/observed.ts';
 import { ProposalTable } from '../drift/proposals/table.ts';
 import { DriftRecords } from '../drift/records/records.ts';
 import { PlanTable } from '../plan/plan-table.ts';
-import type { Pool } from '../pool/pool.ts';
-import type { Families } from '../store/families.ts';
+import type { AddressSpace } from '../pool/pool.ts';
+import type { Reducers } from '../store/families.ts';
 import type { Store } from '../store/store.ts';
 import { Accounts } from './access/accounts.ts';
 import { AddressCounts } from './reports/address-counts.ts';
@@ -17,36 +17,36 @@ import { ClockCorrection } from './core/clock-correction.ts';
 import { Events } from './history/events.ts';
 import { Carving } from './networks/carving.ts';
 import { Checks, type CheckSettings } from './reports/checks.ts';
-import { Selection } from './allocations/selection.ts';
+import { NetworkPicker } from './allocations/selection.ts';
 import { Containers } from './networks/containers.ts';
 import { DeletedNetworks } from './networks/deleted-networks.ts';
 import { Deletions } from './networks/deletions.ts';
 import { Destructions } from './core/destructions.ts';
 import {
   discoveryCases,
-  type DiscoveryUpkeep,
+  type DiscoveryTasks,
   type DiscoveryUseCases,
   type ProviderAccess,
 } from './cloud/discovery/use-cases.ts';
-import { type DriftUpkeep, type DriftUseCases, driftUseCases } from './cloud/drift/use-cases.ts';
-import { type ExecutionUpkeep, type ExecutionUseCases, executionUseCases } from './cloud/execution/use-cases.ts';
+import { type DriftTasks, type DriftUseCases, driftUseCases } from './cloud/drift/use-cases.ts';
+import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from './cloud/execution/use-cases.ts';
 import { withoutCommit } from './core/dry-run.ts';
 import { Exports } from './transfer/exports.ts';
-import { Finding } from './search/finding.ts';
+import { SearchService } from './search/finding.ts';
 import type { Feed } from './core/feed.ts';
 import { Forwarding } from './allocations/forwarding.ts';
 import { Imports } from './transfer/imports.ts';
 import { Jobs, type Schedule } from './reports/jobs.ts';
 import { Listing } from './allocations/listing.ts';
 import { Networks } from './networks/networks.ts';
-import { CountedAllocations, type Outcomes } from './allocations/outcomes.ts';
+import { CountedAllocations, type AllocationCounters } from './allocations/outcomes.ts';
 import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './planning/plans.ts';
-import { type ProposalJobs, type ProposalUseCases, proposalUseCases } from './cloud/proposals/use-cases.ts';
+import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './cloud/proposals/use-cases.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
 import { GuardedTransactions } from './cloud/realization/guarded-transactions.ts';
-import { type RealizationUpkeep, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
+import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
 import { Reclaim } from './allocations/reclaim.ts';
 import { Recommendations } from './reports/recommendations.ts';
 import { RenumberingJob } from './planning/renumbering-job.ts';
@@ -54,17 +54,17 @@ import { Renumberings } from './planning/renumberings.ts';
 import { Reports } from './reports/reports.ts';
 import { Reservations } from './allocations/reservations.ts';
 import { Reshaping } from './planning/reshaping.ts';
-import { Filling } from './reports/filling.ts';
+import { CapacityForecasts } from './reports/filling.ts';
 import { Summaries } from './reports/summaries.ts';
 import { Tokens } from './access/tokens.ts';
 import { Usage } from './reports/usage.ts';
 import { VmAddresses } from './allocations/vm-addresses.ts';
 import { Webhooks } from './history/webhooks.ts';
 import { SerialChanges } from './core/serial-changes.ts';
-import { Site } from '../site/site.ts';
+import { SystemState } from '../site/site.ts';
 import { type Replicas, Verification } from './reports/verification.ts';
 import { Visibility } from './core/visibility.ts';
-import { Waiting } from './allocations/waiting.ts';
+import { AllocationWaitQueue } from './allocations/waiting.ts';
 
 export { RuleSwitches } from '../plan/check/switches.ts';
 
@@ -84,15 +84,15 @@ export interface UseCases
   readonly plans: Plans;
   readonly renumberings: Renumberings;
   readonly reshaping: Reshaping;
-  readonly selection: Selection;
-  readonly waiting: Waiting;
+  readonly networkPicker: NetworkPicker;
+  readonly waitQueue: AllocationWaitQueue;
   readonly reservations: Reservations;
   readonly listing: Listing;
-  readonly finding: Finding;
+  readonly search: SearchService;
   readonly history: HistoryService;
   readonly usage: Usage;
   readonly summaries: Summaries;
-  readonly filling: Filling;
+  readonly forecasts: CapacityForecasts;
   readonly checks: Checks;
   readonly recommendations: Recommendations;
   readonly verification: Verification;
@@ -110,24 +110,24 @@ export interface UseCases
 }
 
 /** What the server does and counts by itself, without a request. */
-export interface Upkeep extends DiscoveryUpkeep, DriftUpkeep, ExecutionUpkeep, ProposalJobs, RealizationUpkeep {
+export interface BackgroundTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
-  readonly outcomes: Outcomes;
+  readonly counters: AllocationCounters;
   readonly renumberingJob: RenumberingJob;
 }
 
 export interface UseCasesOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly tokens: TokenTable;
-  readonly site?: Site;
+  readonly system?: SystemState;
   readonly plans?: PlanTable;
   readonly observed?: Observed;
   readonly providerAccess?: ProviderAccess | undefined;
   readonly records?: DriftRecords;
   readonly proposalTable?: ProposalTable;
   /** Everything that exports and backups include; the state of `pool` is in it. */
-  readonly families: Pick<Families, 'export' | 'snapshot'>;
+  readonly reducers: Pick<Reducers, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */
   readonly position: () => string;
   readonly store: Store;
@@ -152,9 +152,9 @@ export interface UseCasesOptions {
 }
 
 /** Wires the use cases to a pool and the store that makes its events durable. */
-export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readonly ovn: OvnUseCases } {
-  const { pool, tokens, families, position, store, feed, clock, random, providerAccess: access } = options;
-  const { site = new Site(), plans = new PlanTable(), observed = new Observed() } = options;
+export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks & { readonly ovn: OvnUseCases } {
+  const { pool, tokens, reducers, position, store, feed, clock, random, providerAccess: access } = options;
+  const { system = new SystemState(), plans = new PlanTable(), observed = new Observed() } = options;
   const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
   const { defaultGateway, atOnce, keepDeletedMs, timeoutMs, checks: settings, replicas, schedules } = options;
   const visibility = new Visibility(pool, tokens.tenants);
@@ -178,8 +178,8 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
   const destructions = new Destructions({ table, transactions, changes, random });
   const deleted = new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce });
   const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce });
-  const { outcomes } = allocations;
-  const discovering = discoveryCases({ observed, site, changes, transactions, reclaim, outcomes, random, access });
+  const { counters } = allocations;
+  const discovering = discoveryCases({ observed, system, changes, transactions, reclaim, counters, random, access });
   const { connections } = discovering;
   const shared = { pool, table, observed, connections, changes, transactions, random };
   const proposing = proposalUseCases({ ...shared, findWait: (proposal) => executing.executor.findWait(proposal) });
@@ -194,15 +194,15 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
-    finding: new Finding({ pool, transactions, visibility }),
+    search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ transactions, visibility }),
     bulk: new Bulk({ ...allocating, allocations, atOnce }),
     networks,
     containers,
     deleted,
     deletions: new Deletions({ networks, containers, deleted, destructions }),
-    selection: new Selection(allocating, outcomes),
-    waiting: new Waiting({ feed, visibility }),
+    networkPicker: new NetworkPicker(allocating, counters),
+    waitQueue: new AllocationWaitQueue({ feed, visibility }),
     carving: new Carving({ pool, transactions, visibility, random, defaultGateway }),
     plans: new Plans({ ...allocating, ...realizing, plans, changes, defaultGateway }),
     renumberings: new Renumberings(renumbering),
@@ -211,29 +211,29 @@ export function useCases(options: UseCasesOptions): UseCases & Upkeep & { readon
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,
-    filling: new Filling({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
+    forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
     checks,
-    recommendations: new Recommendations({ ...renumbering, site, tokens, checks, changes }),
+    recommendations: new Recommendations({ ...renumbering, system, tokens, checks, changes }),
     ...drifting,
     ...realizing,
     verification,
     reports,
-    jobs: new Jobs({ site, changes, transactions, visibility, networks, reports, verification, schedules }),
+    jobs: new Jobs({ system, changes, transactions, visibility, networks, reports, verification, schedules }),
     reclaim,
     ...discovering,
     ...proposing,
     ...executing,
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
     imports: new Imports({ ...allocating, atOnce, destructions, realized: table.realizations.all }),
-    exports: new Exports({ families, transactions, visibility }),
-    backups: new Backups({ families, history: store.history, position, transactions }),
+    exports: new Exports({ reducers, transactions, visibility }),
+    backups: new Backups({ reducers, history: store.history, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
     addressCounts: new AddressCounts({ visibility, tenants: tokens.tenants }),
-    outcomes,
+    counters,
     events,
-    accounts: new Accounts({ site, changes, visibility }),
-    webhooks: new Webhooks({ site, events, changes, random }),
+    accounts: new Accounts({ system, changes, visibility }),
+    webhooks: new Webhooks({ system, events, changes, random }),
     changes,
     clockCorrection: new ClockCorrection({ pool, transactions, clock }),
   };

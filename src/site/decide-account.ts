@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import type { AccountFacts, AccountRemoved, AccountSet, Origin } from './events.ts';
-import type { Site } from './site.ts';
+import type { SystemState } from './site.ts';
 
 /** What is known from now on. What is not in it is not known. */
 export interface AccountSpec extends AccountFacts {
@@ -11,7 +11,7 @@ export interface AccountSpec extends AccountFacts {
 
 /** Adds or replaces an account; no event if nothing is different. */
 export function decideSetAccount(
-  { accounts }: Site,
+  { accounts }: SystemState,
   { key, created_at: imported, ...facts }: AccountSpec,
   origin: Origin,
 ): AccountSet[] {
@@ -28,7 +28,7 @@ export function decideSetAccount(
 }
 
 /** Networks keep its key. @throws PoolError `account_not_found` */
-export function decideRemoveAccount({ accounts }: Site, key: string, origin: Origin): AccountRemoved[] {
+export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: Origin): AccountRemoved[] {
   if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
   throw accountNotFound(key);
 }

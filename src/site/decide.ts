@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import type { ClusterEvent, Origin, WebhookAdded, WebhookRemoved } from './events.ts';
-import type { Site } from './site.ts';
+import type { SystemState } from './site.ts';
 
 export interface WebhookSpec {
   readonly url: string;
@@ -10,7 +10,7 @@ export interface WebhookSpec {
 }
 
 /** Each has its own reader of the log, and its own messages. */
-const MOST_WEBHOOKS = 50;
+const MAX_WEBHOOKS = 50;
 
 /**
  * Decides to add a webhook; no event if it exists already, so that a setup can be repeated.
@@ -19,7 +19,7 @@ const MOST_WEBHOOKS = 50;
  * @throws PoolError `webhook_exists`
  */
 export function decideAddWebhook(
-  { webhooks }: Site,
+  { webhooks }: SystemState,
   id: string,
   { url, secret, types }: WebhookSpec,
   after: string | undefined,
@@ -30,15 +30,15 @@ export function decideAddWebhook(
   const field = { field: 'url' };
   if (known)
     throw new PoolError('webhook_exists', `${url} is a webhook already (${known.webhook}): remove it first`, field);
-  if (webhooks.size >= MOST_WEBHOOKS) {
-    throw new PoolError('webhook_exists', `There are ${MOST_WEBHOOKS} webhooks already: remove one first`, field);
+  if (webhooks.size >= MAX_WEBHOOKS) {
+    throw new PoolError('webhook_exists', `There are ${MAX_WEBHOOKS} webhooks already: remove one first`, field);
   }
   const more = { ...(types && { types }), ...(after !== undefined && { after }) };
   return [{ type: 'webhook_added', webhook: id, url, secret, ...more, ...origin }];
 }
 
 /** @param text its id or its URL. @throws PoolError `webhook_not_found` */
-export function requireWebhook({ webhooks }: Site, text: string): WebhookAdded {
+export function requireWebhook({ webhooks }: SystemState, text: string): WebhookAdded {
   const found = webhooks.get(text) ?? [...webhooks.values()].find(({ added }) => added.url === text);
   if (found) return found.added;
   const shown = text.slice(0, 64);
@@ -46,8 +46,8 @@ export function requireWebhook({ webhooks }: Site, text: string): WebhookAdded {
 }
 
 /** @throws PoolError `webhook_not_found` */
-export function decideRemoveWebhook(site: Site, text: string, origin: Origin): WebhookRemoved[] {
-  const { webhook, url } = requireWebhook(site, text);
+export function decideRemoveWebhook(system: SystemState, text: string, origin: Origin): WebhookRemoved[] {
+  const { webhook, url } = requireWebhook(system, text);
   return [{ type: 'webhook_removed', webhook, url, ...origin }];
 }
 
@@ -61,20 +61,22 @@ export interface Seen {
 }
 
 /** Decides what has changed since the cluster was seen last, by whichever node. */
-export function decideSeen(site: Site, { nodes, members, leader }: Seen, origin: Origin): ClusterEvent[] {
+export function decideSeen(system: SystemState, { nodes, members, leader }: Seen, origin: Origin): ClusterEvent[] {
   const ids = new Set(members.map(({ id }) => id));
   return [
-    ...[...site.nodes.keys()]
+    ...[...system.nodes.keys()]
       .filter((name) => !nodes.includes(name))
       .map((name) => ({ type: 'node_left', name, ...origin }) as const),
-    ...nodes.filter((name) => !site.nodes.has(name)).map((name) => ({ type: 'node_joined', name, ...origin }) as const),
-    ...[...site.members.values()]
+    ...nodes
+      .filter((name) => !system.nodes.has(name))
+      .map((name) => ({ type: 'node_joined', name, ...origin }) as const),
+    ...[...system.members.values()]
       .filter(({ member }) => !ids.has(member))
       .map(({ name, member, address }) => ({ type: 'member_removed', name, member, address, ...origin }) as const),
     ...members
-      .filter(({ id }) => !site.members.has(id))
+      .filter(({ id }) => !system.members.has(id))
       .map(({ id, node, address }) => ({ type: 'member_added', name: node, member: id, address, ...origin }) as const),
-    ...(leader === undefined || leader === site.leader
+    ...(leader === undefined || leader === system.leader
       ? []
       : [{ type: 'leader_changed', name: leader, ...origin } as const]),
   ];

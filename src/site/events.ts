@@ -126,4 +126,4 @@ export type AccountEvent = AccountSet | AccountRemoved;
 export type JobEvent = JobBegun | JobFinished;
 export type ClusterEvent = NodeChanged | MemberChanged | LeaderChanged;
 /** Every type of this family that was ever written stays readable. */
-export type SiteEvent = WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation;
+export type SystemEvent = WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation;

@@ -1,9 +1,9 @@
 import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
-import type { AccountSet, SiteEvent } from './events.ts';
-import { Site } from './site.ts';
+import type { AccountSet, SystemEvent } from './events.ts';
+import { SystemState } from './site.ts';
 
 /** The kind under which a summary counts an event of a snapshot. */
-const KINDS: Readonly<Record<SiteEvent['type'], string | undefined>> = {
+const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
   webhook_added: 'webhooks',
   webhook_removed: undefined,
   webhook_advanced: undefined,
@@ -32,16 +32,16 @@ const UPKEEP: ReadonlySet<string> = new Set([
 const [WEBHOOKS, ACCOUNTS, JOBS, ADVICE, CLUSTER] = ['webhooks', 'accounts', 'jobs', 'advice', 'cluster'] as const;
 
 /** Whether an event belongs to this family. */
-export function isSiteEvent(event: { readonly type: string }): event is SiteEvent {
+export function isSystemEvent(event: { readonly type: string }): event is SystemEvent {
   return Object.hasOwn(KINDS, event.type);
 }
 
 /** Whether an event changes nothing that anybody has asked for, so that the audit log leaves it out. */
-export function isUpkeep({ type }: { readonly type: string }): boolean {
+export function isHousekeeping({ type }: { readonly type: string }): boolean {
   return UPKEEP.has(type);
 }
 
-function aspectOf({ type }: SiteEvent): string {
+function aspectOf({ type }: SystemEvent): string {
   if (type.startsWith('webhook')) return WEBHOOKS;
   if (type.startsWith('job')) return JOBS;
   if (type === 'recommendation_dismissed') return ADVICE;
@@ -62,22 +62,22 @@ function accountRecord({
 }
 
 /** The event family of what runs at a site; see {@link ../store/families.ts}. */
-export class SiteFamily {
+export class SystemReducer {
   readonly name = 'site';
-  readonly types = Object.keys(KINDS) as SiteEvent['type'][];
+  readonly types = Object.keys(KINDS) as SystemEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
-  readonly site: Site;
+  readonly system: SystemState;
 
-  constructor(site = new Site()) {
-    this.site = site;
+  constructor(system = new SystemState()) {
+    this.system = system;
   }
 
   /**
    * Of several nodes that see the same change of the cluster, or begin the same job, one records it. The progress of a webhook
    * contradicts nothing.
    */
-  requirementsOf(events: readonly SiteEvent[]): Requirements {
-    const decided = events.filter((event) => event.type === 'job_begun' || !isUpkeep(event));
+  requirementsOf(events: readonly SystemEvent[]): Requirements {
+    const decided = events.filter((event) => event.type === 'job_begun' || !isHousekeeping(event));
     const aspects = [...new Set(decided.map(aspectOf))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
@@ -87,37 +87,37 @@ export class SiteFamily {
     return undefined;
   }
 
-  apply(event: SiteEvent): void {
-    this.site.apply(event);
+  apply(event: SystemEvent): void {
+    this.system.apply(event);
   }
 
-  snapshot(): Iterable<SiteEvent> {
-    return [...this.site.snapshot()];
+  snapshot(): Iterable<SystemEvent> {
+    return [...this.system.snapshot()];
   }
 
   /** The accounts. Whoever may export networks must not learn the secrets of webhooks: only a backup has them. */
   export({ isPartial = false }: { readonly isPartial?: boolean }): Readonly<Record<string, Iterable<object>>> {
-    const accounts = isPartial ? [] : [...this.site.accounts.values()];
+    const accounts = isPartial ? [] : [...this.system.accounts.values()];
     if (accounts.length === 0) return {}; // earlier releases do not know this section
     return { accounts: accounts.sort((a, b) => (a.account < b.account ? -1 : 1)).map(accountRecord) };
   }
 
   get offline() {
-    const { site } = this;
+    const { system } = this;
     return {
-      empty: () => new SiteFamily(),
-      isEmpty: () => site.webhooks.size + site.accounts.size === 0,
-      kindOf: ({ type }: SiteEvent) => KINDS[type],
-      afterReplay: (event: SiteEvent) => event,
+      empty: () => new SystemReducer(),
+      isEmpty: () => system.webhooks.size + system.accounts.size === 0,
+      kindOf: ({ type }: SystemEvent) => KINDS[type],
+      afterReplay: (event: SystemEvent) => event,
       // The ids of events differ in another store, and other nodes run there.
-      afterMove: (event: SiteEvent) => {
+      afterMove: (event: SystemEvent) => {
         if (event.type === 'account_set') return event;
         if (event.type !== 'webhook_added') return undefined;
         const { after: _, ...rest } = event;
         return rest;
       },
-      notAfter: (event: SiteEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
-      overrule: (event: SiteEvent) => site.apply(event),
+      notAfter: (event: SystemEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
+      overrule: (event: SystemEvent) => system.apply(event),
     };
   }
 }

@@ -9,7 +9,7 @@ import type {
   LeaderChanged,
   MemberChanged,
   NodeChanged,
-  SiteEvent,
+  SystemEvent,
   WebhookAdded,
   WebhookFailed,
 } from './events.ts';
@@ -29,12 +29,12 @@ export interface Job {
 }
 
 /** How many failures a webhook remembers; the oldest are forgotten first. */
-export const MOST_FAILED = 1000;
+export const MAX_FAILED = 1000;
 /** As many dismissals of recommendations. */
-const MOST_DISMISSED = 1000;
+const MAX_DISMISSED = 1000;
 
 /** What belongs to a site: its accounts, the nodes and members of its cluster, and who is told what happens. */
-export class Site {
+export class SystemState {
   readonly #webhooks = new Map<
     string,
     { added: WebhookAdded; after: string | undefined; failed: Map<string, WebhookFailed> }
@@ -80,7 +80,7 @@ export class Site {
     return this.#leader?.name;
   }
 
-  apply(event: SiteEvent): void {
+  apply(event: SystemEvent): void {
     switch (event.type) {
       case 'webhook_added':
         this.#webhooks.set(event.webhook, { added: event, after: event.after, failed: new Map() });
@@ -100,7 +100,7 @@ export class Site {
         this.#accounts.delete(event.account);
         return;
       case 'recommendation_dismissed':
-        keepNewest(this.#dismissals, event.recommendation, event, MOST_DISMISSED);
+        keepNewest(this.#dismissals, event.recommendation, event, MAX_DISMISSED);
         return;
       case 'job_begun':
         this.#jobs.set(event.job, { ...this.#jobs.get(event.job), begun: event });
@@ -114,7 +114,7 @@ export class Site {
   }
 
   /** The shortest history that leads here. */
-  *snapshot(): Generator<SiteEvent> {
+  *snapshot(): Generator<SystemEvent> {
     for (const { added, after, failed } of [...this.#webhooks.values()]) {
       yield after === undefined ? added : { ...added, after };
       yield* failed.values();
@@ -129,7 +129,7 @@ export class Site {
   }
 
   #advance(
-    event: Exclude<SiteEvent, ClusterEvent | AccountEvent | JobEvent | DismissedRecommendation | WebhookAdded> & {
+    event: Exclude<SystemEvent, ClusterEvent | AccountEvent | JobEvent | DismissedRecommendation | WebhookAdded> & {
       readonly webhook: string;
     },
   ): void {
@@ -138,7 +138,7 @@ export class Site {
     if (event.type === 'webhook_advanced') webhook.after = event.after;
     else if (event.type === 'webhook_resent') webhook.failed.delete(event.event);
     else if (event.type === 'webhook_failed') {
-      keepNewest(webhook.failed, event.event, event, MOST_FAILED);
+      keepNewest(webhook.failed, event.event, event, MAX_FAILED);
     }
   }
 

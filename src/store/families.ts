@@ -1,5 +1,5 @@
 import type { ClaimedState, PlaceSpan, Requirements } from '../claim.ts';
-import { unknownToThisBuild } from './unknown.ts';
+import { unknownFormatError } from './unknown.ts';
 
 /**
  * An event of any family. Only its family knows its other fields. The fields below have the same meaning in every family,
@@ -30,10 +30,10 @@ export interface DomainEvent {
 
 /**
  * The events of one subject and the state that they lead to. An event type belongs to one family. Everything that reads
- * or writes events (journal, snapshots, verify, repair, export, migration) goes through {@link Families} and knows no
+ * or writes events (journal, snapshots, verify, repair, export, migration) goes through {@link Reducers} and knows no
  * type by name.
  */
-export interface Family<E extends DomainEvent = DomainEvent> {
+export interface Reducer<E extends DomainEvent = DomainEvent> {
   /** Recorded in the head of a snapshot; never changes. */
   readonly name: string;
   readonly types: readonly E['type'][];
@@ -55,13 +55,13 @@ export interface Family<E extends DomainEvent = DomainEvent> {
   requirementsOf(events: readonly E[]): Requirements;
   /** What claims are tested against. Each family answers for its own networks, spaces, and counters. */
   readonly claimed: ClaimedState;
-  readonly offline: OfflineFamily<E>;
+  readonly offline: OfflineReducer<E>;
 }
 
 /** What the commands need that work on a data folder while no server uses it. */
-export interface OfflineFamily<E extends DomainEvent = DomainEvent> {
+export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
   /** The same family without any state. */
-  empty(): Family<E>;
+  empty(): Reducer<E>;
   /** Whether there is nothing in the state that is worth keeping. */
   isEmpty(): boolean;
   /** What an event of a snapshot counts as in a summary, in the plural: `allocations`; undefined: it is not counted. */
@@ -89,35 +89,35 @@ export interface ExportFilter {
   readonly isPartial?: boolean;
 }
 
-/** Receives the events of a data folder; {@link Families} is one. */
-export type EventSink = Pick<Families, 'requireKnown' | 'admit'>;
+/** Receives the events of a data folder; {@link Reducers} is one. */
+export type EventSink = Pick<Reducers, 'requireKnown' | 'admit'>;
 
 /** A snapshot of all families. */
-export interface FamiliesSnapshot {
+export interface ReducersSnapshot {
   /** Names of the families that have events in it. */
   readonly families: readonly string[];
   readonly events: Iterable<DomainEvent>;
 }
 
 /** The registry: all families of a store with their states. */
-export class Families implements ClaimedState {
-  readonly #families: readonly Family[];
-  readonly #byType = new Map<string, Family>();
+export class Reducers implements ClaimedState {
+  readonly #reducers: readonly Reducer[];
+  readonly #byType = new Map<string, Reducer>();
   /** The type that was looked up last, and its family: most events of a long replay have the same type. */
   #type: string | undefined;
-  #family: Family | undefined;
+  #reducer: Reducer | undefined;
 
   /** @throws Error when two families have the same name or the same type */
-  constructor(families: readonly Family[]) {
-    this.#families = families;
+  constructor(reducers: readonly Reducer[]) {
+    this.#reducers = reducers;
     const names = new Set<string>();
-    for (const family of families) {
-      if (names.has(family.name)) throw new Error(`Two event families have the name ${family.name}`);
-      names.add(family.name);
-      for (const type of family.types) {
+    for (const reducer of reducers) {
+      if (names.has(reducer.name)) throw new Error(`Two event families have the name ${reducer.name}`);
+      names.add(reducer.name);
+      for (const type of reducer.types) {
         const other = this.#byType.get(type);
-        if (other) throw new Error(`Event type ${type} belongs to the families ${other.name} and ${family.name}`);
-        this.#byType.set(type, family);
+        if (other) throw new Error(`Event type ${type} belongs to the families ${other.name} and ${reducer.name}`);
+        this.#byType.set(type, reducer);
       }
     }
   }
@@ -128,8 +128,8 @@ export class Families implements ClaimedState {
   }
 
   /** The same families without any state. */
-  empty(): Families {
-    return new Families(this.#families.map((family) => family.offline.empty()));
+  empty(): Reducers {
+    return new Reducers(this.#reducers.map((reducer) => reducer.offline.empty()));
   }
 
   /** The rule that an event breaks; undefined: none. @throws PoolError `data_mismatch` for an unknown type */
@@ -144,23 +144,23 @@ export class Families implements ClaimedState {
 
   /** Applies an event that breaks no rule; otherwise returns the rule. @throws PoolError as {@link violation} */
   admit(event: DomainEvent): string | undefined {
-    const family = this.#of(event);
-    const violation = family.violation(event);
-    if (violation === undefined) family.apply(event);
+    const reducer = this.#of(event);
+    const violation = reducer.violation(event);
+    if (violation === undefined) reducer.apply(event);
     return violation;
   }
 
-  /** Applies an event although it has a violation; see {@link OfflineFamily.overrule}. */
+  /** Applies an event although it has a violation; see {@link OfflineReducer.overrule}. */
   overrule(event: DomainEvent): void {
     this.#of(event).offline.overrule(event);
   }
 
   /** The shortest history that leads to the states of all families at the moment of the call. */
-  snapshot(): FamiliesSnapshot {
-    const parts = this.#families.flatMap((family) => {
-      const rest = family.snapshot()[Symbol.iterator]();
+  snapshot(): ReducersSnapshot {
+    const parts = this.#reducers.flatMap((reducer) => {
+      const rest = reducer.snapshot()[Symbol.iterator]();
       const first = rest.next();
-      return first.done ? [] : [{ name: family.name, first: first.value, rest: { [Symbol.iterator]: () => rest } }];
+      return first.done ? [] : [{ name: reducer.name, first: first.value, rest: { [Symbol.iterator]: () => rest } }];
     });
     const events = function* () {
       for (const { first, rest } of parts) {
@@ -173,57 +173,57 @@ export class Families implements ClaimedState {
 
   /** @throws PoolError `data_mismatch` when a name is that of no family: a later version wrote it */
   requireKnown(names: readonly string[]): void {
-    const unknown = names.find((name) => !this.#families.some((family) => family.name === name));
-    if (unknown !== undefined) throw unknownToThisBuild('events of the family', unknown);
+    const unknown = names.find((name) => !this.#reducers.some((reducer) => reducer.name === name));
+    if (unknown !== undefined) throw unknownFormatError('events of the family', unknown);
   }
 
   /** Whether no family has a state that is worth keeping. */
   isEmpty(): boolean {
-    return this.#families.every((family) => family.offline.isEmpty());
+    return this.#reducers.every((reducer) => reducer.offline.isEmpty());
   }
 
-  /** See {@link OfflineFamily.kindOf}. */
+  /** See {@link OfflineReducer.kindOf}. */
   kindOf(event: DomainEvent): string | undefined {
     return this.#of(event).offline.kindOf(event);
   }
 
-  /** See {@link OfflineFamily.afterReplay}. */
+  /** See {@link OfflineReducer.afterReplay}. */
   afterReplay(event: DomainEvent): DomainEvent | undefined {
     return this.#of(event).offline.afterReplay(event);
   }
 
-  /** See {@link OfflineFamily.afterMove}. */
+  /** See {@link OfflineReducer.afterMove}. */
   afterMove(event: DomainEvent): DomainEvent | undefined {
     return this.#of(event).offline.afterMove(event);
   }
 
-  /** See {@link OfflineFamily.afterRestore}. */
+  /** See {@link OfflineReducer.afterRestore}. */
   afterRestore(at: number): DomainEvent[] {
-    return this.#families.flatMap(({ offline }) => offline.afterRestore?.(at) ?? []);
+    return this.#reducers.flatMap(({ offline }) => offline.afterRestore?.(at) ?? []);
   }
 
-  /** See {@link OfflineFamily.notAfter}. */
+  /** See {@link OfflineReducer.notAfter}. */
   notAfter(event: DomainEvent, time: number): DomainEvent {
     return this.#of(event).offline.notAfter(event, time);
   }
 
-  /** All sections of all families at the moment of the call; see {@link Family.export}. */
+  /** All sections of all families at the moment of the call; see {@link Reducer.export}. */
   export(filter: ExportFilter): (readonly [section: string, items: Iterable<object>])[] {
-    return this.#families.flatMap((family) => Object.entries(family.export(filter)));
+    return this.#reducers.flatMap((reducer) => Object.entries(reducer.export(filter)));
   }
 
-  /** See {@link Family.requirementsOf}. */
+  /** See {@link Reducer.requirementsOf}. */
   requirementsOf(events: readonly DomainEvent[]): Requirements {
-    const family = events[0] && this.#of(events[0]);
-    if (!family || events.every((event) => this.#of(event) === family)) {
-      return family?.requirementsOf(events) ?? { claims: [], changes: [] };
+    const reducer = events[0] && this.#of(events[0]);
+    if (!reducer || events.every((event) => this.#of(event) === reducer)) {
+      return reducer?.requirementsOf(events) ?? { claims: [], changes: [] };
     }
-    const parts = this.#families.map((each) => each.requirementsOf(events.filter((event) => this.#of(event) === each)));
+    const parts = this.#reducers.map((each) => each.requirementsOf(events.filter((event) => this.#of(event) === each)));
     return { claims: parts.flatMap(({ claims }) => claims), changes: parts.flatMap(({ changes }) => changes) };
   }
 
   allocatedIn(network: string, first: bigint, last: bigint): PlaceSpan | undefined | null {
-    for (const { claimed } of this.#families) {
+    for (const { claimed } of this.#reducers) {
       const found = claimed.allocatedIn(network, first, last);
       if (found !== null) return found;
     }
@@ -231,19 +231,19 @@ export class Families implements ClaimedState {
   }
 
   isOwned(space: string, key: string): boolean {
-    return this.#families.every(({ claimed }) => claimed.isOwned(space, key));
+    return this.#reducers.every(({ claimed }) => claimed.isOwned(space, key));
   }
 
   leftOf(counter: string): number | undefined {
-    return this.#families.map(({ claimed }) => claimed.leftOf(counter)).find((left) => left !== undefined);
+    return this.#reducers.map(({ claimed }) => claimed.leftOf(counter)).find((left) => left !== undefined);
   }
 
-  #of({ type }: DomainEvent): Family {
-    if (type === this.#type && this.#family) return this.#family;
-    const family = this.#byType.get(type);
-    if (!family) throw unknownToThisBuild('an event of the type', type);
+  #of({ type }: DomainEvent): Reducer {
+    if (type === this.#type && this.#reducer) return this.#reducer;
+    const reducer = this.#byType.get(type);
+    if (!reducer) throw unknownFormatError('an event of the type', type);
     this.#type = type;
-    this.#family = family;
-    return family;
+    this.#reducer = reducer;
+    return reducer;
   }
 }

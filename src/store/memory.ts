@@ -10,7 +10,7 @@ import {
 } from './history.ts';
 import { type Deliver, type Delivered, Delivery } from './delivered.ts';
 import type { DomainEvent } from './families.ts';
-import { formatPosition, parsePosition, positionGone } from './position.ts';
+import { formatPosition, parsePosition, positionGoneError } from './position.ts';
 import type { Store, StoreHealth } from './store.ts';
 
 /** How many events {@link MemoryStore.history} keeps. */
@@ -89,7 +89,7 @@ class Ring implements History {
       seq < end;
     ) {
       const first = this.#slots[seq % RING_SIZE];
-      if (!first || seq < this.#seq - RING_SIZE) throw positionGone();
+      if (!first || seq < this.#seq - RING_SIZE) throw positionGoneError();
       const batch: DomainEvent[] = [];
       while (seq < first.last) {
         const slot = this.#slots[seq++ % RING_SIZE];

@@ -21,7 +21,7 @@ export function parsePosition(position: string): number | undefined {
 }
 
 /** The error for a position that the history no longer, or never, goes back to. It does not say which: a tenant must not learn that. */
-export function positionGone(): PoolError {
+export function positionGoneError(): PoolError {
   return new PoolError(
     'position_gone',
     'The history does not go back to that position: read the current state and continue from there',

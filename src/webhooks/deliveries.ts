@@ -13,7 +13,7 @@ export interface DeliveriesOptions {
   readonly events: Events;
   readonly sender: Sender;
   /** Whether this node is the one of its cluster that delivers. */
-  readonly isTurn: () => boolean;
+  readonly isLeader: () => boolean;
   readonly log: { warn(facts: object, message: string): void; info(facts: object, message: string): void };
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -29,12 +29,12 @@ interface Running {
   saved: string | undefined;
 }
 
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /**
  * At most 500 messages a second, of all webhooks together, and fewer the busier this process is: 140 if it works a tenth of the time,
  * 35 with a fifth. One costs as much as three allocations. While many VMs start, they wait in the history.
  */
-const [MOST_A_TURN, TURN_MS] = [50, 100] as const;
+const [MAX_PER_TURN, TURN_MS] = [50, 100] as const;
 /** How often the progress is remembered, if there is any; in so many looks. What came after it comes again after a crash. */
 const SAVE_TURNS = 20;
 
@@ -44,7 +44,7 @@ export class Deliveries {
   readonly #running = new Map<string, Running>();
   readonly #views = new EventViews();
   #timer: NodeJS.Timeout | undefined;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
   #turn = 0;
   #since = 0;
   /** Messages that may still be sent in this turn. */
@@ -56,18 +56,18 @@ export class Deliveries {
   }
 
   start(): void {
-    const look = () => {
-      this.#looking ??= this.#look()
+    const poll = () => {
+      this.#polling ??= this.#poll()
         .catch(() => undefined) // the store is away: the next look tries again
-        .finally(() => (this.#looking = undefined));
+        .finally(() => (this.#polling = undefined));
     };
-    this.#timer = setInterval(look, LOOK_MS).unref();
+    this.#timer = setInterval(poll, POLL_INTERVAL_MS).unref();
   }
 
   /** Stops sending, and remembers how far it has got. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#looking;
+    await this.#polling;
     const running = [...this.#running];
     for (const [id] of running) this.#stop(id);
     await Promise.all(running.map(([id, each]) => this.#save(id, each).catch(() => undefined)));
@@ -89,9 +89,9 @@ export class Deliveries {
     return this.#options.sender.send(url, secret, { id, body: JSON.stringify({ id, type: 'ping', timestamp, user }) });
   }
 
-  async #look(): Promise<void> {
-    const { webhooks, isTurn } = this.#options;
-    const wanted = isTurn() ? webhooks.list() : [];
+  async #poll(): Promise<void> {
+    const { webhooks, isLeader } = this.#options;
+    const wanted = isLeader() ? webhooks.list() : [];
     const ids = new Set(wanted.map(({ added }) => added.webhook));
     for (const id of this.#running.keys()) if (!ids.has(id)) this.#stop(id);
     for (const webhook of wanted) if (!this.#running.has(webhook.added.webhook)) await this.#begin(webhook);
@@ -157,7 +157,7 @@ export class Deliveries {
     const { utilization } = performance.eventLoopUtilization(load, this.#load);
     this.#load = load;
     this.#since = performance.now();
-    this.#left = Math.max(1, Math.round(MOST_A_TURN * (1 - utilization) ** 12));
+    this.#left = Math.max(1, Math.round(MAX_PER_TURN * (1 - utilization) ** 12));
   }
 
   #stop(id: string): void {

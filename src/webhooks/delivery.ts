@@ -20,18 +20,18 @@ export interface DeliveryOptions {
 }
 
 /** Events that are read ahead of the oldest one that is not confirmed. They are also the most that may come twice after a crash. */
-const MOST_WAITING = 1000;
+const MAX_WAITING = 1000;
 /** Messages to one webhook at the same time, of as many networks. */
-const MOST_AT_ONCE = 8;
+const MAX_AT_ONCE = 8;
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 15 * 60_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Also for events that are older than a day when they are first sent, because no node was running. */
-const LEAST_ATTEMPTS = 3;
+const MIN_ATTEMPTS = 3;
 
 /**
  * Delivers events to one webhook: those of a network in their order, each when the one before is confirmed. A network whose
- * messages are refused holds up the others only when {@link MOST_WAITING} events wait.
+ * messages are refused holds up the others only when {@link MAX_WAITING} events wait.
  */
 export class Delivery {
   readonly #options: DeliveryOptions;
@@ -41,7 +41,7 @@ export class Delivery {
   readonly #lanes = new Map<string, Waiting[]>();
   readonly #idle: (() => void)[] = [];
   readonly #abort = new AbortController();
-  #free = MOST_AT_ONCE;
+  #free = MAX_AT_ONCE;
   #hasRoom: (() => void) | undefined;
   /** The last event up to which all are delivered or given up; undefined: none yet. */
   after: string | undefined;
@@ -65,7 +65,7 @@ export class Delivery {
         void this.#run(network);
       }
     }
-    if (this.#waiting.length < MOST_WAITING) return undefined;
+    if (this.#waiting.length < MAX_WAITING) return undefined;
     return new Promise((resolve) => (this.#hasRoom = resolve));
   }
 
@@ -94,7 +94,7 @@ export class Delivery {
       const reason = await this.#attempt(event);
       if (this.#abort.signal.aborted) return false;
       if (reason === undefined) return true;
-      if (attempt >= LEAST_ATTEMPTS && now() > last) {
+      if (attempt >= MIN_ATTEMPTS && now() > last) {
         const isNoted = await giveUp(event, reason).then(
           () => true,
           () => false,
@@ -128,7 +128,7 @@ export class Delivery {
     if (done === 0) return;
     this.after = this.#waiting[done - 1]?.event.id;
     this.#waiting = this.#waiting.slice(done);
-    if (this.#waiting.length >= MOST_WAITING) return;
+    if (this.#waiting.length >= MAX_WAITING) return;
     this.#hasRoom?.();
     this.#hasRoom = undefined;
   }

@@ -23,7 +23,7 @@ export interface SenderOptions {
 
 const TIMEOUT_MS = 10_000;
 /** Bytes of a response after which its connection is closed: nobody reads it. */
-const MOST_RESPONSE = 64 * 1024;
+const MAX_RESPONSE = 64 * 1024;
 const PREFIX = 'whsec_';
 
 /** Sends signed messages (https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md). */
@@ -68,7 +68,7 @@ export class Sender {
       .on('error', () => undefined)
       .on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length > MOST_RESPONSE) response.destroy();
+        if (length > MAX_RESPONSE) response.destroy();
       });
     const { statusCode = 0 } = response;
     if (statusCode >= 200 && statusCode < 300) return;

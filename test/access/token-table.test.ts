@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AccessEvent, TokenAdded } from '../../src/access/events.ts';
-import { AccessFamily } from '../../src/access/family.ts';
-import { Families } from '../../src/store/families.ts';
+import { AccessReducer } from '../../src/access/family.ts';
+import { Reducers } from '../../src/store/families.ts';
 
 const origin = { at: 1000, actor: 'anna', request_id: 'r-1' };
 const added = (token: string, more: Partial<TokenAdded> = {}): TokenAdded => {
@@ -22,12 +22,12 @@ const rotated = (token: string, digest: string, previous?: TokenAdded['previous'
 const revoked = (token: string): AccessEvent => ({ type: 'token_revoked', token, name: `${token}-name`, ...origin });
 
 function tableOf(...events: readonly AccessEvent[]) {
-  const family = new AccessFamily();
+  const reducer = new AccessReducer();
   for (const event of events) {
-    assert.equal(family.violation(event), undefined);
-    family.apply(event);
+    assert.equal(reducer.violation(event), undefined);
+    reducer.apply(event);
   }
-  return family.tokens;
+  return reducer.tokens;
 }
 
 describe('access.TokenTable', () => {
@@ -87,9 +87,9 @@ describe('access.AccessFamily', () => {
   });
 
   it('restores no token whose records are damaged', () => {
-    const family = new AccessFamily();
-    const families = new Families([family]);
-    for (const event of [rotated('a', 'new'), revoked('b')]) families.overrule(event);
-    assert.ok(family.tokens.isEmpty);
+    const reducer = new AccessReducer();
+    const reducers = new Reducers([reducer]);
+    for (const event of [rotated('a', 'new'), revoked('b')]) reducers.overrule(event);
+    assert.ok(reducer.tokens.isEmpty);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { auditText } from '../../src/api/audit-text.ts';
-import { PoolFamily } from '../../src/pool/family.ts';
+import { PoolReducer } from '../../src/pool/family.ts';
 
 /** Only snapshots have them, so no audit log lists them. */
 const SNAPSHOT_ONLY = ['cursor_moved', 'time_told'];
@@ -16,7 +16,7 @@ describe('the sentence of an entry of the audit log', () => {
   });
 
   it('exists for every change of the pool', () => {
-    for (const type of new PoolFamily().types) {
+    for (const type of new PoolReducer().types) {
       if (!SNAPSHOT_ONLY.includes(type)) assert.match(sentence(type), /^[A-Z][a-z]+ .*10\.0\.0\.2$/, type);
     }
   });

@@ -1,4 +1,4 @@
-import type { SiteEvent } from '../../src/site/events.ts';
+import type { SystemEvent } from '../../src/site/events.ts';
 import { AllocationIds } from '../../src/pool/allocation-id.ts';
 import type { AccessEvent } from '../../src/access/events.ts';
 import type { PlanEvent } from '../../src/plan/events.ts';
@@ -64,7 +64,7 @@ const renumbered = {
 
 /** vm-1 has the only address of `default`, 10.0.0.2; `vms` has a few; `closed` is drained; `twin` is in two VRFs. */
 export const STATE: readonly (
-  PoolEvent | AccessEvent | SiteEvent | PlanEvent | ProviderEvent | DriftEvent | ProposalEvent
+  PoolEvent | AccessEvent | SystemEvent | PlanEvent | ProviderEvent | DriftEvent | ProposalEvent
 )[] = [
   ...PROVIDER_STATE,
   { type: 'token_added', token: 'token-1', name: 'anna', role: 'admin', digest: 'a', ...origin },

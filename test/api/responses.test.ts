@@ -33,7 +33,7 @@ async function start(store = new MemoryStore(), identify = anybody) {
   const membership = new FakeMembership([member('1'), member('2')]);
   const cluster = new Cluster({ membership, node: '1', name: '100', ownsMembers: true, ...UNPROBED });
   const app = await createTestApp({ cidr: '10.0.0.0/30', store, cluster, identify, random: seededRandom() });
-  for (const event of STATE) app.families.apply(event);
+  for (const event of STATE) app.reducers.apply(event);
   return { ...app, api: request(app.handler) };
 }
 

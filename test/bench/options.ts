@@ -86,7 +86,7 @@ Without a name: all but tree, console, plan, discovery, cluster, postgres, churn
 
 const MOST = 1000;
 /** Nearly the size of a /8. */
-const MOST_ALLOCATIONS = 16_000_000;
+const MAX_ALLOCATIONS = 16_000_000;
 
 /** Reads the command line. Returns undefined if help was requested. @throws Error that names the argument */
 export function parseOptions(argv: readonly string[]): Options | undefined {
@@ -131,7 +131,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     sequential: quick ? 10_000 : 1_000_000,
     random: quick ? 2_000 : 100_000,
     children: quick ? 2_000 : 100_000,
-    allocations: whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MOST_ALLOCATIONS),
+    allocations: whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MAX_ALLOCATIONS),
     held: quick ? [2_000] : [200_000, 1_000_000],
     minutes: positive('minutes', values.minutes ?? (quick ? '0.01' : '60'), MOST),
     against: values.against,

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkSpace, checkSync } from '../../src/cli/doctor/disk.ts';
 import { checkClock, checkVersions } from '../../src/cli/doctor/machine.ts';
-import type { Finding } from '../../src/cli/doctor/finding.ts';
+import type { Diagnosis } from '../../src/cli/doctor/finding.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
@@ -34,7 +34,7 @@ const NOBODY = ['--port', '1'];
 async function examine(...args: string[]) {
   const { code, stdout, stderr } = await runCli(['doctor', '--json', ...args]);
   assert.equal(stderr, '');
-  const { healthy, findings } = JSON.parse(stdout) as { healthy: boolean; findings: Finding[] };
+  const { healthy, findings } = JSON.parse(stdout) as { healthy: boolean; findings: Diagnosis[] };
   assert.equal(code, healthy ? 0 : 1);
   const bad = findings.filter(({ level }) => level === 'warning' || level === 'problem');
   const open = bad.filter(({ about }) => about !== OF_MACHINE);
@@ -168,7 +168,7 @@ describe('ippool doctor', () => {
   });
 });
 
-const levels = (findings: readonly Finding[]) => findings.map(({ level }) => level);
+const levels = (findings: readonly Diagnosis[]) => findings.map(({ level }) => level);
 
 describe('the disk', () => {
   it('needs space for the next compaction', async () => {

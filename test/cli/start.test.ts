@@ -10,7 +10,7 @@ const BIN = fileURLToPath(new URL('../../src/bin.cjs', import.meta.url));
 const ALLOCATE = [BIN, 'allocate', '--vm', 'vm-1', '-q'];
 const ROUNDS = 15;
 /** The goal is 2; a busy machine takes 2.2 or more. This finds only a large loss: the other tests check the causes of small ones. */
-const MOST_TIMES = 3;
+const MAX_TIMES = 3;
 
 describe('a command', () => {
   let server: Awaited<ReturnType<typeof startServer>>;
@@ -30,7 +30,7 @@ describe('a command', () => {
     const ratios = Array.from({ length: ROUNDS }, () => cpuSeconds(ALLOCATE) / cpuSeconds(['-e', '0']));
     const median = ratios.sort((a, b) => a - b)[ROUNDS >> 1] ?? Infinity;
     t.diagnostic(`${median.toFixed(2)} times`);
-    assert.ok(median <= MOST_TIMES, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
+    assert.ok(median <= MAX_TIMES, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
   });
 
   it('runs from a code cache that V8 accepts', () => {

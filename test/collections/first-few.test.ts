@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { FirstFew } from '../../src/collections/first-few.ts';
+import { TopK } from '../../src/collections/first-few.ts';
 
 describe('FirstFew', () => {
   it('has the beginning of a stable sort', () => {
@@ -9,7 +9,7 @@ describe('FirstFew', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { size: 'medium' }), anyCount, (keys, count) => {
         const values = keys.map((key, index) => ({ key, index }));
-        const first = new FirstFew(count, (a: number, b: number) => a - b);
+        const first = new TopK(count, (a: number, b: number) => a - b);
         for (const value of values) first.add(value.key, value);
         assert.deepEqual(first.sorted(), values.sort((a, b) => a.key - b.key).slice(0, count));
       }),
@@ -18,7 +18,7 @@ describe('FirstFew', () => {
 
   it('compares most values once', (t) => {
     const compare = t.mock.fn((a: number, b: number) => a - b);
-    const first = new FirstFew(10, compare);
+    const first = new TopK(10, compare);
     for (let n = 0; n < 5000; n++) first.add((n * 7919) % 5003, n);
     assert.ok(compare.mock.callCount() < 6000, `${compare.mock.callCount()} comparisons`);
   });

@@ -8,7 +8,7 @@ import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { DefaultNetwork } from '../../src/compose/default-network.ts';
 
 const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };
@@ -18,7 +18,7 @@ const range = (text: string) => parseRange(text) ?? assert.fail(text);
 
 /** A start with --network on a folder with the network `default`, or on an empty one. */
 function start(allocation: string | undefined, network: string | undefined) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   if (allocation !== undefined) {
     for (const event of decideAddNetwork(pool, 'default', { cidr: cidr(allocation) }, ORIGIN)) pool.apply(event);
   }
@@ -27,7 +27,7 @@ function start(allocation: string | undefined, network: string | undefined) {
 
 /** Starts twice or more on one pool. Each start has its flags; `change` is made through the API. */
 function restarts() {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const apply = (events: readonly PoolEvent[]) => events.forEach((event) => pool.apply(event));
   return {
     start: (settings: Partial<Config>) => {
@@ -95,7 +95,9 @@ describe('the network of serve', () => {
 
   it('may be a loopback network only in data that exists', () => {
     const check = (data: string) =>
-      new DefaultNetwork({ ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') }, new Pool()).check(ORIGIN);
+      new DefaultNetwork({ ...OFFLINE, memory: false, data, network: cidr('127.0.0.0/24') }, new AddressSpace()).check(
+        ORIGIN,
+      );
     check(import.meta.dirname);
     assert.throws(() => check(join(import.meta.dirname, 'missing')), { code: 'usage' });
     assert.throws(() => start(undefined, '127.0.0.0/24').accept(ORIGIN, true), { code: 'usage' });
@@ -108,7 +110,7 @@ describe('the network of serve', () => {
   ];
   for (const { flag, settings } of misfits) {
     it(`is refused with an error that names ${flag}`, () => {
-      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, new Pool());
+      const network = new DefaultNetwork({ ...OFFLINE, ...settings }, new AddressSpace());
       assert.throws(
         () => network.settle(ORIGIN, true),
         (error) => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { PoolError } from '../../src/errors.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { verifyFolder } from '../../src/store/journal/verify.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -11,7 +11,7 @@ import { FATES } from './disk.ts';
 import { Random, SEED } from './random.ts';
 import { compileRecorder, fill, Recording } from './recording.ts';
 import { scratch } from './serving.ts';
-import { familiesOf, poolEvents } from '../support/families.ts';
+import { reducersOf, poolEvents } from '../support/families.ts';
 
 /** Number of folders that are rebuilt and opened, out of thousands of possible ones: others with each run. */
 const CUTS = Number(process.env.IPPOOL_CUTS ?? 90);
@@ -94,7 +94,7 @@ async function cutEverywhere(recording: Recording, root: string, random: Random,
 /** What `ippool journal verify` reports as damage; nothing for a folder without a journal. */
 async function damageOf(dir: string): Promise<string[]> {
   try {
-    const { findings } = await verifyFolder(dir, familiesOf());
+    const { findings } = await verifyFolder(dir, reducersOf());
     return findings.filter(({ damage }) => damage).map(({ file, what }) => `damage: ${file}: ${what}`);
   } catch (error) {
     if (error instanceof PoolError && error.code === 'data_mismatch') return [];
@@ -104,12 +104,12 @@ async function damageOf(dir: string): Promise<string[]> {
 
 /** Opens a folder as a server does, allocates one more address, and closes. */
 async function reopen(dir: string) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const result = { held: [] as [vm: string, ip: string][], torn: 0, refused: undefined as string | undefined };
   const journal = new Journal({
     dir,
     requireExisting: false,
-    families: familiesOf(pool),
+    reducers: reducersOf(pool),
     accept: () => undefined,
     fatal: (error) => (result.refused = error.message),
     log: (level) => (result.torn += level === 'warn' ? 1 : 0),

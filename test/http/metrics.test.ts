@@ -63,10 +63,10 @@ describe('GET /metrics', () => {
     const settings = { excluded: [], strategy: 'lowest', ...origin } as const;
     for (let i = 0; i < 1001; i++) {
       const [network, cidr, vrf] = [`n${i}`, `10.${i >> 8}.${i & 255}.0/24`, i % 2 ? 'blue' : 'red'];
-      site.families.apply({ type: 'network_added', network, cidr, vrf, ...settings });
+      site.reducers.apply({ type: 'network_added', network, cidr, vrf, ...settings });
     }
     const tenant = { type: 'tenant_set', name: 'acme', vrfs: [['blue', NOW]], networks: [], ...origin };
-    site.families.apply(tenant);
+    site.reducers.apply(tenant);
     let [turns, isDone] = [0, false];
     void site.addressCounts.count({ actor: 'test', requestId: 'r' }).then(() => (isDone = true));
     for (; !isDone; turns++) await new Promise(setImmediate);

@@ -194,7 +194,7 @@ describe('pushed observations', () => {
     assertError(await post(PUSH, pushOf([address])), 503, 'store_unavailable');
     store.capacity = Infinity;
     pass(300_000);
-    await syncs.look();
+    await syncs.poll();
     assert.equal(observed.sources.get('hv')?.syncs.at(-1)?.status, 'cancelled');
   });
 });

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { allFamilies } from '../../src/compose/families.ts';
+import { allReducers } from '../../src/compose/families.ts';
 import { decideSetPolicy } from '../../src/drift/proposals/decide-policy.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
-import { PoolFamily } from '../../src/pool/family.ts';
-import { Families } from '../../src/store/families.ts';
+import { PoolReducer } from '../../src/pool/family.ts';
+import { Reducers } from '../../src/store/families.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { load } from '../../src/store/journal/offline.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { commit, originAt, propose } from '../drift/proposals/drafts.ts';
 import { added, allocated } from '../store/journal/history.ts';
 import { Place } from '../store/journal/place.ts';
-import { NoteFamily, noted } from '../store/note-family.ts';
+import { NoteReducer, noted } from '../store/note-family.ts';
 import { MemoryEngine } from '../store/replicated/memory-engine.ts';
 
 describe('a migration of several event families', () => {
   it('moves all of them to a cluster, and back', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
-    const registry = new Families([new PoolFamily(), new NoteFamily()]);
+    const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     const events = [added, allocated(2), noted('a', 'first')];
     await createFolder(from.dir, { families: ['pool', 'notes'], events }, '2026-01-01T00:00:00.000Z');
     const engine = new MemoryEngine();
@@ -37,18 +37,18 @@ describe('a migration of several event families', () => {
     commit(table, decideSetPolicy(table, { name: 'careful', approvals: 'two' }, originAt(2)));
     await createFolder(from.dir, { families: ['proposal'], events: table.snapshot() }, '2026-01-01T00:00:00.000Z');
     const engine = new MemoryEngine();
-    await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), allFamilies());
-    await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, allFamilies(), 0);
-    assert.deepEqual([...(await load(to.dir, allFamilies())).snapshot().events], table.snapshot());
+    await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), allReducers());
+    await fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, allReducers(), 0);
+    assert.deepEqual([...(await load(to.dir, allReducers())).snapshot().events], table.snapshot());
   });
 
   it('is refused by a build that does not know one of them, which changes nothing', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
-    const registry = new Families([new PoolFamily(), new NoteFamily()]);
+    const registry = new Reducers([new PoolReducer(), new NoteReducer()]);
     await createFolder(from.dir, { families: ['notes'], events: [noted('a', 'first')] }, '2026-01-01T00:00:00.000Z');
     const engine = new MemoryEngine();
     await toCluster(from.dir, new ClusterState(engine, 'here', 'word'), registry);
-    const older = new Families([new PoolFamily()]);
+    const older = new Reducers([new PoolReducer()]);
     await assert.rejects(fromCluster(new ClusterState(engine, 'here', 'word'), to.dir, older, 0), {
       code: 'data_mismatch',
     });

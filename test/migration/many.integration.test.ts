@@ -5,7 +5,7 @@ import type { PoolEvent } from '../../src/pool/events.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { familiesOf } from '../support/families.ts';
+import { reducersOf } from '../support/families.ts';
 import { Site } from '../store/etcd/site.ts';
 import { Place } from '../store/journal/place.ts';
 import { added, allocated, reserved } from '../store/replicated/events.ts';
@@ -23,16 +23,16 @@ describe('a migration of 10,000 allocations in two VRFs', { skip: missingEtcd() 
 
   it('leads to etcd and back to the same bytes', async (t) => {
     const [from, to] = [await Place.make(t), await Place.make(t)];
-    const families = familiesOf();
-    for (const event of events()) assert.equal(families.admit(event), undefined);
-    await createFolder(from.dir, families.snapshot(), new Date(CREATED).toISOString());
+    const reducers = reducersOf();
+    for (const event of events()) assert.equal(reducers.admit(event), undefined);
+    await createFolder(from.dir, reducers.snapshot(), new Date(CREATED).toISOString());
     const prefix = site.prefix();
     const engine = site.engine(prefix);
     t.after(() => engine.close());
-    const summary = await toCluster(from.dir, new ClusterState(engine, prefix, 'word'), familiesOf());
+    const summary = await toCluster(from.dir, new ClusterState(engine, prefix, 'word'), reducersOf());
     assert.equal(summary.allocations, COUNT);
     assert.deepEqual(
-      await fromCluster(new ClusterState(engine, prefix, 'word'), to.dir, familiesOf(), CREATED),
+      await fromCluster(new ClusterState(engine, prefix, 'word'), to.dir, reducersOf(), CREATED),
       summary,
     );
     const [before, after] = [await from.files(), await to.files()];

@@ -9,7 +9,7 @@ import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { added, allocated } from '../store/replicated/events.ts';
 import { Site } from '../store/etcd/site.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { familiesOf } from '../support/families.ts';
+import { reducersOf } from '../support/families.ts';
 
 // About 2 s.
 describe('a migration from etcd', { skip: missingEtcd() }, () => {
@@ -41,7 +41,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     return fromCluster(
       new ClusterState(new EtcdEngine(client, prefix), prefix, 'word'),
       join(folder, to),
-      familiesOf(),
+      reducersOf(),
       0,
     );
   }

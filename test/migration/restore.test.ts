@@ -5,17 +5,17 @@ import { formatPosition } from '../../src/store/position.ts';
 import { allocated } from '../store/journal/history.ts';
 import { FIXTURE } from '../store/backup/fixture.ts';
 import { Place } from '../store/journal/place.ts';
-import { familiesOf } from '../support/families.ts';
+import { reducersOf } from '../support/families.ts';
 
 describe('a restored data folder', () => {
   it('refuses whoever continues from a position after the backup: what was there is lost', async (t) => {
     const place = await Place.make(t);
-    const backup = await loadBackup(FIXTURE, familiesOf());
+    const backup = await loadBackup(FIXTURE, reducersOf());
     await restoreFolder(backup, place.dir, 0, undefined);
-    const families = familiesOf();
-    const journal = place.journal({ families });
+    const reducers = reducersOf();
+    const journal = place.journal({ reducers });
     t.after(() => journal.close());
-    await journal.open(({ events }) => events.forEach((event) => families.apply(event)));
+    await journal.open(({ events }) => events.forEach((event) => reducers.apply(event)));
     for (let n = 0; n < 30; n++) await journal.commit([allocated(100 + n)]);
     const { position } = backup.head;
     for (const lost of [position, formatPosition(Number(position) + 1), formatPosition(Number(position) + 20)]) {

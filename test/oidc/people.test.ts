@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errors, SignJWT } from 'jose';
 import { SignOuts } from '../../src/access/sign-outs.ts';
-import { type Audiences, People } from '../../src/oidc/people.ts';
+import { type Audiences, Authenticator } from '../../src/oidc/people.ts';
 import { Provider } from '../../src/oidc/provider.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
@@ -30,18 +30,18 @@ describe('people who sign in with OpenID Connect', () => {
       assert.ok(Date.now() < end, 'the provider is not found'); // a request waits for 2 s, and a busy machine needs more
       await delay(50);
     }
-    return new People(provider, audiences, names, () => now, signOuts);
+    return new Authenticator(provider, audiences, names, () => now, signOuts);
   };
   const refused = { code: 'unauthorized' };
 
   it('are known by their access token until it expires', async () => {
-    const people = await peopleOf();
+    const authenticator = await peopleOf();
     const token = await site.accessToken({ roles: ['operator'] });
-    assert.deepEqual(await people.byAccessToken(token), { actor: 'oidc:ippool', role: 'operator' });
+    assert.deepEqual(await authenticator.byAccessToken(token), { actor: 'oidc:ippool', role: 'operator' });
     now += 3_600_000;
-    await assert.rejects(people.byAccessToken(token), refused);
+    await assert.rejects(authenticator.byAccessToken(token), refused);
     now -= 7_200_000;
-    await assert.doesNotReject(people.byAccessToken(token), 'a token may be from the future of this clock');
+    await assert.doesNotReject(authenticator.byAccessToken(token), 'a token may be from the future of this clock');
     now += 3_600_000;
   });
 
@@ -60,22 +60,22 @@ describe('people who sign in with OpenID Connect', () => {
   });
 
   it('have no session with an ID token that another client has asked for', async () => {
-    const people = await peopleOf();
+    const authenticator = await peopleOf();
     const claims = { aud: [site.clientId, 'other'], roles: 'viewer' };
-    await people.bySession(await site.sign({ ...claims, azp: site.clientId }));
-    await assert.rejects(people.bySession(await site.sign({ ...claims, azp: 'other' })), refused);
+    await authenticator.bySession(await site.sign({ ...claims, azp: site.clientId }));
+    await assert.rejects(authenticator.bySession(await site.sign({ ...claims, azp: 'other' })), refused);
   });
 
   it('who have signed out are refused in any way, also where ID tokens are access tokens', async () => {
     const { issuer, clientId } = site;
     const signOuts = new SignOuts();
-    const people = await peopleOf(issuer, { audience: clientId, clientId }, signOuts);
+    const authenticator = await peopleOf(issuer, { audience: clientId, clientId }, signOuts);
     const token = await site.sign({ aud: clientId, roles: 'viewer' });
-    const { digest: session, expires: until } = await people.session(token);
-    await people.byAccessToken(token);
+    const { digest: session, expires: until } = await authenticator.session(token);
+    await authenticator.byAccessToken(token);
     signOuts.apply({ type: 'signed_out', name: 'ippool', session, until, at: now, actor: 'ippool', request_id: 'r' });
-    await assert.rejects(people.session(token), refused);
-    await assert.rejects(people.byAccessToken(token), refused);
+    await assert.rejects(authenticator.session(token), refused);
+    await assert.rejects(authenticator.byAccessToken(token), refused);
   });
 
   it('are refused with a token that the provider has not signed', async () => {
@@ -118,10 +118,10 @@ describe('people who sign in with OpenID Connect', () => {
   });
 
   it('are refused with a token that never expires, or is not valid yet, beyond the tolerance for clocks', async () => {
-    const people = await peopleOf();
+    const authenticator = await peopleOf();
     const seconds = Math.floor(now / 1000);
     const use = async (times: object) =>
-      people.byAccessToken(await site.sign({ aud: site.audience, roles: 'viewer', ...times }));
+      authenticator.byAccessToken(await site.sign({ aud: site.audience, roles: 'viewer', ...times }));
     for (const times of [{ exp: undefined }, { nbf: seconds + 60 }, { exp: seconds - 60 }])
       await assert.rejects(use(times), refused, JSON.stringify(times));
     await use({ nbf: seconds + 10 });

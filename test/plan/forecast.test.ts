@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { forecast, LEAST_DAYS } from '../../src/plan/forecast.ts';
+import { forecast, MIN_DAYS } from '../../src/plan/forecast.ts';
 import { backtest, generatedCases, recordedCases } from './backtest.ts';
 
 describe('forecast', () => {
@@ -35,7 +35,7 @@ describe('forecast', () => {
   });
 
   it('needs two weeks', () => {
-    const levels = Array.from({ length: LEAST_DAYS }, (_, day) => day);
+    const levels = Array.from({ length: MIN_DAYS }, (_, day) => day);
     assert.equal(forecast(levels.slice(1)), undefined);
     assert.ok(forecast(levels));
   });

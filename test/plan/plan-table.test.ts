@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlanEvent, PlanSet } from '../../src/plan/events.ts';
-import { PlanFamily } from '../../src/plan/family.ts';
-import { MOST_PLANS } from '../../src/plan/plan-table.ts';
+import { PlanReducer } from '../../src/plan/family.ts';
+import { MAX_PLANS } from '../../src/plan/plan-table.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
 const setOf = (plan: string, vrf = 'default'): PlanSet => ({
@@ -13,23 +13,23 @@ const appliedOf = (plan: string): PlanEvent => ({ type: 'plan_applied', plan, ..
 
 describe('the plans that are kept', () => {
   it('are the same after a snapshot, also as JSON', () => {
-    const family = new PlanFamily();
-    for (const event of [setOf('a'), setOf('b'), appliedOf('a'), setOf('c')]) family.apply(event);
-    family.apply({ type: 'plan_discarded', plan: 'c', ...ORIGIN });
-    family.apply({ ...setOf('b'), at: 2 }); // rebased
-    const again = family.offline.empty();
-    for (const event of JSON.parse(JSON.stringify(family.snapshot())) as PlanEvent[]) again.apply(event);
-    assert.deepEqual(again.plans.all, family.plans.all);
+    const reducer = new PlanReducer();
+    for (const event of [setOf('a'), setOf('b'), appliedOf('a'), setOf('c')]) reducer.apply(event);
+    reducer.apply({ type: 'plan_discarded', plan: 'c', ...ORIGIN });
+    reducer.apply({ ...setOf('b'), at: 2 }); // rebased
+    const again = reducer.offline.empty();
+    for (const event of JSON.parse(JSON.stringify(reducer.snapshot())) as PlanEvent[]) again.apply(event);
+    assert.deepEqual(again.plans.all, reducer.plans.all);
     assert.deepEqual([...again.plans.all.keys()], ['a', 'b']);
   });
 
   it('are limited in number in each VRF: the oldest that is applied is forgotten first', () => {
-    const { plans } = new PlanFamily();
+    const { plans } = new PlanReducer();
     for (const event of [setOf('other', 'blue'), appliedOf('other')]) plans.apply(event);
-    for (let n = 0; n < MOST_PLANS; n++) plans.apply(setOf(`plan-${n}`));
+    for (let n = 0; n < MAX_PLANS; n++) plans.apply(setOf(`plan-${n}`));
     for (const plan of ['plan-3', 'plan-2']) plans.apply(appliedOf(plan));
     plans.apply(setOf('another'));
-    assert.equal(plans.ofVrf('default').length, MOST_PLANS);
+    assert.equal(plans.ofVrf('default').length, MAX_PLANS);
     assert.ok(!plans.all.has('plan-2'));
     assert.ok(plans.all.has('other'));
   });

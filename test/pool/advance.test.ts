@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 
 const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };
 
 describe('pool.advance', () => {
   it('visits a network only while something in it is cooling', (t) => {
-    const pool = new Pool();
+    const pool = new AddressSpace();
     for (let n = 0; n < 100; n++) {
       const shape = { cidr: `10.0.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;
       pool.apply({ type: 'network_added', network: `net-${n}`, ...shape, ...ORIGIN });

@@ -14,7 +14,7 @@ import { decideUpdate } from '../../src/pool/decide/update.ts';
 import { restoreAllocation, restoreReleased } from '../../src/pool/decide/restore.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { storedOwner } from '../../src/pool/spelling.ts';
 import { lowest, randomStrategy } from '../../src/pool/space/strategy.ts';
 import type { Random } from '../faults/random.ts';
@@ -38,7 +38,7 @@ const CIDRS = ['10.0.0.0/28', '10.0.0.0/27', '10.0.0.16/28', '10.0.1.0/28', 'fd0
  *
  * @throws PoolError when the state does not allow it
  */
-export function decideAny(pool: Pool, random: Random, origin: Origin): PoolEvent[] {
+export function decideAny(pool: AddressSpace, random: Random, origin: Origin): PoolEvent[] {
   const networks = [...pool.networks];
   const [network] = networks.length > 0 ? [random.pick(networks)] : [];
   const choice = random.below(100);
@@ -57,7 +57,7 @@ export function decideAny(pool: Pool, random: Random, origin: Origin): PoolEvent
   return choice < 88 ? changeAllocation(pool, network, random, origin) : changeNetwork(pool, network, random, origin);
 }
 
-function changeContainer(pool: Pool, random: Random, origin: Origin): PoolEvent[] {
+function changeContainer(pool: AddressSpace, random: Random, origin: Origin): PoolEvent[] {
   const containers = [...pool.tree.containers];
   const choice = random.below(3);
   if (containers.length === 0 || choice === 0)
@@ -73,7 +73,7 @@ function ownerIn(network: Network, random: Random, nic = ''): Owner {
 }
 
 /** A row of an import: an allocation whose id clients may know, or a released address. */
-function restore(pool: Pool, network: Network, random: Random, origin: Origin): PoolEvent[] {
+function restore(pool: AddressSpace, network: Network, random: Random, origin: Origin): PoolEvent[] {
   const ip = network.ipAt(BigInt(random.below(17)));
   const owner = ownerIn(network, random);
   if (random.below(3) === 0) {
@@ -87,7 +87,7 @@ function restore(pool: Pool, network: Network, random: Random, origin: Origin): 
   return event ? [event] : [];
 }
 
-function changeAllocation(pool: Pool, network: Network, random: Random, origin: Origin): PoolEvent[] {
+function changeAllocation(pool: AddressSpace, network: Network, random: Random, origin: Origin): PoolEvent[] {
   const allocations = [...network.allocations()];
   if (allocations.length === 0) return [];
   const allocation = random.pick(allocations);
@@ -136,7 +136,7 @@ function changeAllocation(pool: Pool, network: Network, random: Random, origin: 
   }
 }
 
-function changeNetwork(pool: Pool, network: Network, random: Random, origin: Origin): PoolEvent[] {
+function changeNetwork(pool: AddressSpace, network: Network, random: Random, origin: Origin): PoolEvent[] {
   const ipv4 = network.cidr.family === 4;
   const [reservation] = network.reservations.keys();
   switch (random.below(10)) {
@@ -166,7 +166,7 @@ function changeNetwork(pool: Pool, network: Network, random: Random, origin: Ori
       // An import replaces a network by one with the same id.
       return [
         ...removed,
-        ...decideAddNetwork(new Pool(), network.id, { cidr: network.cidr, vrf: network.vrf }, origin),
+        ...decideAddNetwork(new AddressSpace(), network.id, { cidr: network.cidr, vrf: network.vrf }, origin),
       ];
     }
     case 5:

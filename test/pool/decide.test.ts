@@ -4,7 +4,7 @@ import { parseAddress } from '../../src/net/address.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../src/pool/decide/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 import { rangesOf } from './setting.ts';
 
@@ -12,7 +12,7 @@ const origin = { at: 1, actor: 'test', request_id: 'r' };
 
 /** The gateway is the first host address unless the test names another one; null: none. */
 function network(cidrText: string, gateway: string | null | undefined, excluded: readonly string[] = []) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const cidr = parseCidr(cidrText)!;
   const first = { family: cidr.family, value: cidr.base + 1n };
   const wish = {

@@ -8,7 +8,7 @@ import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { decideRestoreDeleted } from '../../src/pool/decide/restore-deleted.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import type { Block } from '../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../faults/random.ts';
@@ -31,7 +31,7 @@ it(`restores what was deleted as two lists do, seed ${SEED}`, () => {
   const seen = { restored: 0, refused: 0, forgotten: 0 };
   for (let round = 0; round < 200; round++) {
     const random = new Random(SEED + round);
-    let pool = new Pool();
+    let pool = new AddressSpace();
     let now = 1000;
     const live = new Map<string, Known>();
     const deleted = new Map<string, Known & { readonly until: number }>();
@@ -96,7 +96,7 @@ it(`restores what was deleted as two lists do, seed ${SEED}`, () => {
         deleted.delete(known.id);
         live.set(known.id, known);
       } else {
-        const copy = new Pool();
+        const copy = new AddressSpace();
         for (const event of snapshotOf(pool)) assert.equal(admit(copy, event), undefined);
         pool = copy;
       }

@@ -7,7 +7,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { PoolError } from '../../src/errors.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { OWNERS } from './commands.ts';
 import { type Given, includes, type ModelNetwork } from './model.ts';
@@ -24,7 +24,7 @@ interface Waiting {
 /** The pool and the model, driven in the same way as the service drives the pool. */
 export class Pair {
   readonly models = new Map<string, ModelNetwork>();
-  pool = new Pool();
+  pool = new AddressSpace();
   waiting: Waiting[] = [];
   #history: PoolEvent[] = [];
   #now = 1_700_000_000_000;
@@ -118,7 +118,7 @@ export class Pair {
   restart(from: 'snapshot' | 'journal'): void {
     const before = this.pool;
     const expected = stateOf(before);
-    this.pool = new Pool();
+    this.pool = new AddressSpace();
     const events = from === 'snapshot' ? [...snapshotOf(before)] : this.#history;
     this.#history = [];
     this.apply(events.map((event) => JSON.parse(JSON.stringify(event)) as PoolEvent));
@@ -222,6 +222,6 @@ export function addressOf(text: string): bigint {
 const ascending = (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0);
 
 /** The state as text that is equal for equal pools. */
-function stateOf(pool: Pool): string[] {
+function stateOf(pool: AddressSpace): string[] {
   return [...snapshotOf(pool)].map((event) => JSON.stringify(event)).sort();
 }

@@ -14,7 +14,7 @@ import { decideSplit } from '../../src/pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../src/pool/events.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { randomStrategy } from '../../src/pool/space/strategy.ts';
 import { Random, SEED } from '../faults/random.ts';
@@ -30,7 +30,7 @@ it(`keeps every allocation at its address, whatever becomes of its network, seed
   const seen = { split: 0, merge: 0, resize: 0, move: 0, refused: 0 };
   for (let round = 0; round < 120; round++) {
     const random = new Random(SEED + round);
-    const pool = new Pool();
+    const pool = new AddressSpace();
     const ids = new AllocationIds();
     /** What there must be, by id: everything that was allocated and not released. */
     const model = new Map<string, string>();
@@ -71,7 +71,7 @@ it(`keeps every allocation at its address, whatever becomes of its network, seed
       }
       check(pool, model);
     }
-    const copy = new Pool();
+    const copy = new AddressSpace();
     apply(copy, [...snapshotOf(pool)]);
     check(copy, model);
     assert.deepEqual(freeOf(copy), freeOf(pool));
@@ -94,7 +94,7 @@ function split(network: Network, random: Random, step: number): PoolEvent[] {
 }
 
 /** To twice its size, or to one of its halves. */
-function resize(pool: Pool, network: Network, random: Random, step: number): PoolEvent[] {
+function resize(pool: AddressSpace, network: Network, random: Random, step: number): PoolEvent[] {
   const { family, base, prefixLength } = network.cidr;
   const size = sizeOf(network.cidr);
   const cidr = random.pick([
@@ -114,7 +114,7 @@ function reserve(network: Network, random: Random, step: number): PoolEvent[] {
 }
 
 /** Compares all allocations, each found by its address, its owner, and in the list, with the model. */
-function check(pool: Pool, model: ReadonlyMap<string, string>): void {
+function check(pool: AddressSpace, model: ReadonlyMap<string, string>): void {
   const ids = new AllocationIds();
   const found = new Map<string, string>();
   for (const network of pool.networks) {
@@ -149,11 +149,11 @@ const textOf = ({
   vm_id: string;
   hostname?: string;
 }) => `${ip}-${end_ip} ${vm_id} ${hostname}`;
-const freeOf = (pool: Pool) =>
+const freeOf = (pool: AddressSpace) =>
   [...pool.networks].map(({ id, available, reservations }) => `${id} ${available} ${reservations.size}`);
 const at = (step: number): Origin => ({ at: 1000 + step * 1000, actor: 'ci', request_id: `q${step}` });
 
-function apply(pool: Pool, events: readonly PoolEvent[]): void {
+function apply(pool: AddressSpace, events: readonly PoolEvent[]): void {
   for (const event of events) {
     assert.equal(violation(pool, event), undefined, JSON.stringify(event));
     pool.apply(event);

@@ -10,7 +10,7 @@ import { PoolError } from '../../src/errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 
 export function rangesOf(texts: readonly string[]): Range[] {
@@ -24,7 +24,7 @@ export function ownerOf(text: string): Owner {
 
 /** A pool with shortcuts for its decisions and a simulated clock. The strategy is `lowest`. */
 export class Setting {
-  readonly pool = new Pool();
+  readonly pool = new AddressSpace();
   now = 1_000_000;
 
   get origin(): Origin {

@@ -7,14 +7,14 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
 
 const origin = { at: 1_700_000_000_000, actor: 'test', request_id: 'r' };
 
-function poolOf(networks: readonly string[], settings: Partial<NetworkSpec> = {}): Pool {
-  const pool = new Pool();
+function poolOf(networks: readonly string[], settings: Partial<NetworkSpec> = {}): AddressSpace {
+  const pool = new AddressSpace();
   networks.forEach((text, i) => {
     const cidr = parseCidr(text)!;
     const at = cidr.base + 3n;
@@ -25,7 +25,7 @@ function poolOf(networks: readonly string[], settings: Partial<NetworkSpec> = {}
   return pool;
 }
 
-function allocate(pool: Pool, id: string, vm_id: string, hostname?: string, nic = '', wish = {}): string {
+function allocate(pool: AddressSpace, id: string, vm_id: string, hostname?: string, nic = '', wish = {}): string {
   const asked = { owner: { vm_id, nic }, attributes: { hostname }, ...wish };
   const [event] = decideAllocate(pool, pool.network(id), asked, roundRobin, origin);
   assert.ok(event?.type === 'ip_allocated');
@@ -33,20 +33,20 @@ function allocate(pool: Pool, id: string, vm_id: string, hostname?: string, nic 
   return event.ip;
 }
 
-function release(pool: Pool, id: string, vm_id: string): void {
+function release(pool: AddressSpace, id: string, vm_id: string): void {
   const network = pool.network(id);
   const held = network.byOwner({ vm_id, nic: '' })!;
   for (const event of decideRelease(network, held, 'released', origin)) pool.apply(event);
 }
 
-function rebuilt(events: Iterable<PoolEvent>): Pool {
-  const pool = new Pool();
+function rebuilt(events: Iterable<PoolEvent>): AddressSpace {
+  const pool = new AddressSpace();
   for (const event of events) assert.equal(admit(pool, event), undefined);
   return pool;
 }
 
 describe('snapshotOf', () => {
-  it('is empty for an empty pool', () => assert.deepEqual([...snapshotOf(new Pool())], []));
+  it('is empty for an empty pool', () => assert.deepEqual([...snapshotOf(new AddressSpace())], []));
 
   it('contains several networks with their settings, NICs, and host names', () => {
     const pool = poolOf(['10.0.0.0/29', '192.168.0.0/24']);

@@ -7,7 +7,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
 import { admit, contradictionOf, violation } from '../../src/pool/rules/invariants.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
 
@@ -16,8 +16,8 @@ const NETWORKS = { default: 'default', blue: 'blue' } as const;
 const ids = new AllocationIds();
 
 /** 10.0.0.0/24 in the VRF default, and the same in the VRF blue. */
-function twoNetworks(): Pool {
-  const pool = new Pool();
+function twoNetworks(): AddressSpace {
+  const pool = new AddressSpace();
   for (const vrf of Object.values(NETWORKS)) {
     const settings = { excluded: [], strategy: 'round-robin' } as const;
     apply(pool, { type: 'network_added', network: vrf, vrf, cidr: '10.0.0.0/24', ...settings, ...origin, at: 1 });
@@ -25,7 +25,7 @@ function twoNetworks(): Pool {
   return pool;
 }
 
-function apply(pool: Pool, ...events: PoolEvent[]): void {
+function apply(pool: AddressSpace, ...events: PoolEvent[]): void {
   for (const event of events) assert.equal(admit(pool, event), undefined);
 }
 
@@ -34,7 +34,7 @@ function allocated(ip: string, more: Partial<IpAllocated> = {}): IpAllocated {
 }
 
 /** Where the allocation with an id is. */
-function placeOf(pool: Pool, id: string): string | undefined {
+function placeOf(pool: AddressSpace, id: string): string | undefined {
   const found = findById(pool, id);
   return found && `${found.network.id} ${found.network.ipAt(found.allocation.offset)}`;
 }
@@ -138,7 +138,7 @@ describe('ids of any history', () => {
           const current = network.byOffset(BigInt(last));
           if (op === 'restart') {
             const events = Array.from(snapshotOf(pool), (event) => JSON.parse(JSON.stringify(event)) as PoolEvent);
-            pool = new Pool();
+            pool = new AddressSpace();
             apply(pool, ...events);
           } else if (op === 'allocate' && !current) {
             const id = from && ids.ofDerived({ vrf, ip: `10.0.0.${from[0]}`, allocated_at: from[1] });

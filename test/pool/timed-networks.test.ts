@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 
 const ORIGIN = { network: 'a', at: 1, actor: 'anna', request_id: 'r' };
 const SETTINGS = { cidr: '10.0.0.0/24', excluded: [], strategy: 'round-robin' } as const;
@@ -30,7 +30,7 @@ const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
 describe('the networks in which something expires', () => {
   for (const [name, [events, timed]] of Object.entries(CASES)) {
     it(`follow ${name}`, () => {
-      const pool = new Pool();
+      const pool = new AddressSpace();
       pool.apply({ type: 'network_added', ...SETTINGS, ...ORIGIN });
       for (const event of events) {
         pool.timed.list(); // it forgets networks

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 
 export const origin = { at: 1, actor: 'test', request_id: 'r' };
 const settings = { excluded: ['10.0.0.20-10.0.0.29'], strategy: 'round-robin' } as const;
@@ -24,8 +24,8 @@ export const reserved = (reservation: string, range: string) => ({
 export const updated = { ...added, type: 'network_updated' } as const;
 
 /** vm-a has 10.0.0.5, and its second NIC 10.0.0.6; vm-r has .100 to .103; an owner without a key has .200; r1 is .40 to .49. */
-export function poolOfTwo(): Pool {
-  const pool = new Pool();
+export function poolOfTwo(): AddressSpace {
+  const pool = new AddressSpace();
   for (const event of [
     added,
     { type: 'ip_allocated', ...of('vm-a', '10.0.0.5') },

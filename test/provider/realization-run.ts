@@ -47,7 +47,7 @@ export async function runRealizations(site: WritableSite, firstHost: number): Pr
     store.capacity = store.commits.length + commits;
     for (let round = 0, isDone = false; !isDone; round++) {
       assert.ok(round < 100, 'a proposal does not end');
-      service.executor.look();
+      service.executor.poll();
       await service.executor.idle();
       await service.follower
         .run()

@@ -134,7 +134,7 @@ export class ScenarioRun {
   async #sync(): Promise<string | undefined> {
     const { post, syncs } = this.#running;
     if (!(await post('/providers/site/sync')).ok) return undefined;
-    await syncs.look();
+    await syncs.poll();
     await syncs.idle();
     return this.#lastSync()?.status;
   }

@@ -4,7 +4,7 @@ import { type Cidr, contains, formatCidr, lastAddress } from '../../src/net/cidr
 import type { Allocation } from '../../src/pool/allocation.ts';
 import type { Attributes } from '../../src/pool/events.ts';
 import type { Network } from '../../src/pool/network.ts';
-import type { Pool } from '../../src/pool/pool.ts';
+import type { AddressSpace } from '../../src/pool/pool.ts';
 import { NOW } from '../support/app.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
@@ -43,10 +43,10 @@ export const anyChange = fc.record<Change>({
 
 /** Networks of both families with several parts of a survey each, and all the events that change what a survey has. */
 export class ChangingSite {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   #serial = 0;
 
-  constructor(pool: Pool) {
+  constructor(pool: AddressSpace) {
     this.#pool = pool;
     for (const [index, cidr] of ['10.1.4.0/22', '10.2.0.0/22', '2001:db8:0:1::/64'].entries()) {
       const network = this.#add(`n${index}`, cidr, {});

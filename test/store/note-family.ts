@@ -1,5 +1,5 @@
 import type { ClaimedState, Requirements } from '../../src/claim.ts';
-import type { DomainEvent, Family, OfflineFamily } from '../../src/store/families.ts';
+import type { DomainEvent, Reducer, OfflineReducer } from '../../src/store/families.ts';
 
 /** A note under a key; a later note under the same key is refused unless the first is removed. */
 export interface NoteEvent extends DomainEvent {
@@ -13,7 +13,7 @@ export function noted(key: string, text: string, facts: Partial<DomainEvent> = {
 }
 
 /** A second event family for tests: the smallest that has a state. */
-export class NoteFamily implements Family<NoteEvent>, OfflineFamily<NoteEvent> {
+export class NoteReducer implements Reducer<NoteEvent>, OfflineReducer<NoteEvent> {
   readonly name: string;
   readonly types: readonly NoteEvent['type'][];
   readonly notes = new Map<string, string>();
@@ -23,7 +23,7 @@ export class NoteFamily implements Family<NoteEvent>, OfflineFamily<NoteEvent> {
     this.types = types as readonly NoteEvent['type'][];
   }
 
-  get offline(): OfflineFamily<NoteEvent> {
+  get offline(): OfflineReducer<NoteEvent> {
     return this;
   }
 
@@ -50,8 +50,8 @@ export class NoteFamily implements Family<NoteEvent>, OfflineFamily<NoteEvent> {
     return { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
   }
 
-  empty(): NoteFamily {
-    return new NoteFamily(this.name, this.types);
+  empty(): NoteReducer {
+    return new NoteReducer(this.name, this.types);
   }
 
   isEmpty(): boolean {

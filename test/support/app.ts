@@ -18,18 +18,18 @@ import { Observed } from '../../src/drift/observed/observed.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
-import { Site } from '../../src/site/site.ts';
-import { Pool } from '../../src/pool/pool.ts';
+import { SystemState } from '../../src/site/site.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
 import type { Cluster } from '../../src/service/cluster/cluster.ts';
 import { Clock } from '../../src/service/core/clock.ts';
 import type { Feed } from '../../src/service/core/feed.ts';
 import { Health } from '../../src/service/core/health.ts';
-import { type Upkeep, type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
+import { type BackgroundTasks, type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import type { Families } from '../../src/store/families.ts';
+import type { Reducers } from '../../src/store/families.ts';
 import type { Store } from '../../src/store/store.ts';
 import { feedOf } from './feed.ts';
-import { familiesOf } from './families.ts';
+import { reducersOf } from './families.ts';
 
 /** The time of everything in a test that does not advance the clock. */
 export const NOW = Date.parse('2026-01-02T03:04:05.678Z');
@@ -40,7 +40,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly cidr?: string;
   readonly store?: Store;
   /** Its state, if the store has to know it: a shared one tests changes against it. */
-  readonly pool?: Pool;
+  readonly pool?: AddressSpace;
   /** If somebody else has to know them. */
   readonly tokens?: TokenTable;
   readonly plans?: PlanTable;
@@ -52,7 +52,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** For how long deleted networks can be restored; absent: they cannot. */
   readonly keepDeletedMs?: number;
   readonly checks?: UseCasesOptions['checks'];
-  readonly site?: Site;
+  readonly system?: SystemState;
   readonly schedules?: UseCasesOptions['schedules'];
   readonly providerAccess?: UseCasesOptions['providerAccess'];
   /** The cluster that this node belongs to; absent: a single node. */
@@ -81,16 +81,16 @@ export interface LogLine {
 export interface TestApp
   extends
     UseCases,
-    Pick<Upkeep, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalUpkeep' | 'follower'> {
+    Pick<BackgroundTasks, 'renumberingJob' | 'syncs' | 'announcer' | 'executor' | 'proposalCleanup' | 'follower'> {
   /** The argument for supertest. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => unknown;
   /** Returns the application, for further middleware. Take its callback after adding it. */
   readonly koa: () => Koa;
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   /** The state of all families, that of `pool` included. */
-  readonly families: Families;
+  readonly reducers: Reducers;
   readonly health: Health;
-  readonly site: Site;
+  readonly system: SystemState;
   readonly observed: Observed;
   readonly proposalTable: ProposalTable;
   readonly feed: Feed;
@@ -107,7 +107,7 @@ export interface TestApp
 export async function createTestApp(options: AppOptions = {}): Promise<TestApp> {
   const {
     store = new MemoryStore(),
-    pool = new Pool(),
+    pool = new AddressSpace(),
     tokens = new TokenTable(),
     plans = new PlanTable(),
     allowedHosts = [],
@@ -120,7 +120,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     keepDeletedMs,
     checks,
     schedules,
-    site = new Site(),
+    system = new SystemState(),
     providerAccess,
     webhookAllow = [],
     apis = [],
@@ -136,10 +136,10 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const observed = new Observed();
   const records = new DriftRecords();
   const proposalTable = new ProposalTable();
-  const families = familiesOf(pool, tokens, site, plans, observed, records, proposalTable);
+  const reducers = reducersOf(pool, tokens, system, plans, observed, records, proposalTable);
   const feed = feedOf(store);
   await store.open((batch) => {
-    for (const event of batch.events) families.apply(event);
+    for (const event of batch.events) reducers.apply(event);
     feed.publish(batch);
   });
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
@@ -152,12 +152,12 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const cases = useCases({
     pool,
     tokens,
-    site,
+    system,
     plans,
     observed,
     records,
     proposalTable,
-    families,
+    reducers,
     position: () => feed.position,
     store,
     feed,
@@ -179,13 +179,13 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     warn: (facts: object, message: string) => log.push({ level: 'warn', facts: { ...facts }, message }),
     error: (facts: object, message: string) => log.push({ level: 'error', facts: { ...facts }, message }),
   };
-  for (const part of [cases.syncs, cases.executor]) part.start({ isTurn: () => true, log: logger });
+  for (const part of [cases.syncs, cases.executor]) part.start({ isLeader: () => true, log: logger });
   const requests = new Requests();
   const deliveries = new Deliveries({
     webhooks: cases.webhooks,
     events: cases.events,
     sender: new Sender({ targets: new Targets(webhookAllow), now: () => Date.now(), userAgent: 'ippool/1.2.3' }),
-    isTurn: () => true,
+    isLeader: () => true,
     log: logger,
     now,
     random,
@@ -208,7 +208,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     requests,
     metrics: new Metrics({
       requests,
-      outcomes: cases.outcomes,
+      counters: cases.counters,
       addresses: cases.addressCounts,
       version: '1.2.3',
       others: [],
@@ -224,7 +224,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.now += ms;
     clock.elapsed += ms;
   };
-  const states = { pool, site, observed, proposalTable, families };
+  const states = { pool, system, observed, proposalTable, reducers };
   return { handler, koa, ...states, health, feed, deliveries, ...cases, clock, pass, log };
 }
 

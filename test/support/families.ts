@@ -1,49 +1,49 @@
-import { SiteFamily } from '../../src/site/family.ts';
-import { Site } from '../../src/site/site.ts';
-import { AccessFamily } from '../../src/access/family.ts';
+import { SystemReducer } from '../../src/site/family.ts';
+import { SystemState } from '../../src/site/site.ts';
+import { AccessReducer } from '../../src/access/family.ts';
 import { TokenTable } from '../../src/access/token-table.ts';
-import { ProviderFamily } from '../../src/drift/observed/family.ts';
+import { ProviderReducer } from '../../src/drift/observed/family.ts';
 import { Observed } from '../../src/drift/observed/observed.ts';
-import { ProposalFamily } from '../../src/drift/proposals/family.ts';
+import { ProposalReducer } from '../../src/drift/proposals/family.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
-import { DriftFamily } from '../../src/drift/records/family.ts';
+import { DriftReducer } from '../../src/drift/records/family.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
-import { PlanFamily } from '../../src/plan/family.ts';
+import { PlanReducer } from '../../src/plan/family.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { isPoolEvent, PoolFamily } from '../../src/pool/family.ts';
-import { Pool } from '../../src/pool/pool.ts';
-import { type DomainEvent, Families } from '../../src/store/families.ts';
+import { isPoolEvent, PoolReducer } from '../../src/pool/family.ts';
+import { AddressSpace } from '../../src/pool/pool.ts';
+import { type DomainEvent, Reducers } from '../../src/store/families.ts';
 
 /** The registry of all families. */
-export function familiesOf(
-  pool = new Pool(),
+export function reducersOf(
+  pool = new AddressSpace(),
   tokens = new TokenTable(),
-  site = new Site(),
+  system = new SystemState(),
   plans = new PlanTable(),
   observed = new Observed(),
   records = new DriftRecords(),
   proposalTable = new ProposalTable(),
-): Families {
-  return new Families([
-    new PoolFamily(pool),
-    new AccessFamily(tokens),
-    new SiteFamily(site),
-    new PlanFamily(plans),
-    new ProviderFamily(observed),
-    new DriftFamily(records),
-    new ProposalFamily(proposalTable),
+): Reducers {
+  return new Reducers([
+    new PoolReducer(pool),
+    new AccessReducer(tokens),
+    new SystemReducer(system),
+    new PlanReducer(plans),
+    new ProviderReducer(observed),
+    new DriftReducer(records),
+    new ProposalReducer(proposalTable),
   ]);
 }
 
 /** A registry that accepts every event of the pool whatever came before it, and has a given snapshot. */
-export function acceptingFamilies(snapshot: () => Iterable<PoolEvent> = () => []): Families {
-  const family = new PoolFamily();
-  return new Families([
+export function acceptingReducers(snapshot: () => Iterable<PoolEvent> = () => []): Reducers {
+  const reducer = new PoolReducer();
+  return new Reducers([
     {
-      name: family.name,
-      types: family.types,
-      offline: family.offline,
+      name: reducer.name,
+      types: reducer.types,
+      offline: reducer.offline,
       snapshot,
       export: () => ({}),
       violation: () => undefined,

@@ -1,4 +1,4 @@
-import { MOST_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
+import { MAX_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
 import { AddressReport, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';
 import { NAMES_QUERY, type Operations, VRF_QUERY } from './operation.ts';
@@ -8,7 +8,7 @@ import { CIDR, integer, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 export const MAP_PARAMETERS = [
   NETWORK_PATH,
   query('prefix', 'only this part; default: the network, or the part of a large one that is in use', CIDR),
-  query('cells', 'how many at most (default 4096)', integer(1, MOST_CELLS)),
+  query('cells', 'how many at most (default 4096)', integer(1, MAX_CELLS)),
   query('by', 'what the letters stand for: age, role, purpose, environment, or label:KEY; default: use', SUBJECT),
   VRF_QUERY,
 ] as const;

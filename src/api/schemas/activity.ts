@@ -6,9 +6,9 @@ import { nullable } from '../schema.ts';
 // What changes, in brief: for programs that show the present state, and need to know when to read it again.
 
 /** Entries of `changes` in one message. */
-export const MOST_CHANGES = 100;
+export const MAX_CHANGES = 100;
 /** Events in one message. */
-export const MOST_LATEST = 8;
+export const MAX_LATEST = 8;
 
 const Change = Type.Object({
   type: Event.properties.type,
@@ -19,10 +19,10 @@ export type Change = Static<typeof Change>;
 
 export const Activity = Type.Object({
   count: Type.Integer({ description: 'events since the message before' }),
-  changes: Type.Array(Change, { description: `these events by type and network; at most ${MOST_CHANGES}` }),
+  changes: Type.Array(Change, { description: `these events by type and network; at most ${MAX_CHANGES}` }),
   has_more: Type.Boolean({ description: 'whether changes is incomplete, so that anything may have changed' }),
   latest: Type.Optional(
-    Type.Array(Event, { description: `the last ${MOST_LATEST} of them, oldest first; for roles that may read events` }),
+    Type.Array(Event, { description: `the last ${MAX_LATEST} of them, oldest first; for roles that may read events` }),
   ),
 });
 export type Activity = Static<typeof Activity>;

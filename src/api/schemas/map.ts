@@ -6,7 +6,7 @@ import type { ParameterType } from '../operations/parameter.ts';
 // A network as a picture.
 
 /** The most cells of a map: 64 rows of 64, each large enough to point at. */
-export const MOST_CELLS = 4096;
+export const MAX_CELLS = 4096;
 
 const SUBJECTS = ['use', 'age', 'role', 'purpose', 'environment'] as const;
 

@@ -7,7 +7,7 @@ import { Reservation } from './reservations.ts';
 // One network at a glance.
 
 /** Of a summary, which is read again and again. */
-export const MOST_RESERVATIONS = 100;
+export const MAX_RESERVATIONS = 100;
 
 export const NetworkSummary = Type.Object({
   network: Network,
@@ -17,7 +17,7 @@ export const NetworkSummary = Type.Object({
         stats: NetworkStats,
         map: NetworkMap,
         label_keys: Type.Array(Type.String(), { description: 'of its first 100 allocations, for by=label:KEY' }),
-        reservations: Type.Array(Reservation, { description: `the first ${MOST_RESERVATIONS}` }),
+        reservations: Type.Array(Reservation, { description: `the first ${MAX_RESERVATIONS}` }),
         reservation_count: Type.Integer(),
       },
       { description: 'a container has none' },

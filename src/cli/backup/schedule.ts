@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const RETRY_MS = 60_000;
 const LONGEST_RETRY_MS = 60 * 60 * 1000;
 /** A timer counts while the machine sleeps, or not; the clock decides. */
-const LOOK_MS = 30_000;
+const POLL_INTERVAL_MS = 30_000;
 
 export interface Schedule {
   /** Milliseconds between the beginnings of two runs. */
@@ -21,7 +21,7 @@ export interface Schedule {
 export async function repeat(task: () => Promise<void>, { every, last, now, failed }: Schedule): Promise<never> {
   let due = last === undefined || last > now() ? now() : last + every;
   for (let failures = 0; ;) {
-    while (now() < due) await sleep(Math.min(LOOK_MS, due - now()));
+    while (now() < due) await sleep(Math.min(POLL_INTERVAL_MS, due - now()));
     const began = now();
     try {
       await task();

@@ -2,7 +2,7 @@ import { environment } from '../../config/environment.ts';
 import { PoolError } from '../../errors.ts';
 import type { Receive } from '../../migration/backup.ts';
 import type { Context } from '../command.ts';
-import { configOf, type Place, placesOf } from '../database.ts';
+import { configOf, type DataLocation, locationsOf } from '../database.ts';
 import { targetOf } from '../connect/target.ts';
 
 /** The flags that name a database; the same for backup and restore. */
@@ -13,21 +13,21 @@ export async function linesOf({ input, client }: Context, receive: Receive): Pro
   const history = !input.on('without-history');
   const { db } = targetOf(input.flags, environment());
   const folder = db === undefined ? [] : [{ kind: 'folder', value: db } as const];
-  const [place, other] = [...folder, ...placesOf(input, DATABASES)];
+  const [place, other] = [...folder, ...locationsOf(input, DATABASES)];
   const node = input.text('node-data');
   if (other || (place && node !== undefined))
     throw new PoolError('usage', 'Name one of --db, --etcd, --postgres, and --node-data', { field: '--db' });
   if (!place && node === undefined) return receive((await client()).backup({ history }));
-  const [{ emptyFamilies, withClusterState, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
+  const [{ emptyReducers, withClusterState, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
     await Promise.all([
       import('../../compose/offline.ts'),
       import('../../migration/backup.ts'),
       import('../../host/version.ts'),
     ]);
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
-  if (place?.kind === 'folder') return backupFolder(place.value, emptyFamilies(), how, receive);
-  const backUp = async (at: Place) =>
-    withClusterState(await configOf(input, at), (cluster) => backupCluster(cluster, emptyFamilies(), how, receive));
+  if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);
+  const backUp = async (at: DataLocation) =>
+    withClusterState(await configOf(input, at), (cluster) => backupCluster(cluster, emptyReducers(), how, receive));
   if (place) return backUp(place);
   return withLoneMember(node ?? '', input.text('etcd-binary') ?? 'etcd', (value) => backUp({ kind: 'etcd', value }));
 }

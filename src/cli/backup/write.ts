@@ -3,7 +3,7 @@ import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { emptyFamilies } from '../../compose/offline.ts';
+import { emptyReducers } from '../../compose/offline.ts';
 import { PoolError } from '../../errors.ts';
 import { checked, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
 
@@ -36,7 +36,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
       createGzip(COMPRESSION),
       createWriteStream(temporary, { flags: 'wx', mode: 0o600, flush: true }),
     );
-    const backup = await loadBackup(temporary, emptyFamilies(), file);
+    const backup = await loadBackup(temporary, emptyReducers(), file);
     await rename(temporary, file);
     const folder = await open(dirname(file));
     await folder.sync().finally(() => folder.close());

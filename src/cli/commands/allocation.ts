@@ -1,7 +1,7 @@
 import type { NetworkAllocation } from '../../client/client.ts';
 import { factsOf, spanOf } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { findAllocation, placeOf } from '../find-allocation.ts';
+import { findAllocation, searchAreaOf } from '../find-allocation.ts';
 import { defined, missing } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
@@ -103,6 +103,6 @@ export const allocationClaim: Command = {
 };
 
 async function resolve({ input, client }: Context): Promise<NetworkAllocation> {
-  const place = placeOf(input);
+  const place = searchAreaOf(input);
   return findAllocation(await client(), input.operand ?? '', place);
 }

@@ -2,7 +2,7 @@ import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { spanOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { findWhole, type Place, placeOf } from '../find-allocation.ts';
+import { findWhole, type SearchArea, searchAreaOf } from '../find-allocation.ts';
 import { missing, refused } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
@@ -23,7 +23,7 @@ export const release: Command = {
   run: async (context) => {
     const { input, client } = context;
     const { operands } = input;
-    const [vm_id, nic, place] = [input.text('vm'), input.text('nic'), placeOf(input)];
+    const [vm_id, nic, place] = [input.text('vm'), input.text('nic'), searchAreaOf(input)];
     if (operands.length > 0 && vm_id !== undefined) throw refused('vm', 'cannot be combined with an address');
     if (nic !== undefined && vm_id === undefined) throw refused('nic', 'needs --vm');
     if (operands.length === 0 && vm_id === undefined) throw missing('the address', 'release 192.168.1.1');
@@ -45,7 +45,7 @@ export const release: Command = {
 /** @throws PoolError `allocation_not_found` if the VM has none */
 async function allocationsOf(
   client: Client,
-  place: Place,
+  place: SearchArea,
   { vm_id, nic }: { readonly vm_id: string; readonly nic: string | undefined },
 ): Promise<NetworkAllocation[]> {
   const found: NetworkAllocation[] = [];

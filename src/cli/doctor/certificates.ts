@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Config } from '../../config/config.ts';
-import { type Finding, ok, problem, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, warning } from './finding.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** As the alert of config/monitoring. */
@@ -10,7 +10,7 @@ const SOON_MS = 14 * DAY_MS;
 const ANY: ReadonlySet<string> = new Set(['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost']);
 
 /** The certificates in the files that the settings name. @param now milliseconds since 1970 */
-export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, now: number): Finding[] {
+export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, now: number): Diagnosis[] {
   const files = {
     'Certificate (--tls-cert)': tls?.current.cert,
     'Authority of clients (--tls-client-ca)': tls?.current.ca,
@@ -23,7 +23,7 @@ export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, 
   return findings;
 }
 
-function checkExpiry(about: string, pem: Buffer, now: number): Finding {
+function checkExpiry(about: string, pem: Buffer, now: number): Diagnosis {
   const { validFrom, validTo } = new X509Certificate(pem);
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
   const day = new Date(to).toISOString().slice(0, 10);
@@ -35,7 +35,7 @@ function checkExpiry(about: string, pem: Buffer, now: number): Finding {
   return ok(about, `valid until ${day}`);
 }
 
-function checkName(certificate: X509Certificate, name: string): Finding[] {
+function checkName(certificate: X509Certificate, name: string): Diagnosis[] {
   const isNamed = isIP(name) > 0 ? certificate.checkIP(name) : certificate.checkHost(name);
   if (isNamed !== undefined) return [];
   const names = certificate.subjectAltName ?? 'nothing';

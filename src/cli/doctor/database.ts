@@ -1,6 +1,6 @@
 import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
-import { type Finding, ok, problem, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, warning } from './finding.ts';
 
 /** The share of the quota of etcd from which on its own node warns, too. */
 const NEARLY_FULL = 0.8;
@@ -8,13 +8,13 @@ const NEARLY_FULL = 0.8;
 const CLOCK_MS = 15_000;
 
 /** The members of a cluster, the nodes that use it, and their clocks. @param now milliseconds since 1970 */
-export async function checkDatabase(config: Config, now: () => number): Promise<Finding[]> {
+export async function checkDatabase(config: Config, now: () => number): Promise<Diagnosis[]> {
   const { withMembership } = await import('../../compose/offline.ts');
   const about = config.postgres === undefined ? 'etcd' : 'PostgreSQL';
   try {
     return await withMembership(config, async (membership) => {
       const { members } = await membership.cluster();
-      const findings = members.map(({ address, isLearner, state }): Finding => {
+      const findings = members.map(({ address, isLearner, state }): Diagnosis => {
         if (!state) return problem(about, `${address} does not respond`, 'start it, or repair the network to it');
         const { leader, alarms, bytes, quota, version } = state;
         const size = sizeText(bytes);

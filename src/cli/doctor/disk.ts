@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sizeText } from '../output/size.ts';
-import { type Finding, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
 
 const GB = 1e9;
 const SCARCE_INODES = 1000;
@@ -14,7 +14,7 @@ const BYTES = 4096;
 const SLOW_MS = 15;
 
 /** Free space against what the next compaction needs, and free inodes. */
-export async function checkSpace(dir: string): Promise<Finding[]> {
+export async function checkSpace(dir: string): Promise<Diagnosis[]> {
   const { bsize, bavail, blocks, files, ffree } = await statfs(dir);
   const [free, total] = [bavail * bsize, blocks * bsize];
   const used = await sizeOf(dir);
@@ -46,7 +46,7 @@ async function sizeOf(dir: string): Promise<number> {
 }
 
 /** How long a write takes that survives a power failure: each change waits for one. @param clock milliseconds */
-export async function checkSync(dir: string, clock: () => number): Promise<Finding> {
+export async function checkSync(dir: string, clock: () => number): Promise<Diagnosis> {
   const about = 'Sync time';
   try {
     const file = await open(dir, O_TMPFILE | constants.O_RDWR | constants.O_DSYNC, 0o600);

@@ -16,7 +16,7 @@ import { checkBackups } from './backups.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkDatabase } from './database.ts';
 import { checkSpace, checkSync } from './disk.ts';
-import type { Finding } from './finding.ts';
+import type { Diagnosis } from './finding.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkService } from './service.ts';
@@ -30,7 +30,7 @@ const TIMEOUT_MS = 5000;
  * @param input the flags of `serve`, and those of `doctor`
  * @throws PoolError `usage` when `serve` would not accept the settings
  */
-export async function examine({ backups, server, cacert, token, ...flags }: Raw): Promise<Finding[]> {
+export async function examine({ backups, server, cacert, token, ...flags }: Raw): Promise<Diagnosis[]> {
   const { config: file, ...settings } = serveFlags(flags);
   const config = loadConfig(settings, file);
   const now = () => Date.now();

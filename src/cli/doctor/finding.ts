@@ -1,7 +1,7 @@
 /** What an operator should do about something: nothing, something soon, or something now. `unknown`: it could not be checked. */
 export type Level = 'ok' | 'unknown' | 'warning' | 'problem';
 
-export interface Finding {
+export interface Diagnosis {
   readonly about: string;
   readonly level: Level;
   /** How it is, with the value. */
@@ -10,14 +10,14 @@ export interface Finding {
   readonly remedy?: string;
 }
 
-export const ok = (about: string, what: string): Finding => ({ about, level: 'ok', what });
-export const unknown = (about: string, what: string, remedy?: string): Finding => ({
+export const ok = (about: string, what: string): Diagnosis => ({ about, level: 'ok', what });
+export const unknown = (about: string, what: string, remedy?: string): Diagnosis => ({
   ...{ about, level: 'unknown', what },
   ...(remedy !== undefined && { remedy }),
 });
-export const warning = (about: string, what: string, remedy: string): Finding => {
+export const warning = (about: string, what: string, remedy: string): Diagnosis => {
   return { about, level: 'warning', what, remedy };
 };
-export const problem = (about: string, what: string, remedy: string): Finding => {
+export const problem = (about: string, what: string, remedy: string): Diagnosis => {
   return { about, level: 'problem', what, remedy };
 };

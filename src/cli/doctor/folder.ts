@@ -1,7 +1,7 @@
 import { type BigIntStats, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Finding, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
 
 const ABOUT = 'Data folder';
 const OTHERS_WRITE = 0o022n;
@@ -20,7 +20,7 @@ const REMOTE: ReadonlyMap<number, string> = new Map([
 const TMPFS = 0x01021994;
 
 /** Who could read or change the data, and whether the file system keeps its promises. */
-export async function checkFolder(dir: string): Promise<Finding[]> {
+export async function checkFolder(dir: string): Promise<Diagnosis[]> {
   let path: string;
   let own: BigIntStats;
   try {
@@ -42,8 +42,8 @@ export async function checkFolder(dir: string): Promise<Finding[]> {
 }
 
 /** Somebody who may write to a folder can replace everything in it. */
-async function checkPlace(path: string, { mode }: BigIntStats): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosis[]> {
+  const findings: Diagnosis[] = [];
   if ((mode & OTHERS_WRITE) > 0n) findings.push(problem(ABOUT, `other users can change ${path}`, `chmod 700 ${path}`));
   else if ((mode & OTHERS_READ) > 0n)
     findings.push(warning(ABOUT, `other users can read ${path}`, `chmod 700 ${path}`));
@@ -56,8 +56,8 @@ async function checkPlace(path: string, { mode }: BigIntStats): Promise<Finding[
   return findings;
 }
 
-async function checkFiles(path: string, own: BigIntStats): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> {
+  const findings: Diagnosis[] = [];
   const names = await readdir(path).catch(() => undefined);
   if (!names)
     return [unknown(ABOUT, `the files in ${path} cannot be listed`, 'run ippool doctor as its owner, or as root')];
@@ -84,7 +84,7 @@ async function checkFiles(path: string, own: BigIntStats): Promise<Finding[]> {
   return findings;
 }
 
-async function checkFileSystem(path: string): Promise<Finding[]> {
+async function checkFileSystem(path: string): Promise<Diagnosis[]> {
   const { type } = await statfs(path);
   const remote = REMOTE.get(type);
   if (remote !== undefined) {

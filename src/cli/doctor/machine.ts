@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { type Finding, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
 
 /** The oldest kernel that Node 20 and later run on. */
 const KERNEL = '4.18';
@@ -11,7 +11,7 @@ const SYNCHRONIZED = '/run/systemd/timesync/synchronized';
 const TIME_SERVICES: ReadonlySet<string> = new Set(['chronyd', 'ntpd', 'openntpd', 'ptp4l']);
 
 /** @param oldest version of Node.js that ippool runs on @param node version, such as v24.1.0 @param kernel release, such as 6.1.0-28-amd64 */
-export function checkVersions(oldest: string, node: string, kernel: string): Finding[] {
+export function checkVersions(oldest: string, node: string, kernel: string): Diagnosis[] {
   const release = kernel.replace(/-.*/, '');
   return [
     isBefore(node.slice(1), oldest)
@@ -24,7 +24,7 @@ export function checkVersions(oldest: string, node: string, kernel: string): Fin
 }
 
 /** @param now milliseconds since 1970 */
-export function checkClock(now: number): Finding {
+export function checkClock(now: number): Diagnosis {
   const text = new Date(now).toISOString();
   const remedy = 'set the clock, for example with a time service such as chrony';
   if (now < FIRST) return problem('Clock', `${text}: it was never set`, `${remedy}: leases end by it`);

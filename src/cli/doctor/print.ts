@@ -2,12 +2,12 @@ import colors from 'picocolors';
 import { type Output, plural } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import type { Finding, Level } from './finding.ts';
+import type { Diagnosis, Level } from './finding.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 
 /** One line for each finding, with what to do below it. @param open how many need something to be done */
-export async function printFindings(out: Output, findings: readonly Finding[], open: number): Promise<void> {
+export async function printFindings(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
   const { stdout } = out;
   const color = colors.createColors(stdout.isTTY === true && colors.isColorSupported);
   const paint: Readonly<Record<Level, (text: string) => string>> = {

@@ -1,14 +1,14 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../output/output.ts';
-import { type Finding, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
 import { processUsing } from './folder.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SOON_MS = 14 * DAY_MS;
 
 /** The service that runs, with its tokens; or the data folder that it would start from. */
-export interface Subject {
+export interface Installation {
   readonly client: Client;
   /** Undefined: the data are in a database, or in memory. */
   readonly dir: string | undefined;
@@ -16,7 +16,7 @@ export interface Subject {
   readonly now: number;
 }
 
-export async function checkService({ client, dir, now }: Subject): Promise<Finding[]> {
+export async function checkService({ client, dir, now }: Installation): Promise<Diagnosis[]> {
   const about = 'Service';
   const holder = dir === undefined ? undefined : await processUsing(dir);
   const user = holder === 0 ? 'another process' : `process ${holder ?? ''}`;
@@ -35,7 +35,7 @@ export async function checkService({ client, dir, now }: Subject): Promise<Findi
   }
 }
 
-async function checkTokens(client: Client, now: number): Promise<Finding[]> {
+async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
   try {
     const tokens = await client.tokens.list();
     if (tokens.length === 0) return [ok('Tokens', 'there are none: whoever reaches the service can do everything')];
@@ -50,7 +50,7 @@ async function checkTokens(client: Client, now: number): Promise<Finding[]> {
 }
 
 /** Reads the folder as a start would. */
-async function checkData(dir: string, now: number): Promise<Finding[]> {
+async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
   const { offline } = await import('../../compose/offline.ts');
   try {
     const { allocations, newest, expiring: tokens } = await offline.look(dir);
@@ -67,7 +67,7 @@ async function checkData(dir: string, now: number): Promise<Finding[]> {
   }
 }
 
-function expiring(tokens: readonly { readonly name: string; readonly at: number }[], now: number): Finding[] {
+function expiring(tokens: readonly { readonly name: string; readonly at: number }[], now: number): Diagnosis[] {
   const soon = tokens.filter(({ at }) => at - now < SOON_MS);
   if (soon.length === 0) return [ok('Tokens', 'none expires within 14 days')];
   return soon.map(({ name, at }) => {

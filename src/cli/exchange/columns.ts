@@ -3,7 +3,7 @@ import type { BulkItem, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { METADATA_FIELDS, type MetadataName } from '../../api/metadata-fields.ts';
 import { formatMetadata, parseMetadata } from '../metadata.ts';
-import { unguarded } from '../../api/csv-cell.ts';
+import { unescapeFormula } from '../../api/csv-cell.ts';
 
 // Our own columns: what `export --format csv` writes and `import` and `allocate --from` take back.
 
@@ -45,7 +45,7 @@ export function cellsOf(allocation: NetworkAllocation): string[] {
 export function itemOf(cells: Readonly<Record<string, string>>): ImportItem {
   const text = (name: string) => {
     const cell = cells[name];
-    return cell === undefined ? undefined : unguarded(cell).trim();
+    return cell === undefined ? undefined : unescapeFormula(cell).trim();
   };
   const number = (name: string) => {
     const cell = text(name);

@@ -1,5 +1,5 @@
 import type { CsvError } from 'csv-parse';
-import { guarded } from '../../api/csv-cell.ts';
+import { escapeFormula } from '../../api/csv-cell.ts';
 import { PoolError } from '../../errors.ts';
 
 export interface CsvRow {
@@ -80,7 +80,7 @@ function rowOf({ record, raw, info }: Parsed, columns: readonly string[], file: 
 
 export async function csvWriter(columns: readonly string[]): Promise<(cells: readonly string[]) => string> {
   const { stringify } = await import('csv-stringify/sync');
-  return (cells) => stringify([columns.map((_, i) => guarded(cells[i] ?? ''))]);
+  return (cells) => stringify([columns.map((_, i) => escapeFormula(cells[i] ?? ''))]);
 }
 
 /** The separator that occurs most often in the first line, quoted texts aside. */

@@ -1,7 +1,7 @@
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata-fields.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { formatMetadata, parseMetadata } from '../metadata.ts';
-import { unguarded } from '../../api/csv-cell.ts';
+import { unescapeFormula } from '../../api/csv-cell.ts';
 
 // Networks and containers with all of their settings as rows of a CSV file: what `export --networks` writes and `import` takes back.
 
@@ -42,7 +42,7 @@ export function networkOf(cells: Readonly<Record<string, string>>): Readonly<Rec
   const values = NETWORK_COLUMNS.flatMap((name) => {
     const cell = cells[name];
     if (cell === undefined) return [];
-    const text = unguarded(cell);
+    const text = unescapeFormula(cell);
     const field = METADATA[name];
     return [[name, (field ? parseMetadata(field, text) : parse(SETTINGS[name], text)) ?? text] as const];
   });

@@ -15,7 +15,7 @@ interface State {
 }
 
 /** Freezes, and limits. Beyond so many, a new one displaces that of a provider that has been removed. */
-const MOST_NAMES = 1000;
+const MAX_NAMES = 1000;
 
 /** Freezes a provider, or all; no event if that freeze is set. @throws PoolError `provider_not_found` */
 export function decideFreeze(
@@ -90,6 +90,6 @@ export function decideAfterRestore(table: ProposalTable, at: number): ProposalEv
 }
 
 function findSurplus(byName: ReadonlyMap<string | undefined, unknown>, { sources }: Observed): string[] {
-  if (byName.size < MOST_NAMES) return [];
+  if (byName.size < MAX_NAMES) return [];
   return [...byName.keys()].filter((name): name is string => name !== undefined && !sources.has(name)).slice(0, 1);
 }

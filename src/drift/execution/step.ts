@@ -40,9 +40,9 @@ export type Step =
   | { readonly to: 'undo'; readonly subnet: string; readonly reason: string };
 
 /** Of one operation; with the executor's back-off, they take about an hour. So the record of a proposal is bounded. */
-export const MOST_ATTEMPTS = 24;
+export const MAX_ATTEMPTS = 24;
 /** Of them, those whose outcome is unknown. */
-const MOST_UNKNOWN = 3;
+const MAX_UNKNOWN = 3;
 
 const IN_DOUBT = { to: 'wait', reason: 'The subnet has just been changed, and reads may not show that yet' } as const;
 
@@ -106,7 +106,7 @@ function decideCall(situation: Situation, operation: string, subnet: ObservedSub
   const isOpen =
     last.outcome === 'unknown' ? ageMs < UNKNOWN_MS : last.outcome === 'refused' && unknown > 0 && ageMs < LAG_MS;
   if (isOpen) return { to: 'wait', reason: waitAfter(last) };
-  if (last.outcome !== 'refused' && tried.length < MOST_ATTEMPTS && unknown < MOST_UNKNOWN) return { to: 'send' };
+  if (last.outcome !== 'refused' && tried.length < MAX_ATTEMPTS && unknown < MAX_UNKNOWN) return { to: 'send' };
   const result = last.outcome === 'refused' ? 'was refused' : `has not succeeded in ${tried.length} attempts`;
   const reason = `${operation} ${result}${last.reason === undefined ? '' : `: ${last.reason}`}`;
   if (action.kind !== 'create_subnet' || !isCreatedBy(subnet, action)) {

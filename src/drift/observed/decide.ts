@@ -5,7 +5,7 @@ import { isSame } from './reading.ts';
 import { runningSync, type Source } from './source.ts';
 
 /** Enough for one for each hypervisor of a large site. */
-const MOST_PROVIDERS = 1000;
+const MAX_PROVIDERS = 1000;
 
 /** @throws PoolError `provider_not_found` */
 export function resolveSource({ sources }: Observed, name: string): Source {
@@ -24,8 +24,8 @@ export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, ori
   const event = { type: 'provider_set', ...spec, ...origin } as const;
   const source = sources.get(spec.provider);
   if (!source) {
-    if (sources.size < MOST_PROVIDERS) return [event];
-    throw new PoolError('provider_conflict', `There are ${MOST_PROVIDERS} providers already: remove one first`);
+    if (sources.size < MAX_PROVIDERS) return [event];
+    throw new PoolError('provider_conflict', `There are ${MAX_PROVIDERS} providers already: remove one first`);
   }
   requireType(source, spec.provider_type);
   return isSame({ ...source.spec, ...origin }, event) ? [] : [...decideCancelSync(source, origin.at), event];

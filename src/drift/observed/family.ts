@@ -29,7 +29,7 @@ export function isSyncDetail(event: { readonly type: string }): boolean {
 }
 
 /** The event family of providers and of what they report; see {@link ../../store/families.ts}. */
-export class ProviderFamily {
+export class ProviderReducer {
   readonly name = 'provider';
   readonly types = Object.keys(IS_AUDITED) as ProviderEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
@@ -66,7 +66,7 @@ export class ProviderFamily {
   get offline() {
     const { observed } = this;
     return {
-      empty: () => new ProviderFamily(),
+      empty: () => new ProviderReducer(),
       isEmpty: () => observed.sources.size === 0,
       kindOf: ({ type }: ProviderEvent) => (type === 'provider_set' ? 'providers' : undefined),
       afterReplay: (event: ProviderEvent) => event,

@@ -12,7 +12,7 @@ import { listingKey, observationKey } from './key.ts';
 import { type KnownListing, lastFullSync, lastSeenIn, lastSuccess, type Sighting, type Source } from './source.ts';
 
 /** How many syncs of a provider are kept, besides the last full one and the last success. */
-const MOST_SYNCS = 20;
+const MAX_SYNCS = 20;
 
 /** The providers, and what they have reported. */
 export class Observed implements ObservedState {
@@ -155,6 +155,6 @@ function advance({ progress }: Source, event: ListingAdvanced): void {
 function record(source: Source, event: SyncEvent): void {
   const syncs = [...source.syncs.filter(({ sync }) => sync !== event.sync), event];
   const needed = [lastFullSync({ syncs }), lastSuccess({ syncs })];
-  source.syncs = syncs.filter((each, at) => at >= syncs.length - MOST_SYNCS || needed.includes(each));
+  source.syncs = syncs.filter((each, at) => at >= syncs.length - MAX_SYNCS || needed.includes(each));
   if (event.status !== 'running') source.progress.clear();
 }

@@ -10,7 +10,7 @@ export const FORGET_MS = 30 * 86_400_000;
 export const SEEN_MS = 3_600_000;
 
 /** An event of a sync, and what it adds to the counts of that sync. */
-export interface Finding {
+export interface SyncChange {
   readonly event: ListingEvent;
   readonly created?: number;
   readonly updated?: number;
@@ -40,7 +40,7 @@ export class Reading {
   }
 
   /** Records the resources of a page that are new, different, or back. One that an earlier page had is left out. */
-  *add(resources: readonly Resource[], at: number): Generator<Finding> {
+  *add(resources: readonly Resource[], at: number): Generator<SyncChange> {
     const known = this.#known?.sightings;
     const changed: Resource[] = [];
     for (const resource of resources) {
@@ -58,7 +58,7 @@ export class Reading {
   }
 
   /** Records the checkpoint, with the ids before it: without those, another process could not tell what the listing lacks. */
-  *advance(at: number): Generator<Finding> {
+  *advance(at: number): Generator<SyncChange> {
     const { checkpoint, isPartial } = this;
     if (checkpoint === undefined) return;
     const event = { type: 'listing_advanced', ...this.#subject(at) } as const;
@@ -68,7 +68,7 @@ export class Reading {
   }
 
   /** Ends a listing that is complete: what it lacks becomes stale, and what has been stale for long is forgotten. */
-  *complete(at: number): Generator<Finding> {
+  *complete(at: number): Generator<SyncChange> {
     const [missed, forgotten]: [string[], string[]] = [[], []];
     for (const [id, { stale_since }] of this.#known?.sightings ?? []) {
       if (this.#ids.has(id)) continue;
@@ -80,7 +80,7 @@ export class Reading {
   }
 
   /** Ends a listing that is partial or has failed: what it has was seen, and nothing follows for the rest. */
-  *abandon(at: number): Generator<Finding> {
+  *abandon(at: number): Generator<SyncChange> {
     const listing = this.#known;
     const seen = [...this.#ids].filter((id) => {
       const known = listing?.sightings.get(id);
@@ -93,7 +93,7 @@ export class Reading {
    * Ends a listing that never has everything. No listing of neighbors is ever complete, so one that has long been silent is
    * forgotten here: it would otherwise count as in use, and take RAM, for ever.
    */
-  *endSample(at: number): Generator<Finding> {
+  *endSample(at: number): Generator<SyncChange> {
     yield* this.abandon(at);
     const listing = this.#known;
     if (listing?.kind !== 'address') return;
@@ -106,7 +106,7 @@ export class Reading {
   }
 
   /** Ends the listing of an account or a region that the provider no longer has. It is forgotten with its last resource. */
-  *vanish(at: number): Generator<Finding> {
+  *vanish(at: number): Generator<SyncChange> {
     if (this.#known?.sightings.size === 0) yield { event: this.#marked('resources_forgotten', [], at) };
     else yield* this.complete(at);
   }

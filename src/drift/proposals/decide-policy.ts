@@ -8,7 +8,7 @@ import { hasBegun } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
 /** Each proposal is matched against all of them. */
-const MOST_POLICIES = 100;
+const MAX_POLICIES = 100;
 
 /** Decides to add a policy, or to replace the one with its name. @throws PoolError `invalid_request`, `quota_exceeded` */
 export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Origin): PolicyEvent[] {
@@ -16,8 +16,8 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Or
   const known = table.policies.find(({ name }) => name === policy.name);
   if (known && textOf(toPolicy(known)) === textOf(policy)) return [];
   const others = table.policies.filter((each) => each !== known);
-  if (others.length >= MOST_POLICIES)
-    throw new PoolError('quota_exceeded', `There are ${MOST_POLICIES} policies: remove one first (ippool policy list)`);
+  if (others.length >= MAX_POLICIES)
+    throw new PoolError('quota_exceeded', `There are ${MAX_POLICIES} policies: remove one first (ippool policy list)`);
   const all = [...others, policy].sort((a, b) => (a.name < b.name ? -1 : 1));
   return [{ type: 'policy_set', ...policy, ...origin }, ...tighten(table, all, origin)];
 }

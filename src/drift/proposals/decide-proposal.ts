@@ -18,7 +18,7 @@ export interface Proposed {
 }
 
 /** Each new proposal is compared with all of them, and one event may name them all. */
-const MOST_OPEN = 1000;
+const MAX_OPEN = 1000;
 
 /**
  * Makes proposals of drafts, all or none. Call it once for a commit, and on a state to which no other commit is on its way.
@@ -35,8 +35,8 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
     if (equal) return equal;
     const rival = find(isContradiction);
     if (rival) throw contradiction(rival.made);
-    if (open.length >= MOST_OPEN) {
-      const text = `There are ${MOST_OPEN} open proposals: approve, reject, or withdraw some first (ippool proposal list)`;
+    if (open.length >= MAX_OPEN) {
+      const text = `There are ${MAX_OPEN} open proposals: approve, reject, or withdraw some first (ippool proposal list)`;
       throw new PoolError('quota_exceeded', text);
     }
     const made = { type: 'proposal_made', ...draft, ...termsOf(table.policies, draft, origin.at), ...origin } as const;

@@ -5,7 +5,7 @@ import type { ProposalApproved, ProposalCommented, ProposalEvent } from './event
 import { approvalsOf, eventsOf, hasBegun, type Proposal, statusAt } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
-const MOST_COMMENTS = 50;
+const MAX_COMMENTS = 50;
 
 /** @throws PoolError `proposal_not_found` */
 export function resolveProposal(table: ProposalTable, id: string): Proposal {
@@ -66,8 +66,8 @@ export function decideComment(proposal: Proposal, text: string, origin: Origin):
   const { proposal: id } = proposal.made;
   const comments = eventsOf(proposal, 'proposal_commented');
   if (comments.findLast(({ actor }) => actor === origin.actor)?.text === text) return [];
-  if (comments.length >= MOST_COMMENTS) {
-    throw new PoolError('quota_exceeded', `The proposal ${id} has ${MOST_COMMENTS} comments, and takes no more`);
+  if (comments.length >= MAX_COMMENTS) {
+    throw new PoolError('quota_exceeded', `The proposal ${id} has ${MAX_COMMENTS} comments, and takes no more`);
   }
   return [{ type: 'proposal_commented', proposal: id, text, ...origin }];
 }

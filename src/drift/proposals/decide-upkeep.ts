@@ -7,12 +7,12 @@ import type { ProposalTable } from './table.ts';
 /** For how long a proposal is kept after its end; milliseconds. The audit log has it for longer. */
 const KEEP_MS = 30 * 86_400_000;
 /** How many are kept of those that never began, of those that are half done, and of the others. */
-const MOST_KEPT = 1000;
+const MAX_KEPT = 1000;
 /** Expiries of one commit, which fit into a record of a cluster. */
 const BATCH = 100;
 
 /** Decides which proposals have expired, and which are forgotten. Repeat it until it returns no event. */
-export function decideUpkeep(table: ProposalTable, origin: Origin): ProposalEvent[] {
+export function decideCleanup(table: ProposalTable, origin: Origin): ProposalEvent[] {
   const events = [...table.open.values()]
     .filter((proposal) => isOverdue(proposal, origin.at))
     .slice(0, BATCH)
@@ -22,7 +22,7 @@ export function decideUpkeep(table: ProposalTable, origin: Origin): ProposalEven
       status: 'expired',
       ...origin,
     }));
-  const proposals = findSurplus(table, origin.at).slice(0, MOST_KEPT);
+  const proposals = findSurplus(table, origin.at).slice(0, MAX_KEPT);
   return proposals.length > 0 ? [...events, { type: 'proposals_forgotten', proposals, ...origin }] : events;
 }
 
@@ -44,7 +44,7 @@ function findSurplus(table: ProposalTable, now: number): string[] {
       // The limits of changes per hour count these, and so also bound them.
       if (group !== 'unsent' && now - end.at < HOUR_MS) return false;
       // What is half done needs an operator, however long that takes.
-      return count > MOST_KEPT || (end.status !== 'half_done' && end.at + KEEP_MS <= now);
+      return count > MAX_KEPT || (end.status !== 'half_done' && end.at + KEEP_MS <= now);
     })
     .map(({ end }) => end.proposal);
 }

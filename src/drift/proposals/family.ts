@@ -31,7 +31,7 @@ export function isProposalEvent(event: { readonly type: string }): event is Prop
 }
 
 /** The event family of proposals, their approvals, and their calls; see {@link ../../store/families.ts}. */
-export class ProposalFamily {
+export class ProposalReducer {
   readonly name = 'proposal';
   readonly types = Object.keys(KINDS) as ProposalEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
@@ -67,7 +67,7 @@ export class ProposalFamily {
   get offline() {
     const { table } = this;
     return {
-      empty: () => new ProposalFamily(),
+      empty: () => new ProposalReducer(),
       isEmpty: () => table.snapshot().length === 0,
       kindOf: ({ type }: ProposalEvent) => KINDS[type],
       afterReplay: (event: ProposalEvent) => event,

@@ -26,7 +26,7 @@ export function isDriftEvent(event: { readonly type: string }): event is DriftEv
 }
 
 /** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/families.ts}. */
-export class DriftFamily {
+export class DriftReducer {
   readonly name = 'drift';
   readonly types = Object.keys(KINDS) as DriftEvent['type'][];
   readonly claimed = NOTHING_CLAIMED;
@@ -63,7 +63,7 @@ export class DriftFamily {
   get offline() {
     const { records } = this;
     return {
-      empty: () => new DriftFamily(),
+      empty: () => new DriftReducer(),
       isEmpty: () => records.links.size + records.mappings.size + records.rules.length === 0,
       kindOf: ({ type }: DriftEvent) => KINDS[type],
       afterReplay: (event: DriftEvent) => event,

@@ -70,14 +70,14 @@ function counterOf(quotas: Quotas, make: (options: LimiterOptions) => RateLimite
 /** After a failure, Redis is left alone for this long: a slow one delays few requests. Milliseconds. */
 const PAUSE_MS = 1000;
 
-interface InsuredOptions {
+interface FallbackOptions {
   readonly log: { warn(facts: object, message: string): void };
   /** Milliseconds; monotonic. */
   readonly elapsed: () => number;
 }
 
 /** Counts in memory while the shared counter fails: that refuses nobody, and delays nobody for long. */
-export function insured(shared: Counter, memory: Counter, { log, elapsed }: InsuredOptions): Counter {
+export function withFallback(shared: Counter, memory: Counter, { log, elapsed }: FallbackOptions): Counter {
   let failedAt = -Infinity;
   let isFailing = false;
   return {

@@ -24,7 +24,7 @@ export const ENDLESS = 'endless';
 
 /** A request counts once for each of these bytes of its body. With 8 MiB, 8 of them fit into 1,024. */
 const BODY_UNIT = 64 * 1024;
-const MOST_UNITS = 128;
+const MAX_UNITS = 128;
 
 /** The ranks of requests: a higher one is served first, and shed last. */
 const [OTHER, ALLOCATE, RELEASE] = [0, 1, 2] as const;
@@ -136,10 +136,10 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
 }
 
 function weightOf({ headers }: IncomingMessage): number {
-  if (headers['content-encoding'] !== undefined) return MOST_UNITS; // 8 KiB may inflate to 8 MiB
+  if (headers['content-encoding'] !== undefined) return MAX_UNITS; // 8 KiB may inflate to 8 MiB
   const length = headers['content-length'];
-  if (length === undefined) return headers['transfer-encoding'] === undefined ? 1 : MOST_UNITS;
-  return Math.min(MOST_UNITS, 1 + Math.floor(Number(length) / BODY_UNIT));
+  if (length === undefined) return headers['transfer-encoding'] === undefined ? 1 : MAX_UNITS;
+  return Math.min(MAX_UNITS, 1 + Math.floor(Number(length) / BODY_UNIT));
 }
 
 function overloaded(): PoolError {

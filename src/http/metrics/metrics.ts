@@ -1,6 +1,6 @@
 import type { Registry } from 'prom-client';
 import type { AddressCounts } from '../../service/reports/address-counts.ts';
-import type { Outcomes } from '../../service/allocations/outcomes.ts';
+import type { AllocationCounters } from '../../service/allocations/outcomes.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import { addressLines } from './addresses.ts';
 import { samplesOf } from './histograms.ts';
@@ -9,7 +9,7 @@ import type { Metric } from './sample.ts';
 
 export interface MetricsOptions {
   readonly requests: Requests;
-  readonly outcomes: Outcomes;
+  readonly counters: AllocationCounters;
   readonly addresses: AddressCounts;
   readonly version: string;
   /** Of the parts that http/ does not know. */
@@ -29,9 +29,9 @@ export class Metrics {
   async text(scope: Scope): Promise<string> {
     const addresses = await addressLines(await this.#options.addresses.count(scope));
     if (isLimited(scope)) return addresses;
-    const { requests, outcomes, version, others } = this.#options;
+    const { requests, counters, version, others } = this.#options;
     this.#registry ??= import('./registry.ts').then(({ registryOf }) =>
-      registryOf([...requestMetrics(requests), ...outcomeMetrics(outcomes), buildInfo(version), ...others]),
+      registryOf([...requestMetrics(requests), ...outcomeMetrics(counters), buildInfo(version), ...others]),
     );
     return `${addresses}\n${await (await this.#registry).metrics()}`;
   }
@@ -42,11 +42,11 @@ function buildInfo(version: string): Metric {
   return { name: 'ippool_build_info', help: 'The version of ippool; always 1', type: 'gauge', read };
 }
 
-function outcomeMetrics(outcomes: Outcomes): Metric[] {
+function outcomeMetrics(counters: AllocationCounters): Metric[] {
   const read = () =>
     (['created', 'existing', 'exhausted', 'refused'] as const).map((outcome) => ({
       labels: { outcome },
-      value: outcomes[outcome],
+      value: counters[outcome],
     }));
   return [
     {

@@ -20,7 +20,7 @@ const [SERVER, CLIENT] = [1, 2] as const;
 const [UNSET, ERROR] = [0, 2] as const;
 const EXPORT_MS = 1000;
 /** Spans that wait for the collector. While it does not respond, further ones are dropped. */
-const MOST = 4096;
+const MAX_SPANS = 4096;
 
 /** Sends a span for each request to a collector: of every trace that its caller records, and of requests without a trace. */
 export class Spans {
@@ -76,7 +76,7 @@ export class Spans {
   }
 
   #add(span: object, began: number, caller?: { readonly trace: string; readonly parent: string }): void {
-    if (this.#waiting.length >= MOST) return;
+    if (this.#waiting.length >= MAX_SPANS) return;
     const traceId = caller?.trace ?? randomBytes(16).toString('hex');
     const context = { traceId, spanId: randomBytes(8).toString('hex'), traceFlags: 1 };
     this.#waiting.push({

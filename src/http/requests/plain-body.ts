@@ -55,13 +55,13 @@ export function parsedBody(text: string): Body {
   const raw = text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text;
   if (raw === '') return { raw, value: {} };
   if (!OBJECT_OR_LIST.test(raw)) throw new SyntaxError('neither an object nor a list');
-  if (raw.length > SHALLOW && isDeeperThan(MOST_LEVELS, raw)) throw tooDeep();
+  if (raw.length > SHALLOW && isDeeperThan(MAX_LEVELS, raw)) throw tooDeep();
   const isSuspect = raw.includes('__proto__') || raw.includes('\\'); // escapes can spell it too
   return { raw, value: isSuspect ? bourne.parse(raw) : (JSON.parse(raw) as unknown) }; // bourne refuses __proto__
 }
 
 /** Levels of nesting, far more than any request has. JSON.parse needs a microsecond for each: 8 MiB of them would take seconds. */
-const MOST_LEVELS = 1000;
+const MAX_LEVELS = 1000;
 /** Characters that cannot nest so deeply that it takes long. */
 const SHALLOW = 4096;
 
@@ -83,7 +83,7 @@ function isDeeperThan(levels: number, json: string): boolean {
 const [QUOTE, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x22, 0x5b, 0x5d, 0x7b, 0x7d] as const;
 
 const tooDeep = () =>
-  new PoolError('invalid_json', `The body is nested more than ${MOST_LEVELS} levels deep`, { field: 'body' });
+  new PoolError('invalid_json', `The body is nested more than ${MAX_LEVELS} levels deep`, { field: 'body' });
 
 function aborted(): Error {
   return Object.assign(new Error('request aborted'), { type: 'request.aborted' });

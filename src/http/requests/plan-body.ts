@@ -1,7 +1,7 @@
 import { cidrField, invalid } from '../../api/fields.ts';
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../../api/limits.ts';
 import type { PlanRequest, Requirement } from '../../api/schemas/plans.ts';
-import { DIMENSIONS, type Level, repeated, times, type Wanted } from '../../service/planning/plans.ts';
+import { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../service/planning/plans.ts';
 import type { PlanSpec } from '../../service/planning/plan-draft.ts';
 import { containerSpecOf } from './container-spec.ts';
 import { withOwnNames } from './own-names.ts';
@@ -49,7 +49,7 @@ function levelOf(level: NonNullable<PlanRequest['blueprint']>[number]): Level {
   return { dimension, values: level[dimension] ?? [] };
 }
 
-function wantedOf(requirement: Requirement, ref: string, templates: Templates): Wanted {
+function wantedOf(requirement: Requirement, ref: string, templates: Templates): PlannedNetwork {
   const { kind = 'network' } = withOwnNames(requirement);
   const { parent_ref, name, cidr, prefix_length, preferred_size, min_hosts, max_hosts, growth_factor, ...more } =
     requirement;

@@ -16,7 +16,7 @@ import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { Log } from '../error-handler.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
-import { parseCursor, respondList, selectionOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { scopeOf } from '../access.ts';
@@ -30,7 +30,7 @@ export function allocationHandlers(
   log: Log,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
-  const { allocations, dryAllocations, bulk, listing, history, selection, waiting } = useCases;
+  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue } = useCases;
   const view = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
@@ -61,15 +61,15 @@ export function allocationHandlers(
       const wait = waitOf(ctx.res, body.wait);
       if (select) {
         const request = selectedRequestOf(body, keyOf(ctx));
-        const allocate = () => selection.allocate(scope, select, request);
-        const result = await waiting.allocate(scope, [request], select, wait, allocate);
+        const allocate = () => networkPicker.allocate(scope, select, request);
+        const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
         respondJson(ctx, statusOf([result]), view.allocation(result));
         return;
       }
       const requests = requestsOf(body, keyOf(ctx));
       const allocate = () => allocations.allocateAll(scope, requests);
-      const results = await waiting.allocate(scope, requests, undefined, wait, allocate);
+      const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
       new SameMacs(log).add(results).report(ctx);
       const bodies = results.map(view.allocation);
       const isList = body.contiguous === false || Array.isArray(body.networks);
@@ -98,7 +98,7 @@ export function allocationHandlers(
       const scope = scopeOf(ctx);
       const cursor = parseCursor(query.cursor, (text) => parsePosition(text, (id) => callerIds.read(scope, id)));
       const found = entries(scope, filterOf(query), cursor, statusesOf(query));
-      const selection = selectionOf(ctx, query.limit);
+      const selection = pageRequestOf(ctx, query.limit);
       await respondList(
         ctx,
         selection,

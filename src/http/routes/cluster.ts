@@ -12,7 +12,7 @@ import { scopeOf } from '../access.ts';
 /** The handlers of the nodes of a cluster. */
 export function clusterHandlers(cluster: Cluster, log?: ClusterLog): Handlers<typeof CLUSTER_OPERATIONS> {
   // With the name of the caller. If that fails, the next look records it.
-  const record = (scope: Scope) => log?.look(scope).catch(() => undefined);
+  const record = (scope: Scope) => log?.poll(scope).catch(() => undefined);
   return {
     'GET /api/v1/cluster/status': async (ctx) => {
       respondJson(ctx, 200, viewCluster(await cluster.status(scopeOf(ctx))));

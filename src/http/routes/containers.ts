@@ -9,7 +9,7 @@ import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
 import { idPartOf } from '../requests/idempotency-key.ts';
-import { only, parseCursor, respondList, selectionOf } from '../pagination.ts';
+import { only, parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
@@ -30,7 +30,7 @@ export function containerHandlers(
     'GET /api/v1/networks/{network}/children': async (ctx, { params, query }) => {
       const children = containers.children(scopeOf(ctx), params.network, query.vrf);
       const placed = only(children, ({ block }) => isPlaced(rangeOf(block.cidr), query));
-      await respondList(ctx, selectionOf(ctx, undefined), placed, (entry) =>
+      await respondList(ctx, pageRequestOf(ctx, undefined), placed, (entry) =>
         Object.assign(view.entry(entry), realizationFor(realizations, scopeOf(ctx), entry.block)),
       );
     },
@@ -59,7 +59,7 @@ export function containerHandlers(
       const { prefix_length: prefixLength, limit, cursor, ...filter } = query;
       const from = parseCursor(cursor, (text) => (/^\d{1,39}$/.test(text) ? BigInt(text) : undefined));
       const blocks = carving.blocks(scopeOf(ctx), params.network, { ...filter, prefixLength, from });
-      const selection = selectionOf(ctx, limit, PAGE_SIZE);
+      const selection = pageRequestOf(ctx, limit, PAGE_SIZE);
       await respondList(ctx, selection, blocks, viewBlock, ({ cidr }) => String(lastAddress(cidr) + 1n));
     },
   };

@@ -7,7 +7,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import { viewDrift, viewLink, viewMapping, viewProposed } from '../views/drift-view.ts';
 import type { Handlers } from '../endpoints.ts';
-import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
+import { parseCursor, respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
 /** Drifts in a page, unless the request says how many. */
@@ -30,7 +30,7 @@ export function driftHandlers({
       const prospects = driftProposals.prospects(scopeOf(ctx));
       await respondList(
         ctx,
-        selectionOf(ctx, limit, PAGE),
+        pageRequestOf(ctx, limit, PAGE),
         slices,
         ({ drift }) => viewDrift(drifts, prospects, drift),
         ({ position }) => position,
@@ -73,7 +73,7 @@ export function driftHandlers({
     },
 
     'GET /api/v1/drift/links': async (ctx) => {
-      await respondList(ctx, selectionOf(ctx, undefined), links.list(scopeOf(ctx)), viewLink);
+      await respondList(ctx, pageRequestOf(ctx, undefined), links.list(scopeOf(ctx)), viewLink);
     },
 
     'POST /api/v1/drift/links': async (ctx, { body }) => {
@@ -86,7 +86,7 @@ export function driftHandlers({
     },
 
     'GET /api/v1/drift/vrfs': async (ctx) => {
-      await respondList(ctx, selectionOf(ctx, undefined), links.mappings(scopeOf(ctx)), viewMapping);
+      await respondList(ctx, pageRequestOf(ctx, undefined), links.mappings(scopeOf(ctx)), viewMapping);
     },
 
     'POST /api/v1/drift/vrfs': async (ctx, { body }) => {

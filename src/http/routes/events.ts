@@ -14,7 +14,7 @@ import { EventViews } from '../views/event-view.ts';
 import { ENDLESS } from '../limits/load.ts';
 import type { RateLimits } from '../limits/rate-limits.ts';
 import { OpenStreams } from '../streams/open-streams.ts';
-import { parseCursor, respondList, selectionOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 
 const DEFAULT_LIMIT = 100;
 const STREAM_TYPE = 'text/event-stream';
@@ -57,7 +57,7 @@ export function eventHandlers(
       const selects = published(events.selects(scope, wanted));
       const found = slicesOf(events.list(selects, { after: page ?? after, since, where }));
       const show = ({ id, event }: Recorded) => view({ id: callerIds.show(scope, id), event });
-      await respondList(ctx, selectionOf(ctx, limit, DEFAULT_LIMIT), found, show, (each) =>
+      await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), found, show, (each) =>
         callerIds.show(scope, each.id),
       );
     },

@@ -5,13 +5,13 @@ import { type ReconcileResponse } from '../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../service/core/located-allocation.ts';
-import { invalidAddress } from '../../service/allocations/allocations.ts';
+import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { type Recorded, resourceOf } from '../../service/history/history.ts';
 import { DEFAULT_GRACE_SECONDS, type Missing } from '../../service/allocations/reclaim.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { respondJson } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
-import { parseCursor, respondList, selectionOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../views/history-view.ts';
@@ -34,7 +34,7 @@ export function historyHandlers(
       const scope = scopeOf(ctx);
       const after = parseCursor(cursor, (text) => callerIds.read(scope, text));
       const entries = history.audit(scope, { ...rest, networks, after });
-      const selection = selectionOf(ctx, limit, DEFAULT_LIMIT);
+      const selection = pageRequestOf(ctx, limit, DEFAULT_LIMIT);
       // Text is the default only of an array: go-ipam's clients expect it, and do not read lines.
       const isText = (details ?? (selection.lines ? 'object' : 'text')) === 'text';
       const view = ({ id, event }: Recorded) => {
@@ -55,7 +55,7 @@ export function historyHandlers(
         vmId,
         ...filter,
       });
-      await respondList(ctx, selectionOf(ctx, limit, DEFAULT_LIMIT), slicesOf(tenures), viewHistory);
+      await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), slicesOf(tenures), viewHistory);
     },
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
@@ -85,7 +85,7 @@ export function historyHandlers(
 function canonicalAddress(ip: string): string {
   const address = parseAddress(ip);
   if (address) return formatAddress(address.family, address.value);
-  throw invalidAddress(ip);
+  throw invalidAddressError(ip);
 }
 
 const time = (at: number) => new Date(at).toISOString();

@@ -2,7 +2,7 @@ import Router from '@koa/router';
 import type { Context } from 'koa';
 import { PoolError } from '../../errors.ts';
 import { type Attempt, CALLBACK, type Login } from '../../oidc/login.ts';
-import type { People } from '../../oidc/people.ts';
+import type { Authenticator } from '../../oidc/people.ts';
 import type { Tokens } from '../../service/access/tokens.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
 
@@ -13,12 +13,12 @@ const MAX_ATTEMPTS = 4;
 /** What the pages of a browser need to sign in. */
 export interface BrowserLogin {
   readonly login: Pick<Login, 'begin' | 'finish' | 'end'>;
-  readonly people: Pick<People, 'bySession' | 'session'>;
+  readonly authenticator: Pick<Authenticator, 'bySession' | 'session'>;
   readonly tokens: Pick<Tokens, 'signOut'>;
 }
 
 /** The pages that sign people in with the provider. They are for browsers, and no part of the API. */
-export function loginRouter({ login, people }: BrowserLogin): Router {
+export function loginRouter({ login, authenticator }: BrowserLogin): Router {
   const router = new Router({ sensitive: true });
 
   router.get('/login', async (ctx) => {
@@ -35,7 +35,7 @@ export function loginRouter({ login, people }: BrowserLogin): Router {
     if (!attempt)
       throw new PoolError('unauthorized', 'Signing in took too long, or began in another browser: try again');
     const { idToken, seconds } = await login.finish(ctx.querystring, attempt);
-    await people.bySession(idToken); // whoever may do nothing here learns it now
+    await authenticator.bySession(idToken); // whoever may do nothing here learns it now
     redirect(ctx, pathIn(attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));
   });
 

@@ -15,7 +15,7 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
-import { only, parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
+import { only, parseCursor, respondAll, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
@@ -76,7 +76,7 @@ export function networkHandlers(
         only(containers.tree(scope, { vrf, after, isNeeded }), (entry) => isExpanded(entry) && isWanted(entry.block));
       const toEntry = (entry: SpacedEntry) =>
         Object.assign(view.entry(entry), statsIn(entry.block), entry.free, realization(ctx, entry.block));
-      const selection = selectionOf(ctx, limit);
+      const selection = pageRequestOf(ctx, limit);
       if (sort === undefined) {
         const after = parseCursor(cursor, (text) => (parseTreePosition(text) ? text : undefined));
         const listed = free_ranges ? withFreeRanges({ carving, containers }, scope, entries(after)) : entries(after);

@@ -4,7 +4,7 @@ import { positionOf, type Proposal } from '../../service/cloud/proposals/reviews
 import type { ProposalUseCases } from '../../service/cloud/proposals/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { parseCursor, respondAll, respondList, selectionOf, slicesOf } from '../pagination.ts';
+import { parseCursor, respondAll, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 import { viewProposal, viewProposed } from '../views/proposal-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
@@ -22,7 +22,7 @@ export function proposalHandlers({
   return {
     'GET /api/v1/proposals': async (ctx, { query: { limit, cursor, ...filter } }) => {
       const after = parseCursor(cursor, (text) => (/^\d{16} \S+$/.test(text) ? text : undefined));
-      const selection = selectionOf(ctx, limit, PAGE);
+      const selection = pageRequestOf(ctx, limit, PAGE);
       const all = await reviews.list(scopeOf(ctx), filter, after);
       await respondList(ctx, selection, slicesOf(all), (each) => viewProposal(reviews, scopeOf(ctx), each), positionOf);
     },

@@ -8,7 +8,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { listingsOf } from '../requests/observation-body.ts';
-import { parseCursor, respondAll, respondList, selectionOf } from '../pagination.ts';
+import { parseCursor, respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { viewListing, viewProvider, viewResource, viewSync } from '../views/provider-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
@@ -70,7 +70,7 @@ export function providerHandlers({ providers, discovery }: UseCases): Handlers<t
 
     'GET /api/v1/discovery/resources': async (ctx, { query: { limit, cursor, q, ...filter } }) => {
       const slices = discovery.list(scopeOf(ctx), { ...filter, text: q }, parseCursor(cursor, parsePosition));
-      await respondList(ctx, selectionOf(ctx, limit, PAGE_SIZE), slices, viewResource, formatPosition);
+      await respondList(ctx, pageRequestOf(ctx, limit, PAGE_SIZE), slices, viewResource, formatPosition);
     },
 
     'GET /api/v1/discovery/resources/{resource}': (ctx, { params }) => {

@@ -5,7 +5,7 @@ import type { Progress } from '../../service/planning/renumberings.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { respondAll, respondList, selectionOf } from '../pagination.ts';
+import { respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
 /** The handlers of renumberings. */
@@ -36,10 +36,15 @@ export function renumberingHandlers({ renumberings }: UseCases): Handlers<typeof
 
     'GET /api/v1/networks/{network}/renumbering/addresses': async (ctx, { params, query }) => {
       const pairs = await renumberings.addresses(scopeOf(ctx), { ...query, ...params });
-      await respondList(ctx, selectionOf(ctx, undefined), pairs, ({ old, stage, oldIp, newIp }): RenumberedAddress => {
-        const { vm_id, nic, attributes } = old;
-        return { vm_id, nic, hostname: attributes.hostname ?? '', stage, old_ip: oldIp, new_ip: newIp ?? null };
-      });
+      await respondList(
+        ctx,
+        pageRequestOf(ctx, undefined),
+        pairs,
+        ({ old, stage, oldIp, newIp }): RenumberedAddress => {
+          const { vm_id, nic, attributes } = old;
+          return { vm_id, nic, hostname: attributes.hostname ?? '', stage, old_ip: oldIp, new_ip: newIp ?? null };
+        },
+      );
     },
 
     'POST /api/v1/networks/{network}/renumbering/confirm': async (ctx, { params, query, body }) => {

@@ -1,4 +1,4 @@
-import { MOST_CELLS } from '../../api/schemas/map.ts';
+import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
@@ -16,7 +16,7 @@ const DEFAULT_LIMIT = 20;
 const OWNERS = 3;
 
 /** The handlers that find things. */
-export function searchHandlers({ finding, history }: UseCases): Handlers<typeof SEARCH_OPERATIONS> {
+export function searchHandlers({ search, history }: UseCases): Handlers<typeof SEARCH_OPERATIONS> {
   const view = new Views();
 
   const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressReport) => {
@@ -33,7 +33,7 @@ export function searchHandlers({ finding, history }: UseCases): Handlers<typeof 
         throw new PoolError('invalid_request', 'q is missing: say what to search for, such as ?q=web-1', {
           field: 'q',
         });
-      const { blocks, allocations, hasMore } = await finding.search(scopeOf(ctx), q, limit, () => ctx.res.destroyed);
+      const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit, () => ctx.res.destroyed);
       respondJson(ctx, 200, {
         networks: blocks.map(view.block),
         allocations: allocations.map(view.allocation),
@@ -41,13 +41,13 @@ export function searchHandlers({ finding, history }: UseCases): Handlers<typeof 
       });
     },
 
-    'GET /api/v1/networks/{network}/map': async (ctx, { params, query: { vrf, cells = MOST_CELLS, ...rest } }) => {
-      respondJson(ctx, 200, viewMap(await finding.map(scopeOf(ctx), params.network, { cells, ...rest }, vrf)));
+    'GET /api/v1/networks/{network}/map': async (ctx, { params, query: { vrf, cells = MAX_CELLS, ...rest } }) => {
+      respondJson(ctx, 200, viewMap(await search.map(scopeOf(ctx), params.network, { cells, ...rest }, vrf)));
     },
 
     'GET /api/v1/networks/{network}/addresses/{ip}': async (ctx, { params, query }) => {
       const scope = scopeOf(ctx);
-      const report = await finding.address(scope, params.network, params.ip, query.vrf);
+      const report = await search.address(scope, params.network, params.ip, query.vrf);
       const { network, ip, state, reason, allocation, reservation, alternatives } = report;
       respondJson(ctx, 200, {
         network_id: network.id,

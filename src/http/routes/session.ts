@@ -53,7 +53,8 @@ export function sessionRouter(identify: Identify, provider?: BrowserLogin): Rout
   router.post('/logout', async (ctx) => {
     const cookie = sessionOf(ctx.req);
     ctx.set('Set-Cookie', sessionCookie('', 0)); // also if the rest fails
-    const session = cookie === undefined ? undefined : await provider?.people.session(cookie).catch(() => undefined); // it has ended already, or is a token
+    const session =
+      cookie === undefined ? undefined : await provider?.authenticator.session(cookie).catch(() => undefined); // it has ended already, or is a token
     if (provider && session) {
       const { person, digest, expires } = session;
       await provider.tokens.signOut({ ...person, requestId: ctx.state.requestId as string }, digest, expires);

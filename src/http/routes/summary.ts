@@ -1,5 +1,5 @@
-import { MOST_CELLS } from '../../api/schemas/map.ts';
-import { MOST_RESERVATIONS, type NetworkSummary } from '../../api/schemas/network-summary.ts';
+import { MAX_CELLS } from '../../api/schemas/map.ts';
+import { MAX_RESERVATIONS, type NetworkSummary } from '../../api/schemas/network-summary.ts';
 import type { SUMMARY_OPERATIONS } from '../../api/operations/summary.ts';
 import type { Summary, SummaryForecast } from '../../api/schemas/summary.ts';
 import { PoolError } from '../../errors.ts';
@@ -26,7 +26,7 @@ export function summaryHandlers(
   health: Health,
   cluster: Cluster | undefined,
 ): Handlers<typeof SUMMARY_OPERATIONS> {
-  const { summaries, filling, reservations, finding, drifts, reviews } = useCases;
+  const { summaries, forecasts, reservations, search, drifts, reviews } = useCases;
   const view = new Views();
   // The summary says what is wrong with the store, so it must not fail together with the cluster.
   const clusterFor = (scope: Scope) =>
@@ -39,7 +39,7 @@ export function summaryHandlers(
     );
 
   return {
-    'GET /api/v1/networks/{network}/summary': async (ctx, { params, query: { vrf, cells = MOST_CELLS, ...rest } }) => {
+    'GET /api/v1/networks/{network}/summary': async (ctx, { params, query: { vrf, cells = MAX_CELLS, ...rest } }) => {
       const scope = scopeOf(ctx);
       const block = await useCases.containers.resolve(scope, params.network, vrf);
       const realization = realizationFor(useCases.realizations, scope, block);
@@ -50,14 +50,14 @@ export function summaryHandlers(
       }
       const [stats, map, reserved] = await Promise.all([
         useCases.networks.stats(scope, block.id),
-        finding.map(scope, block.id, { cells, ...rest }),
+        search.map(scope, block.id, { cells, ...rest }),
         reservations.list(scope, block.id),
       ]);
       const addresses = {
         stats: viewStats(stats),
         map: viewMap(map),
         label_keys: labelKeysOf(map.network),
-        reservations: reserved.slice(0, MOST_RESERVATIONS).map(view.reservation),
+        reservations: reserved.slice(0, MAX_RESERVATIONS).map(view.reservation),
         reservation_count: reserved.length,
       };
       respondJson(ctx, 200, { network, addresses } satisfies NetworkSummary);
@@ -90,7 +90,7 @@ export function summaryHandlers(
     },
 
     'GET /api/v1/summary/forecast': async (ctx, { query }) => {
-      const { networks: first, days } = await filling.growth(scopeOf(ctx), query);
+      const { networks: first, days } = await forecasts.growth(scopeOf(ctx), query);
       const networks = first.map(({ network, fullAt, growth }) => ({
         ...nameOf(network),
         cidr: network.cidrText,

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import type { Server, Socket } from 'node:net';
 
 /** Each connection needs 9 KB of memory. */
-export const MOST_CONNECTIONS = 16_384;
+export const MAX_CONNECTIONS = 16_384;
 /** Connections that are still in their TLS handshake, or just being closed. */
 const SPARE = 4096;
 

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 /** Requests that may wait on one connection. Node keeps reading them as long as no response is buffered. */
-export const MOST_PIPELINED = 256;
+export const MAX_PIPELINED = 256;
 
 /**
  * Serves the requests of a connection one at a time (RFC 9112, section 9.3.2). Node would start pipelined requests at once, but
@@ -21,7 +21,7 @@ export function oneAtATime(handler: Handler): (request: IncomingMessage, respons
     const { socket } = request;
     const queue = waiting.get(socket) ?? { count: 0 };
     waiting.set(socket, queue);
-    if (++queue.count > MOST_PIPELINED) socket.destroy();
+    if (++queue.count > MAX_PIPELINED) socket.destroy();
     response.once('socket', () => {
       queue.count--;
       if (!socket.destroyed) handler(request, response);

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../errors.ts';
 import { browserHeaders } from '../browser.ts';
-import { Connections, MOST_CONNECTIONS } from './connections.ts';
+import { Connections, MAX_CONNECTIONS } from './connections.ts';
 import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
@@ -73,7 +73,7 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 function serverOf(
   handler: Handler,
-  { stalledMs = STALLED_MS, mostConnections = MOST_CONNECTIONS, tls }: ListenOptions,
+  { stalledMs = STALLED_MS, mostConnections = MAX_CONNECTIONS, tls }: ListenOptions,
 ): { server: Server; connections: Connections } {
   // The app refuses a missing Host and ignores Expect, so that all errors have the same format.
   const options = { ...LIMITS, requireHostHeader: false };
@@ -85,7 +85,9 @@ function serverOf(
   const respond = oneAtATime(admitted);
   server.on('request', respond);
   server.on('checkExpectation', respond);
-  server.on('connect', (_request, socket: Socket) => refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxy()));
+  server.on('connect', (_request, socket: Socket) =>
+    refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxyError()),
+  );
   const connections = new Connections(server, secure ? 'secureConnection' : 'connection', mostConnections);
   server.setTimeout(stalledMs);
   server.on('clientError', (cause: ParseError, socket: Socket) => refuseUnreadable(cause, socket, ids));
@@ -117,7 +119,7 @@ function drain(server: Server, connections: Connections): Promise<void> {
 function refuseUnreadable(cause: ParseError, socket: Socket, ids: RequestIds): void {
   const plain = plainSocket(cause, socket);
   if (plain) {
-    refuse(plain, ids.next(), 400, 'Bad Request', noTls());
+    refuse(plain, ids.next(), 400, 'Bad Request', noTlsError());
     return;
   }
   // A client that has not begun a request costs less if it stays until it is stalled than if it connects again.
@@ -159,8 +161,8 @@ function refuse(socket: Socket, id: string, status: number, reason: string, erro
   socket.destroySoon();
 }
 
-const noTls = () => new PoolError('invalid_request', 'This port uses TLS: write https:// instead of http://');
-const noProxy = () => new PoolError('method_not_allowed', 'CONNECT is not supported: this is not a proxy');
+const noTlsError = () => new PoolError('invalid_request', 'This port uses TLS: write https:// instead of http://');
+const noProxyError = () => new PoolError('method_not_allowed', 'CONNECT is not supported: this is not a proxy');
 
 const UNREADABLE: Readonly<Record<string, readonly [number, string]>> = {
   HPE_HEADER_OVERFLOW: [431, 'Request Header Fields Too Large'],

@@ -43,20 +43,20 @@ export class HookCalls {
     vrf?: string,
     wait?: Wait,
   ): Promise<Reply> {
-    const { allocations, waiting } = this.#useCases;
+    const { allocations, waitQueue } = this.#useCases;
     const owner = { vm_id, nic: '' };
     const attributes = { hostname: hostname === '' ? undefined : (hostname ?? undefined) };
     const report = hostReportOf({ host, migrating });
     const pool = poolName ?? undefined;
     if (!networks) {
       const request = { network: ownNetwork ?? network, vrf, owner, attributes, report, pool };
-      const allocation = await waiting.allocate(scope, [request], undefined, wait, () =>
+      const allocation = await waitQueue.allocate(scope, [request], undefined, wait, () =>
         allocations.allocate(scope, request),
       );
       return { status: allocation.created ? 201 : 200, body: this.#view(allocation) };
     }
     const requests = networks.map((name) => ({ network: name, vrf, owner, attributes, report, pool }));
-    const allocated = await waiting.allocate(scope, requests, undefined, wait, () =>
+    const allocated = await waitQueue.allocate(scope, requests, undefined, wait, () =>
       allocations.allocateAll(scope, requests),
     );
     const addresses = allocated.map(this.#view);

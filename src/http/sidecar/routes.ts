@@ -3,13 +3,13 @@ import type { Handlers } from '../endpoints.ts';
 import type { Stats } from '../../api/schema.ts';
 import { parseAddress } from '../../net/address.ts';
 import { countOf } from '../../net/count.ts';
-import { invalidAddress } from '../../service/allocations/allocations.ts';
+import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { respondJson } from '../respond.ts';
 import { ALL_NETWORKS, HookCalls, viewReleased } from './hook-calls.ts';
-import { parseCursor, respondList, selectionOf } from '../pagination.ts';
+import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
@@ -33,7 +33,7 @@ export function ipHandlers(useCases: UseCases): Handlers<typeof IP_OPERATIONS> {
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
       const { network = DEFAULT_NETWORK_ID, vrf, ip, host } = query;
-      if (ip !== undefined && !parseAddress(ip)) throw invalidAddress(ip);
+      if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
       const scope = scopeOf(ctx);
       const { status, body } = await (network === ALL_NETWORKS
         ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host })
@@ -58,7 +58,7 @@ export function ipHandlers(useCases: UseCases): Handlers<typeof IP_OPERATIONS> {
       } = query;
       const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
       const found = listing.list(scopeOf(ctx), { network, vrf, ip, within, containing, vmIdPrefix, after });
-      await respondList(ctx, selectionOf(ctx, limit), found, view, formatListPosition);
+      await respondList(ctx, pageRequestOf(ctx, limit), found, view, formatListPosition);
     },
 
     'GET /api/v1/ip/stats': async (ctx, { query }) => {

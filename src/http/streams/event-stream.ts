@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 
 /** Characters that a client may lag behind before it is disconnected; it resumes by itself, at its own pace. */
-const MOST_WAITING = 1024 * 1024;
+const MAX_WAITING = 1024 * 1024;
 
 /** The body of a response that goes on until one side ends it (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
 export class EventStream extends Readable {
@@ -24,7 +24,7 @@ export class EventStream extends Readable {
 
   /** Sends something to a client that keeps up, and disconnects one that does not. */
   send(bytes: string | Buffer): void {
-    if (this.readableLength > MOST_WAITING) this.destroy();
+    if (this.readableLength > MAX_WAITING) this.destroy();
     else if (!this.destroyed) this.push(bytes);
   }
 

@@ -9,7 +9,7 @@ interface StreamBounds {
   readonly each: number;
 }
 
-const MOST: StreamBounds = { all: 1024, each: 128 };
+const MAX_STREAMS: StreamBounds = { all: 1024, each: 128 };
 /** Shorter than the 30 s after which this server, and the 60 s after which nginx, closes a silent connection. */
 const HEARTBEAT_MS = 15_000;
 /** How long a client waits before it connects again; milliseconds. */
@@ -22,7 +22,7 @@ export class OpenStreams {
   readonly #most: StreamBounds;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  constructor(most = MOST) {
+  constructor(most = MAX_STREAMS) {
     this.#most = most;
   }
 

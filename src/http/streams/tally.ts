@@ -1,4 +1,4 @@
-import { type Change, MOST_CHANGES, MOST_LATEST } from '../../api/schemas/activity.ts';
+import { type Change, MAX_CHANGES, MAX_LATEST } from '../../api/schemas/activity.ts';
 import type { Recorded } from '../../service/history/history.ts';
 
 /** Events, counted by network and type. It needs the same memory for any number of them. */
@@ -13,13 +13,13 @@ export class Tally {
 
   add(events: readonly Recorded[]): void {
     this.count += events.length;
-    this.latest = [...this.latest, ...events.slice(-MOST_LATEST)].slice(-MOST_LATEST);
+    this.latest = [...this.latest, ...events.slice(-MAX_LATEST)].slice(-MAX_LATEST);
     for (const { event } of events) {
       const { type, network } = event;
       const ofNetwork = this.#byNetwork.get(network) ?? [];
       const known = ofNetwork.find((change) => change.type === type);
       if (known) known.count++;
-      else if (this.changes.length === MOST_CHANGES) this.hasMore = true;
+      else if (this.changes.length === MAX_CHANGES) this.hasMore = true;
       else {
         const change = { type, network_id: network ?? null, count: 1 };
         this.changes.push(change);

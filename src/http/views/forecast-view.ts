@@ -1,12 +1,12 @@
 import type { NetworkForecast as Body } from '../../api/schemas/forecast.ts';
-import { LEAST_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
+import { MIN_DAYS, type NetworkForecast } from '../../service/reports/usage.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const PERCENTS = [80, 95, 100] as const;
 /** In days. */
 const HORIZONS = [30, 90, 180, 365] as const;
 /** Of the capacity: what is free beyond it absorbs what no forecast knows. */
-const MOST_USED = 0.8;
+const MAX_USED = 0.8;
 
 /** The response that describes a forecast. */
 export function viewForecast({ network, capacity, levels, now, forecast }: NetworkForecast): Body {
@@ -15,7 +15,7 @@ export function viewForecast({ network, capacity, levels, now, forecast }: Netwo
   const dayIn = (later: number) => (Number.isFinite(later) ? dateIn(later) : null);
   const known = { network_id: network.id, cidr: network.cidrText, capacity, allocated: levels.at(-1) ?? 0, days };
   if (!forecast) {
-    const reason = `not enough history: ${days} of ${LEAST_DAYS} days`;
+    const reason = `not enough history: ${days} of ${MIN_DAYS} days`;
     return { ...known, reason, growth_per_day: null, reached: [], expected: [] };
   }
   const reached = PERCENTS.map((percent) => {
@@ -25,7 +25,7 @@ export function viewForecast({ network, capacity, levels, now, forecast }: Netwo
   const expected = HORIZONS.map((later) => {
     const { allocated, low, high } = forecast.at(later);
     const rounded = { allocated: Math.round(allocated), low: Math.round(low), high: Math.round(high) };
-    return { date: dateIn(later), ...rounded, capacity_needed: Math.ceil(high / MOST_USED) };
+    return { date: dateIn(later), ...rounded, capacity_needed: Math.ceil(high / MAX_USED) };
   });
   return { ...known, reason: null, growth_per_day: Math.round(forecast.growth * 100) / 100, reached, expected };
 }

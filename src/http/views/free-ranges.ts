@@ -1,4 +1,4 @@
-import { MOST_FREE_BLOCKS } from '../../api/limits.ts';
+import { MAX_FREE_BLOCKS } from '../../api/limits.ts';
 import { PoolError } from '../../errors.ts';
 import { rangeOf } from '../../net/placement.ts';
 import { formatRange, type Range } from '../../net/range.ts';
@@ -22,7 +22,7 @@ export async function* withFreeRanges(
     const ranges: Range[] = [];
     let count = 0;
     for await (const blocks of carving.blocks(scope, id, { status: 'free' })) {
-      if ((count += blocks.length) > MOST_FREE_BLOCKS) return undefined;
+      if ((count += blocks.length) > MAX_FREE_BLOCKS) return undefined;
       for (const { cidr } of blocks) {
         const [range, before] = [rangeOf(cidr), ranges.at(-1)];
         if (before?.last === range.first - 1n) ranges[ranges.length - 1] = { ...before, last: range.last };
@@ -40,7 +40,7 @@ export async function* withFreeRanges(
         if (first > rest.first) ranges.push({ ...rest, last: first - 1n });
         rest = { ...rest, first: last + 1n };
       }
-      if (ranges.length > MOST_FREE_BLOCKS) return undefined;
+      if (ranges.length > MAX_FREE_BLOCKS) return undefined;
     }
     return rest.first > rest.last ? ranges : [...ranges, rest];
   };

@@ -1,6 +1,6 @@
 import type { NetworkMap } from '../../api/schemas/map.ts';
 import { formatCidr } from '../../net/cidr.ts';
-import type { Finding } from '../../service/search/finding.ts';
+import type { SearchService } from '../../service/search/finding.ts';
 
 /** A map as the API has it. */
 export function viewMap({
@@ -9,7 +9,7 @@ export function viewMap({
   cellLength,
   marks,
   values,
-}: Awaited<ReturnType<Finding['map']>>): NetworkMap {
+}: Awaited<ReturnType<SearchService['map']>>): NetworkMap {
   const of = { network_id: network.id, cidr: network.cidrText, prefix: formatCidr(prefix) };
   return { ...of, cell_prefix_length: cellLength, marks, values: [...values] };
 }

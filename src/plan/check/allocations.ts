@@ -9,8 +9,8 @@ import {
   DAY_MS,
   type Finding,
   findingOf,
-  MOST_SUBJECTS,
-  type Subject,
+  MAX_SUBJECTS,
+  type FindingSubject,
   subjectOf,
 } from './finding.ts';
 import { ownSpanOf } from './name-hashes.ts';
@@ -61,19 +61,19 @@ export class AllocationCheck {
     return found.flatMap((finding) => finding ?? []);
   }
 
-  subjectOf(allocation: Allocation): Subject {
+  subjectOf(allocation: Allocation): FindingSubject {
     const network = this.#network;
     const id = this.#ids.of({ network, allocation });
     return { kind: 'allocation', id, vrf: network.vrf, at: network.ipAt(allocation.offset) };
   }
 
-  #firstWith(lack: Lack, parts: readonly Part[]): Subject[] {
+  #firstWith(lack: Lack, parts: readonly Part[]): FindingSubject[] {
     const network = this.#network;
-    const subjects: Subject[] = [];
+    const subjects: FindingSubject[] = [];
     for (const part of parts) {
       if (part[lack] === 0) continue;
-      for (const step of network.sift(({ facts, hasVm }) => LACKS[lack](facts, hasVm), ownSpanOf(network, part)))
-        if (typeof step !== 'number' && subjects.push(this.subjectOf(step)) === MOST_SUBJECTS) return subjects;
+      for (const step of network.scan(({ facts, hasVm }) => LACKS[lack](facts, hasVm), ownSpanOf(network, part)))
+        if (typeof step !== 'number' && subjects.push(this.subjectOf(step)) === MAX_SUBJECTS) return subjects;
     }
     return subjects;
   }

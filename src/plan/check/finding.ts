@@ -26,7 +26,7 @@ export type RuleName = keyof typeof RULE_SEVERITIES;
 export const RULE_NAMES = Object.keys(RULE_SEVERITIES) as readonly RuleName[];
 
 /** What a finding is about. */
-export interface Subject {
+export interface FindingSubject {
   readonly kind: 'network' | 'container' | 'allocation' | 'reservation';
   readonly id: string;
   readonly vrf: string;
@@ -40,8 +40,8 @@ export interface Finding {
   readonly id: string;
   readonly rule: RuleName;
   readonly severity: Severity;
-  /** The first one has the problem. At most {@link MOST_SUBJECTS}. */
-  readonly objects: readonly Subject[];
+  /** The first one has the problem. At most {@link MAX_SUBJECTS}. */
+  readonly objects: readonly FindingSubject[];
   readonly problem: string;
   readonly remedy: string;
   /** The command that helps, with words in capitals for what only a person knows. */
@@ -53,7 +53,7 @@ export interface Finding {
 }
 
 /** Of one finding: the first ones show what is wrong. */
-export const MOST_SUBJECTS = 10;
+export const MAX_SUBJECTS = 10;
 
 export const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -63,7 +63,7 @@ export type Remedy = readonly [remedy: string, command: string];
 /** @param options `key`: what the finding is about, if that is not its first object; `facts`: if they are not the command */
 export function findingOf(
   rule: RuleName,
-  objects: readonly [Subject, ...Subject[]],
+  objects: readonly [FindingSubject, ...FindingSubject[]],
   problem: string,
   [remedy, command]: Remedy,
   {
@@ -73,11 +73,11 @@ export function findingOf(
   }: { readonly key?: string } & Partial<Pick<Finding, 'facts' | 'block'>> = {},
 ): Finding {
   const severity = RULE_SEVERITIES[rule];
-  const some = objects.slice(0, MOST_SUBJECTS);
+  const some = objects.slice(0, MAX_SUBJECTS);
   return { id: `${rule}:${key}`, rule, severity, objects: some, problem, remedy, command, facts, block };
 }
 
-export function subjectOf({ kind, id, vrf, cidrText: at }: Block): Subject {
+export function subjectOf({ kind, id, vrf, cidrText: at }: Block): FindingSubject {
   return { kind, id, vrf, at };
 }
 

@@ -1,7 +1,7 @@
 import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../collections/repeated-hashes.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import { factsOf, type Glance } from '../../pool/table/glance.ts';
+import { factsOf, type RecordCursor } from '../../pool/table/glance.ts';
 import type { Network } from '../../pool/network.ts';
 import { NUMBER_OF, WIDE } from '../../pool/table/record-format.ts';
 
@@ -11,13 +11,13 @@ const HAS_DOT = 0x100;
 /** The bit by which letters of ASCII differ from their capitals. */
 const CASE = 0x20;
 /** Names that can be noted before their hashes have to be taken. */
-export const MOST_NOTED = 128;
+export const MAX_NOTED = 128;
 /** Hashes that are compared in the time of a glance. */
 const COMPARED = 8;
 /** Searches that are remembered. Each may keep as many replaced hashes alive as it has compared. */
-const MOST_VIEWS = 4;
+const MAX_VIEWS = 4;
 /** With fewer spans, to begin anew takes a millisecond or two. */
-const LEAST_SPANS = 256;
+const MIN_SPANS = 256;
 
 /** The hashes of the names of the allocations that begin in a span. */
 export interface NamedSpan extends Span {
@@ -45,7 +45,7 @@ export class NameHashes {
   /** Of the name that was hashed last. */
   readonly #hash = new Int32Array(2);
   /** The hashes since the last {@link take}, and how many words of it they fill. */
-  readonly #noted = new Int32Array(2 * MOST_NOTED);
+  readonly #noted = new Int32Array(2 * MAX_NOTED);
   #length = 0;
   /** By view, the least recently used first. */
   readonly #searches = new Map<string, RepeatedHashes>();
@@ -56,10 +56,10 @@ export class NameHashes {
   }
 
   /** Returns what notes the name of an allocation of a network, for {@link take}. */
-  noter(network: Network): (glance: Glance) => void {
+  noter(network: Network): (cursor: RecordCursor) => void {
     const [hash, hasName] = [this.#hash, this.#hasher(network)];
-    return (glance) => {
-      if (!hasName(glance)) return;
+    return (cursor) => {
+      if (!hasName(cursor)) return;
       this.#noted[this.#length++] = hash[0] as number;
       this.#noted[this.#length++] = hash[1] as number;
     };
@@ -83,7 +83,7 @@ export class NameHashes {
     view: string,
     passing: number,
   ): Generator<readonly [Network, Allocation] | number, void, void> {
-    const isWorthKeeping = spans.length >= LEAST_SPANS && isMostlyKnown(passing, spans.length);
+    const isWorthKeeping = spans.length >= MIN_SPANS && isMostlyKnown(passing, spans.length);
     const search = this.#searchOf(view, isWorthKeeping).find(spans.map(({ hashes }) => hashes));
     let compared = search.next();
     for (; !compared.done; compared = search.next()) yield compared.value / COMPARED;
@@ -91,8 +91,8 @@ export class NameHashes {
     for (const span of spans.filter(({ hashes }) => lists.has(hashes))) {
       const { network } = span;
       const hasName = this.#hasher(network);
-      const isRepeated = (glance: Glance) => hasName(glance) && keys.has(keyAt(this.#hash, 0));
-      for (const step of network.sift(isRepeated, ownSpanOf(network, span)))
+      const isRepeated = (cursor: RecordCursor) => hasName(cursor) && keys.has(keyAt(this.#hash, 0));
+      for (const step of network.scan(isRepeated, ownSpanOf(network, span)))
         yield typeof step === 'number' ? step : [network, step];
     }
   }
@@ -102,12 +102,12 @@ export class NameHashes {
     const search = searches.get(view) ?? new RepeatedHashes();
     searches.delete(view);
     if (isWorthKeeping) searches.set(view, search);
-    for (const old of [...searches.keys()].slice(0, -MOST_VIEWS)) searches.delete(old);
+    for (const old of [...searches.keys()].slice(0, -MAX_VIEWS)) searches.delete(old);
     return search;
   }
 
   /** Returns what hashes the VRF and {@link nameOf}, if possible without a text, and tells whether there is a name. */
-  #hasher(network: Network): (glance: Glance) => boolean {
+  #hasher(network: Network): (cursor: RecordCursor) => boolean {
     const hash = this.#hash;
     const encode = (text: string) => this.#encoder.encode(text.toLowerCase()).map((byte) => byte & 0x7f);
     const domain = network.settings.meta?.domain;
@@ -120,11 +120,11 @@ export class NameHashes {
       if (suffix && (kinds & HAS_DOT) === 0) mix(hash, suffix, 0, suffix.length);
       return (kinds & 0x80) === 0;
     };
-    return (glance) => {
-      const { facts } = glance;
-      if ((facts & HOSTNAME) === 0 || !glance.hasVm) return false;
-      if ((facts & WIDE) === 0 && glance.scan(NUMBER_OF.hostname, isAscii) === true) return true;
-      const name = encode(nameOf(network, glance.read()) ?? '');
+    return (cursor) => {
+      const { facts } = cursor;
+      if ((facts & HOSTNAME) === 0 || !cursor.hasVm) return false;
+      if ((facts & WIDE) === 0 && cursor.scan(NUMBER_OF.hostname, isAscii) === true) return true;
+      const name = encode(nameOf(network, cursor.read()) ?? '');
       hash[0] = hash[1] = seed;
       mix(hash, name, 0, name.length);
       return true;

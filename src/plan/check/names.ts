@@ -1,19 +1,19 @@
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
-import { type Finding, findingOf, MOST_SUBJECTS, type Subject } from './finding.ts';
+import { type Finding, findingOf, MAX_SUBJECTS, type FindingSubject } from './finding.ts';
 import { nameOf } from './name-hashes.ts';
 import { someOf } from './allocations.ts';
 
 /** Names that are compared exactly; more than any person reads about. */
-const MOST_NAMES = 100_000;
+const MAX_NAMES = 100_000;
 
 interface Named {
   /** Of the first VM. */
   readonly network: Network;
   readonly name: string;
-  /** The VMs that have it, and their addresses; at most {@link MOST_SUBJECTS}. */
+  /** The VMs that have it, and their addresses; at most {@link MAX_SUBJECTS}. */
   readonly vms: Set<string>;
-  readonly objects: Subject[];
+  readonly objects: FindingSubject[];
 }
 
 /** Finds VMs with the same DNS name. The names of a million VMs take 100 MB, so it gets only those that {@link ./name-hashes.ts} finds. */
@@ -21,14 +21,14 @@ export class NameCheck {
   readonly #names = new Map<string, Named>();
 
   /** Call it with the allocations in order. */
-  compare(network: Network, allocation: Allocation, subjectOf: (allocation: Allocation) => Subject): void {
+  compare(network: Network, allocation: Allocation, subjectOf: (allocation: Allocation) => FindingSubject): void {
     const name = nameOf(network, allocation);
     if (name === undefined) return;
     const key = `${network.vrf}:${name}`;
     const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [] };
-    if (known.objects.length === 0 && this.#names.size < MOST_NAMES) this.#names.set(key, known);
+    if (known.objects.length === 0 && this.#names.size < MAX_NAMES) this.#names.set(key, known);
     // One VM may have more addresses than a finding lists.
-    if (known.objects.length >= MOST_SUBJECTS && (known.vms.size > 1 || known.vms.has(allocation.vm_id))) return;
+    if (known.objects.length >= MAX_SUBJECTS && (known.vms.size > 1 || known.vms.has(allocation.vm_id))) return;
     known.vms.add(allocation.vm_id);
     known.objects.push(subjectOf(allocation));
   }

@@ -4,14 +4,14 @@ import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';
-import { amount, capacityOf, DAY_MS, type Finding, findingOf, type Subject, subjectOf } from './finding.ts';
+import { amount, capacityOf, DAY_MS, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this time, a network that gives no new addresses should be empty, and a VM should use what is reserved for it. */
 const LONG_DAYS = 30;
 /** Percent of the capacity. */
 const FULL = 90n;
 /** Smaller networks, such as those between two routers, are meant to be full. */
-const LEAST_CAPACITY = 8n;
+const MIN_CAPACITY = 8n;
 
 const PRIVATE: readonly (Cidr | undefined)[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].map(parseCidr);
 const SHARED = parseCidr('100.64.0.0/10');
@@ -84,7 +84,7 @@ function hasRandomId({ base }: Cidr): boolean {
 function checkFill(network: Network): Finding | undefined {
   const { allocated, cidr, cidrText, id } = network;
   const capacity = capacityOf(network);
-  if (capacity < LEAST_CAPACITY || allocated * 100n < capacity * FULL) return undefined;
+  if (capacity < MIN_CAPACITY || allocated * 100n < capacity * FULL) return undefined;
   const { family, base, prefixLength } = cidr;
   const length = prefixLength - 1;
   const larger = formatCidr({
@@ -117,7 +117,7 @@ function checkReservations(network: Network, now: number): Finding | undefined {
   const old = [...network.reservations.values()].filter(
     (reservation) => now - reservation.created_at >= LONG_DAYS * DAY_MS && isUnused(network, reservation),
   );
-  const [first, ...others] = old.map(({ id, first: from, last: to }): Subject => {
+  const [first, ...others] = old.map(({ id, first: from, last: to }): FindingSubject => {
     const at = from === to ? network.ipAt(from) : `${network.ipAt(from)}-${network.ipAt(to)}`;
     return { kind: 'reservation', id, vrf: network.vrf, at };
   });

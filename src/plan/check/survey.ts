@@ -1,10 +1,10 @@
 import type { Span } from '../../collections/span.ts';
-import { factsOf, type Glance } from '../../pool/table/glance.ts';
+import { factsOf, type RecordCursor } from '../../pool/table/glance.ts';
 import type { Network } from '../../pool/network.ts';
-import { MOST_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
+import { MAX_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 
 /** Allocations of a full part. Fewer make a change cheaper, and the parts larger in all. */
-const PART = MOST_NOTED;
+const PART = MAX_NOTED;
 /** A part with fewer is joined to a neighbor that is read. */
 const SMALL = PART / 2;
 /** Glances after which a step ends with the next part: about a millisecond. */
@@ -140,15 +140,15 @@ class Survey {
       read.push(entryOf(part, part));
       [first, count, withoutOwner, withoutLease] = [end + 1n, 0, 0, 0];
     };
-    const isStepOver = (glance: Glance) => {
-      const { facts, hasVm } = glance;
+    const isStepOver = (cursor: RecordCursor) => {
+      const { facts, hasVm } = cursor;
       if (LACKS.withoutOwner(facts, hasVm)) withoutOwner++;
       if (LACKS.withoutLease(facts)) withoutLease++;
-      note(glance);
-      if (++count === PART && glance.last < last) endAt(glance.last);
+      note(cursor);
+      if (++count === PART && cursor.last < last) endAt(cursor.last);
       return count === 0 && work >= STEP;
     };
-    for (const step of network.sift(isStepOver, ownSpanOf(network, { first, last }))) {
+    for (const step of network.scan(isStepOver, ownSpanOf(network, { first, last }))) {
       if (typeof step !== 'number') return { read: [...read, entryOf({ first, last })], work };
       work += step;
     }

@@ -6,7 +6,7 @@ import type { IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { storedOwner } from '../../pool/spelling.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 
@@ -41,7 +41,7 @@ export function stageOf(target: Network | undefined, old: Allocation): Stage {
  * @throws PoolError as {@link decideAllocate}
  */
 export function decideNewAddress(
-  pool: Pool,
+  pool: AddressSpace,
   old: LocatedAllocation,
   target: Network,
   random: () => number,

@@ -4,7 +4,7 @@ import { decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { refuseInactive, statusOf } from '../../pool/network-status.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { decideReleaseTwin, findTwin } from './addresses.ts';
 import type { Renumbering, RenumberingEvent, RenumberingSet } from './events.ts';
 import type { RenumberingTable } from './table.ts';
@@ -29,7 +29,7 @@ interface Start {
  *
  * @throws PoolError `invalid_request`, `renumbering_conflict`; `network_draining` unless the target is active
  */
-export function decideStart(pool: Pool, table: RenumberingTable, start: Start, origin: Origin): Step {
+export function decideStart(pool: AddressSpace, table: RenumberingTable, start: Start, origin: Origin): Step {
   const { source, target, release_at } = start;
   if (source === target || source.cidr.family !== target.cidr.family) {
     const text = `to is invalid: it must be another IPv${source.cidr.family} network than ${source.cidrText}`;
@@ -72,7 +72,12 @@ export function decideChange(
 }
 
 /** Releases those of some old addresses whose VMs have a new one. The last one completes the renumbering. */
-export function decideMoved(pool: Pool, renumbering: Renumbering, old: readonly Allocation[], origin: Origin): Step {
+export function decideMoved(
+  pool: AddressSpace,
+  renumbering: Renumbering,
+  old: readonly Allocation[],
+  origin: Origin,
+): Step {
   const [network, target] = [pool.network(renumbering.source), pool.find(renumbering.target)];
   const events = target ? old.flatMap((allocation) => decideReleaseTwin({ network, allocation }, target, origin)) : [];
   const count = events.filter(({ type }) => type === 'ip_released').length;
@@ -81,7 +86,12 @@ export function decideMoved(pool: Pool, renumbering: Renumbering, old: readonly 
 }
 
 /** Releases the new addresses that belong to some old ones. */
-export function decideUndo(pool: Pool, renumbering: Renumbering, old: readonly Allocation[], origin: Origin): Step {
+export function decideUndo(
+  pool: AddressSpace,
+  renumbering: Renumbering,
+  old: readonly Allocation[],
+  origin: Origin,
+): Step {
   const [source, network] = [pool.network(renumbering.source), pool.find(renumbering.target)];
   if (!network) return NO_STEP;
   const twins = old.flatMap((allocation) => findTwin(network, allocation) ?? []);
@@ -90,7 +100,7 @@ export function decideUndo(pool: Pool, renumbering: Renumbering, old: readonly A
 }
 
 /** Ends an abort. The source is active again, unless an operator has chosen its status. */
-export function decideAborted(pool: Pool, renumbering: Renumbering, origin: Origin): Step {
+export function decideAborted(pool: AddressSpace, renumbering: Renumbering, origin: Origin): Step {
   const source = pool.network(renumbering.source);
   const isOurs = renumbering.was_active && statusOf(source.settings) === 'deprecated';
   const events = isOurs ? decideUpdateNetwork(pool, source, { drain: false }, origin) : [];

@@ -8,11 +8,11 @@ import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../event
 import type { Network } from '../network.ts';
 import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import type { Strategy } from '../space/strategy.ts';
 import { hostChange, type HostReport } from './host.ts';
 import { refuseSameMac } from './mac.ts';
-import { findPlace, type Place } from './place.ts';
+import { findPlace, type Placement } from './place.ts';
 import { leaseWithin } from './lease.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
 
@@ -48,7 +48,7 @@ export interface AllocationSpec {
  *   `invalid_address`, `address_taken`, `address_reserved` when the requested address is not available; `mac_taken`
  */
 export function decideAllocate(
-  pool: Pool,
+  pool: AddressSpace,
   network: Network,
   requested: AllocationSpec,
   strategy: Strategy,
@@ -148,7 +148,7 @@ function resolvePool({ id, pools }: Network, name: string): NetworkPool {
 /** For the use over time, which has counted the whole cool-down. */
 function endedCooling(
   { cooldown }: Network,
-  { offset, last }: Place,
+  { offset, last }: Placement,
 ): Pick<IpAllocated, 'was_cooling_until'> | undefined {
   const cooling = cooldown.cooling === 0n ? undefined : cooldown.at(offset);
   return cooling && cooling.last >= last ? { was_cooling_until: cooling.cooling_until } : undefined;
@@ -202,7 +202,7 @@ function refuseOther(
 
 /** A MAC derived from the address that no other allocation of the VRF has; undefined unless the request is for `auto`. */
 export function macFor(
-  pool: Pool,
+  pool: AddressSpace,
   network: Network,
   offset: bigint,
   { attributes }: Pick<AllocationSpec, 'attributes'>,

@@ -5,7 +5,7 @@ import type { Container } from '../tree/container.ts';
 import type { Origin, PoolEvent } from '../events.ts';
 import type { CarveStrategy, FreeBlocks } from '../tree/free-blocks.ts';
 import { refuseInactive } from '../network-status.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import type { Block } from '../tree/tree.ts';
 import { decideAddContainer } from './container.ts';
 import { decideAddNetwork, type NetworkSpec } from './network.ts';
@@ -80,7 +80,7 @@ export function prefixLengthFor(hosts: number, { cidr, cidrText }: Pick<Containe
  *   {@link decideAddNetwork} and {@link decideAddContainer}
  */
 export function decideCarve(
-  pool: Pool,
+  pool: AddressSpace,
   container: Container,
   spec: CarveSpec,
   children: readonly ChildName[],
@@ -98,7 +98,7 @@ export function decideCarve(
     const all = { ...spec.settings, cidr, name, vrf: container.vrf };
     const add = spec.kind === 'container' ? decideAddContainer : decideAddNetwork;
     const events = add(pool, id, all, origin);
-    if (spec.cidr && !free.has(cidr)) throw taken(pool, container, cidr);
+    if (spec.cidr && !free.has(cidr)) throw takenError(pool, container, cidr);
     pending.hold(free, cidr);
     return events;
   });
@@ -123,7 +123,7 @@ export function refuseLength(
   throw invalid(field, `a ${kind} in ${cidrText} has a prefix length from ${shortest} to ${longest}`);
 }
 
-function taken(pool: Pool, container: Container, cidr: Cidr): PoolError {
+function takenError(pool: AddressSpace, container: Container, cidr: Cidr): PoolError {
   const { vrf, id, cidrText } = container;
   const inner = pool.tree.parent({ kind: 'network', vrf, cidr });
   const other = inner === container ? (pool.overlapping(cidr, vrf) ?? pool.tree.within(cidr, vrf)) : inner;

@@ -6,9 +6,9 @@ import type { ContainerEvent, Origin } from '../events.ts';
 import type { ContainerSettings } from '../network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { restorableFor } from '../snapshot.ts';
-import { refuseNamesake } from './misfit.ts';
+import { assertUniqueName } from './misfit.ts';
 
 /** Settings of a container as requested. Undefined: unchanged, or none; null: removed. */
 export interface ContainerSpec extends LifecycleSpec {
@@ -28,7 +28,7 @@ export interface ContainerSpec extends LifecycleSpec {
  *   container has the same CIDR; `network_exists` for a name that is in use
  */
 export function decideAddContainer(
-  pool: Pool,
+  pool: AddressSpace,
   id: string,
   { cidr, vrf = DEFAULT_VRF, ...spec }: ContainerSpec & { readonly cidr: Cidr },
   origin: Origin,
@@ -39,15 +39,15 @@ export function decideAddContainer(
     throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
   const text = formatCidr(cidr);
   const same = pool.tree.at(cidr, vrf);
-  if (same) throw overlap(`cidr ${text} is that of container ${same.id} already`, same);
+  if (same) throw overlapError(`cidr ${text} is that of container ${same.id} already`, same);
   const network = pool.overlapping(cidr, vrf);
   if (network && network.cidr.prefixLength < cidr.prefixLength && contains(network.cidr, cidr))
-    throw overlap(
+    throw overlapError(
       `cidr ${text} is inside network ${network.id} (${network.cidrText}), which has its addresses`,
       network,
     );
   const settings = settingsOf(spec, {});
-  refuseNamesake(pool, undefined, vrf, settings.name);
+  assertUniqueName(pool, undefined, vrf, settings.name);
   const vrfField = vrf === DEFAULT_VRF ? {} : { vrf };
   return [{ type: 'container_added', network: id, ...vrfField, cidr: text, ...settings, ...origin }];
 }
@@ -58,7 +58,7 @@ export function decideAddContainer(
  * @throws PoolError `network_exists`; `invalid_request` for another VRF or CIDR
  */
 export function decideUpdateContainer(
-  pool: Pool,
+  pool: AddressSpace,
   container: Container,
   spec: ContainerSpec,
   origin: Origin,
@@ -74,7 +74,7 @@ export function decideUpdateContainer(
   }
   const settings = settingsOf(spec, before);
   if (JSON.stringify(settings) === JSON.stringify(settingsOf({}, before))) return [];
-  refuseNamesake(pool, container, vrf, settings.name);
+  assertUniqueName(pool, container, vrf, settings.name);
   return [{ type: 'container_updated', network: id, ...vrfField, cidr, ...settings, ...origin }];
 }
 
@@ -107,13 +107,13 @@ function settingsOf(spec: ContainerSpec, before: ContainerSettings): ContainerSe
   };
 }
 
-function overlap(text: string, { id, cidrText }: { readonly id: string; readonly cidrText: string }): PoolError {
+function overlapError(text: string, { id, cidrText }: { readonly id: string; readonly cidrText: string }): PoolError {
   return new PoolError('network_overlap', `${text}: choose another`, { field: 'cidr', network: id, cidr: cidrText });
 }
 
 /** @throws PoolError `network_overlap`, `network_exists` for a network that has no place among the containers that exist */
 export function refuseContainers(
-  pool: Pool,
+  pool: AddressSpace,
   {
     id,
     vrf,

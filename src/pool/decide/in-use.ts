@@ -26,7 +26,7 @@ export function refuseOrphans(
     contains(before, { family: before.family, value: gateway })
   ) {
     const allocation = network.byOffset(gateway - origin);
-    if (allocation) throw inUse(network, [allocation], 'has allocated the new gateway address');
+    if (allocation) throw inUseError(network, [allocation], 'has allocated the new gateway address');
   }
   const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
   const outside = [...network.reservations.values()].filter(
@@ -40,11 +40,11 @@ export function refuseOrphans(
   const isSame = cidr.base === before.base && cidr.prefixLength === before.prefixLength;
   if (isSame && String(ranges ?? []) === String(settings.ranges ?? [])) return;
   const orphans = orphansOf(network, { cidr, gateway, settings: { ...settings, ranges: ranges ?? [] } }, NAMED);
-  if (orphans.length > 0) throw inUse(network, orphans, 'has allocations that would be outside');
+  if (orphans.length > 0) throw inUseError(network, orphans, 'has allocations that would be outside');
 }
 
 /** The refusal of a change of a network, because of allocations. */
-export function inUse(network: Network, allocations: Iterable<Allocation>, what: string): PoolError {
+export function inUseError(network: Network, allocations: Iterable<Allocation>, what: string): PoolError {
   const named: { ip: string; vm_id: string }[] = [];
   for (const { offset, vm_id } of allocations) {
     if (named.length >= NAMED) break;

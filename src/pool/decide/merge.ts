@@ -6,13 +6,13 @@ import { blockAt } from '../tree/blocks.ts';
 import type { NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { findSharedOwner, misplacedIn } from '../reshape.ts';
-import { inUse, NAMED } from './in-use.ts';
+import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './misfit.ts';
 import { type Gateway, gatewayIn } from './network.ts';
-import { MOST_PARTS } from './split.ts';
+import { MAX_PARTS } from './split.ts';
 
 export interface MergeSpec {
   readonly prefixLength: number;
@@ -31,7 +31,7 @@ const OWN: ReadonlySet<string> = new Set(['name', 'description', 'tags', 'flags'
  * @throws PoolError `invalid_request`; `network_overlap` for a container in the block; `network_in_use` when a setting differs, or
  *   when an owner has an address in two of them
  */
-export function decideMerge(pool: Pool, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
+export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
   if (spec.prefixLength > cidr.prefixLength)
@@ -45,7 +45,7 @@ export function decideMerge(pool: Pool, network: Network, spec: MergeSpec, origi
   const shared = findSharedOwner(networks);
   if (shared) {
     const what = `has an address for ${shared.allocation.vm_id}, which has another one in the block: release one of them`;
-    throw inUse(shared.network, [shared.allocation], what);
+    throw inUseError(shared.network, [shared.allocation], what);
   }
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
   const current = kept === undefined ? undefined : { family: cidr.family, value: kept };
@@ -53,7 +53,7 @@ export function decideMerge(pool: Pool, network: Network, spec: MergeSpec, origi
   for (const each of networks) {
     const misplaced = misplacedIn(each, [{ cidr: block, gateway }], NAMED);
     const what = `has allocations that would have the network, broadcast, or gateway address of ${formatCidr(block)}`;
-    if (misplaced.length > 0) throw inUse(each, misplaced, `${what}: release them, or choose another gateway`);
+    if (misplaced.length > 0) throw inUseError(each, misplaced, `${what}: release them, or choose another gateway`);
   }
   const part = {
     network: id,
@@ -68,7 +68,7 @@ export function decideMerge(pool: Pool, network: Network, spec: MergeSpec, origi
 }
 
 /** The networks that are all of a block. */
-function neighborsIn(pool: Pool, block: Cidr, vrf: string): Network[] {
+function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
   const text = formatCidr(block);
   const inner = pool.tree.within(block, vrf);
   if (inner) {
@@ -78,11 +78,11 @@ function neighborsIn(pool: Pool, block: Cidr, vrf: string): Network[] {
   const networks: Network[] = [];
   let next = block.base;
   for (const network of pool.allOverlapping(block, vrf)) {
-    if (network.cidr.base !== next || networks.push(network) > MOST_PARTS) break;
+    if (network.cidr.base !== next || networks.push(network) > MAX_PARTS) break;
     next += sizeOf(network.cidr);
   }
   if (next > lastAddress(block)) return networks;
-  if (networks.length > MOST_PARTS) throw invalid('prefix_length', `${text} has more than ${MOST_PARTS} networks`);
+  if (networks.length > MAX_PARTS) throw invalid('prefix_length', `${text} has more than ${MAX_PARTS} networks`);
   const free = `${formatAddress(block.family, next)} in ${text} belongs to no network`;
   throw invalid('prefix_length', `${free}: only networks side by side merge. To let one grow, resize it`);
 }

@@ -3,7 +3,7 @@ import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { findSpecialUse } from '../../net/special-use.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import type { Block } from '../tree/tree.ts';
 
 /** Prefix lengths of networks: from the largest to the smallest. */
@@ -15,8 +15,8 @@ export const PREFIX_LENGTHS = { 4: [8, 32], 6: [8, 128] } as const;
  * @param network the network to change; undefined for a new one
  * @throws PoolError `invalid_request`, `network_overlap`, `network_exists`
  */
-export function refuseMisfit(
-  pool: Pool,
+export function assertValidNetwork(
+  pool: AddressSpace,
   network: Network | undefined,
   vrf: string,
   cidr: Cidr,
@@ -43,7 +43,7 @@ export function refuseMisfit(
     const error = `cidr ${text} includes container ${inner.id} (${inner.cidrText}), which gives networks: choose another, or add a container`;
     throw new PoolError('network_overlap', error, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
   }
-  refuseNamesake(pool, network, vrf, name);
+  assertUniqueName(pool, network, vrf, name);
 }
 
 /**
@@ -52,7 +52,12 @@ export function refuseMisfit(
  * @param own what has the name, or gets it; undefined: it does not exist yet
  * @throws PoolError `network_exists`
  */
-export function refuseNamesake(pool: Pool, own: Block | undefined, vrf: string, name: string | undefined): void {
+export function assertUniqueName(
+  pool: AddressSpace,
+  own: Block | undefined,
+  vrf: string,
+  name: string | undefined,
+): void {
   const other = name === undefined ? undefined : findNamesake(pool, own, vrf, name);
   if (!other) return;
   throw new PoolError('network_exists', `name ${String(name)} is that of ${other.kind} ${other.id} already`, {
@@ -61,8 +66,8 @@ export function refuseNamesake(pool: Pool, own: Block | undefined, vrf: string, 
   });
 }
 
-/** What keeps a network or container from having a name; see {@link refuseNamesake}. */
-export function findNamesake(pool: Pool, own: Block | undefined, vrf: string, name: string): Block | undefined {
+/** What keeps a network or container from having a name; see {@link assertUniqueName}. */
+export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: string, name: string): Block | undefined {
   const { tree } = pool;
   const others = [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)];
   return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));

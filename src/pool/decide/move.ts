@@ -2,8 +2,8 @@ import { PoolError } from '../../errors.ts';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import type { NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { Pool } from '../pool.ts';
-import { refuseMisfit } from './misfit.ts';
+import type { AddressSpace } from '../pool.ts';
+import { assertValidNetwork } from './misfit.ts';
 
 /**
  * Moves a network to another VRF, with everything in it and the same addresses: running VMs have them. In that VRF already, it
@@ -11,12 +11,12 @@ import { refuseMisfit } from './misfit.ts';
  *
  * @throws PoolError `invalid_request`; `network_overlap`, `network_exists` when the other VRF has its CIDR or its name
  */
-export function decideMove(pool: Pool, network: Network, vrf: string, origin: Origin): NetworksReshaped[] {
+export function decideMove(pool: AddressSpace, network: Network, vrf: string, origin: Origin): NetworksReshaped[] {
   const { id, vrfField, cidr, cidrText, gatewayText, settings } = network;
   if (vrf === network.vrf) return [];
   if (!isVrfName(vrf))
     throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
-  refuseMisfit(pool, undefined, vrf, cidr, settings);
+  assertValidNetwork(pool, undefined, vrf, cidr, settings);
   const part = { network: id, cidr: cidrText, ...(gatewayText !== undefined && { gateway: gatewayText }), ...settings };
   return [
     { type: 'networks_reshaped', network: id, ...vrfField, cidr: cidrText, to_vrf: vrf, parts: [part], ...origin },

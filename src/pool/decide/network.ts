@@ -8,10 +8,10 @@ import type { NetworkSettings } from '../network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { restorableFor } from '../snapshot.ts';
-import { inUse, refuseOrphans } from './in-use.ts';
-import { refuseMisfit, refuseUnreachable } from './misfit.ts';
+import { inUseError, refuseOrphans } from './in-use.ts';
+import { assertValidNetwork, refuseUnreachable } from './misfit.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
 
@@ -58,7 +58,7 @@ export interface NetworkSpec extends LifecycleSpec {
  *   `network_overlap`, `network_exists`
  */
 export function decideAddNetwork(
-  pool: Pool,
+  pool: AddressSpace,
   id: string,
   spec: NetworkSpec & { readonly cidr: Cidr },
   origin: Origin,
@@ -71,7 +71,7 @@ export function decideAddNetwork(
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, { excluded: [], strategy: 'round-robin' });
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined);
   if (!spec.special) refuseUnreachable(spec.cidr);
-  refuseMisfit(pool, undefined, vrf, spec.cidr, settings);
+  assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
   return [
     {
       type: 'network_added',
@@ -90,8 +90,13 @@ export function decideAddNetwork(
  *
  * @throws PoolError as {@link decideAddNetwork}, and `network_in_use` with the allocations that would be outside
  */
-export function decideUpdateNetwork(pool: Pool, network: Network, spec: NetworkSpec, origin: Origin): PoolEvent[] {
-  if (spec.vrf !== undefined && spec.vrf !== network.vrf) throw otherVrf(network);
+export function decideUpdateNetwork(
+  pool: AddressSpace,
+  network: Network,
+  spec: NetworkSpec,
+  origin: Origin,
+): PoolEvent[] {
+  if (spec.vrf !== undefined && spec.vrf !== network.vrf) throw otherVrfError(network);
   const cidr = spec.cidr ?? network.cidr;
   const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined);
   if (cidr.family !== network.cidr.family) {
@@ -106,7 +111,7 @@ export function decideUpdateNetwork(pool: Pool, network: Network, spec: NetworkS
   };
   if (canonical(before) === canonical(after)) return [];
   if (after.cidr !== before.cidr && !spec.special) refuseUnreachable(cidr);
-  refuseMisfit(pool, network, network.vrf, cidr, settings);
+  assertValidNetwork(pool, network, network.vrf, cidr, settings);
   if (spec.gateway === undefined && gateway !== undefined) gatewayIn(cidr, { family: cidr.family, value: gateway });
   refuseOrphans(network, cidr, gateway, settings);
   return [{ type: 'network_updated', network: network.id, ...network.vrfField, ...after, ...origin }];
@@ -133,7 +138,7 @@ export function decideRemoveNetwork(
     const text = force
       ? `${count} and is not drained: first ${drain}`
       : `${count}: release them first; or ${drain}, then delete it with force (?force=true, or --force)`;
-    throw inUse(network, network.allocations(), text);
+    throw inUseError(network, network.allocations(), text);
   }
   const released: PoolEvent[] = [];
   for (const allocation of network.allocations()) {
@@ -207,7 +212,7 @@ function rangeTexts(cidr: Cidr, ranges: readonly Range[], field: string): string
   return normalizeRanges(ranges).map(formatRange);
 }
 
-function otherVrf({ id, vrf }: Network): PoolError {
+function otherVrfError({ id, vrf }: Network): PoolError {
   const text = `vrf is invalid: network ${id} belongs to ${vrf}. Move it there instead (ippool network move ${id} --to, or POST /api/v1/networks/${id}/move)`;
   return new PoolError('invalid_request', text, { field: 'vrf', network: id });
 }

@@ -23,7 +23,7 @@ interface Need {
 }
 
 /** A place in a network. */
-export interface Place {
+export interface Placement {
   readonly offset: bigint;
   readonly last: bigint;
   /** Not chosen by the strategy. */
@@ -31,7 +31,7 @@ export interface Place {
 }
 
 /** Finds a place, in this order: the requested one, a reserved one, the previous one, and what the strategy chooses. */
-export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Place {
+export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
   const assignable = network.assignable.to(owner);
   if (ip !== undefined) return named(network, assignable, ip, need);
@@ -87,7 +87,12 @@ function isIn(region: Region | undefined, { first, last }: Span): boolean {
   return region === undefined || (spanAt(region.spans, first)?.last ?? -1n) >= last;
 }
 
-function named(network: Network, assignable: AssignableTo, ip: string, { owner, size, isPrefix, pool }: Need): Place {
+function named(
+  network: Network,
+  assignable: AssignableTo,
+  ip: string,
+  { owner, size, isPrefix, pool }: Need,
+): Placement {
   const first = network.offsetOf(ip);
   if (first === undefined || first + size - 1n > assignable.space.last) {
     const text = `ip ${ip.slice(0, 64)} ${size === 1n ? 'is' : `and the ${size - 1n} addresses after it are`} not in network ${network.cidrText}`;
@@ -102,13 +107,15 @@ function named(network: Network, assignable: AssignableTo, ip: string, { owner, 
   const other = network.within({ first, last });
   if (other) {
     const by = other.vm_id === '' ? 'another owner' : other.vm_id;
-    throw taken(network, other.offset > first ? other.offset : first, `allocated to ${by}`, { vm_id: other.vm_id });
+    throw takenError(network, other.offset > first ? other.offset : first, `allocated to ${by}`, {
+      vm_id: other.vm_id,
+    });
   }
   for (const cooling of network.cooldown.from(first)) {
     if (cooling.offset > last) break;
     if (sameOwner(cooling, owner)) continue;
     const until = new Date(cooling.cooling_until).toISOString();
-    throw taken(network, cooling.offset > first ? cooling.offset : first, `cooling until ${until}`, {
+    throw takenError(network, cooling.offset > first ? cooling.offset : first, `cooling until ${until}`, {
       cooling_until: until,
     });
   }
@@ -140,7 +147,7 @@ function refuseUnassignable(network: Network, assignable: AssignableTo, span: Sp
   throw new PoolError('address_reserved', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id });
 }
 
-function taken(network: Network, offset: bigint, what: string, details: Record<string, unknown>): PoolError {
+function takenError(network: Network, offset: bigint, what: string, details: Record<string, unknown>): PoolError {
   const ip = network.ipAt(offset);
   return new PoolError('address_taken', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id, ...details });
 }

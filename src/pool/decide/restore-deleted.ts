@@ -1,21 +1,21 @@
 import type { Deletion } from '../deleted.ts';
 import type { Origin, PoolEvent } from '../events.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { stateOf } from '../snapshot.ts';
 import { decideAddContainer } from './container.ts';
-import { refuseMisfit, refuseNamesake } from './misfit.ts';
+import { assertValidNetwork, assertUniqueName } from './misfit.ts';
 
 /**
  * Adds a deleted network or container again, with its id, settings, and reservations.
  *
  * @throws PoolError `network_overlap`, `network_exists` with what has its addresses, name, or id by now
  */
-export function decideRestoreDeleted(pool: Pool, { network: id, kept }: Deletion, origin: Origin): PoolEvent[] {
+export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: Deletion, origin: Origin): PoolEvent[] {
   const { networks, tree } = stateOf(kept.events);
-  for (const { vrf, cidr, settings } of networks) refuseMisfit(pool, undefined, vrf, cidr, settings);
+  for (const { vrf, cidr, settings } of networks) assertValidNetwork(pool, undefined, vrf, cidr, settings);
   for (const { vrf, cidr, settings } of tree.containers)
     decideAddContainer(pool, id, { vrf, cidr, name: settings.name }, origin);
-  for (const { vrf } of [...networks, ...tree.containers]) refuseNamesake(pool, undefined, vrf, id);
+  for (const { vrf } of [...networks, ...tree.containers]) assertUniqueName(pool, undefined, vrf, id);
   return kept.events.flatMap((event): PoolEvent[] => {
     const { at, created_at = at } = event;
     if (event.type !== 'reservation_added')

@@ -94,7 +94,7 @@ export function restoreReservation(
   const range = parseRange(text);
   const { origin: base, cidr } = network;
   if (range?.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
-    throw outside('range', text, network);
+    throw outsideError('range', text, network);
   }
   const [first, last] = [range.first - base, range.last - base];
   for (const other of network.reservations.values()) {
@@ -126,7 +126,7 @@ export function restoreAllocation(
   origin: Origin,
 ): IpAllocated | undefined {
   const place = spanOf(network, spec.ip, spec.end_ip);
-  if (!place) throw outside('ip', spec.ip, network);
+  if (!place) throw outsideError('ip', spec.ip, network);
   const span = { first: place.offset, last: place.last };
   const holder = network.within(span);
   if (holder && isSame(holder, { ...ownerOf(spec), ...place })) return undefined;
@@ -196,7 +196,7 @@ function pastTime(field: string, at: number, now: number): number {
 /** Undefined also when the network knows something newer of these addresses or of their previous owner. */
 export function restoreReleased(network: Network, spec: ReleasedToRestore, origin: Origin): IpCooling | undefined {
   const place = spanOf(network, spec.ip, spec.end_ip);
-  if (!place) throw outside('ip', spec.ip, network);
+  if (!place) throw outsideError('ip', spec.ip, network);
   const { cooling_until, sticky_until, superseded } = spec;
   const { cooldown } = network;
   if (cooling_until !== undefined) {
@@ -232,6 +232,6 @@ function nameOf({ vm_id }: Owner): string {
   return vm_id === '' ? 'an owner without a name' : vm_id;
 }
 
-function outside(field: string, text: string, network: Network): PoolError {
+function outsideError(field: string, text: string, network: Network): PoolError {
   return new PoolError('invalid_address', `${field} ${text.slice(0, 96)} is not in ${network.cidrText}`, { field });
 }

@@ -7,12 +7,12 @@ import type { NetworkPart, NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import { countAllocated, misplacedIn, type Part } from '../reshape.ts';
-import { inUse, NAMED } from './in-use.ts';
+import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './misfit.ts';
 import { gatewayIn } from './network.ts';
 
 /** A record of a shared store has all of them, with their settings. */
-export const MOST_PARTS = 256;
+export const MAX_PARTS = 256;
 
 export interface SplitSpec {
   readonly prefixLength: number;
@@ -47,7 +47,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
   const misplaced = misplacedIn(network, parts, NAMED);
   if (misplaced.length > 0) {
     const what = `has allocations that would have the network, broadcast, or gateway address of a /${spec.prefixLength}, or lie in two`;
-    throw inUse(network, misplaced, `${what}: release them, or choose another length or gateway`);
+    throw inUseError(network, misplaced, `${what}: release them, or choose another length or gateway`);
   }
   const { name: _, flags: __, ...shared } = settings;
   const partOf = ({ cidr, gateway }: Part, index: number): NetworkPart => ({
@@ -63,7 +63,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
 const movedOf = (moved: number) => (moved === 0 ? {} : { moved });
 
 function refuseLength({ cidr, cidrText }: Network, length: number): void {
-  const longest = Math.min(PREFIX_LENGTHS[cidr.family][1], cidr.prefixLength + Math.log2(MOST_PARTS));
+  const longest = Math.min(PREFIX_LENGTHS[cidr.family][1], cidr.prefixLength + Math.log2(MAX_PARTS));
   if (length > cidr.prefixLength && length <= longest) return;
   const rule =
     longest === cidr.prefixLength ? 'cannot be split' : `can be split into /${cidr.prefixLength + 1} to /${longest}`;

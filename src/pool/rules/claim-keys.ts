@@ -1,4 +1,4 @@
-import type { Claim, Place } from '../../claim.ts';
+import type { Claim, EncodedAddress } from '../../claim.ts';
 import { type Address, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import type { Span } from '../../collections/span.ts';
@@ -21,7 +21,11 @@ export type LimitsOf = (allocated: {
 }) => readonly string[];
 
 /** A single address is named once. */
-export function claimOf(kind: 'take' | 'hold', network: string, [first, last]: readonly [Place, Place]): Claim {
+export function claimOf(
+  kind: 'take' | 'hold',
+  network: string,
+  [first, last]: readonly [EncodedAddress, EncodedAddress],
+): Claim {
   return first === last ? [kind, network, first] : [kind, network, first, last];
 }
 
@@ -36,12 +40,18 @@ export function* clearClaims(network: Network, { first, last }: Span): Generator
   yield ['clear', id, placeOf(cidr, first), placeOf(cidr, last)];
 }
 
-export function spanOf({ ip, end_ip = ip }: { readonly ip: string; readonly end_ip?: string }): [Place, Place] {
+export function spanOf({
+  ip,
+  end_ip = ip,
+}: {
+  readonly ip: string;
+  readonly end_ip?: string;
+}): [EncodedAddress, EncodedAddress] {
   const first = parseAddress(ip);
   const last = end_ip === ip ? first : parseAddress(end_ip);
   return [placeOf(first, first?.value), placeOf(last, last?.value)];
 }
 
-export function placeOf(of: Pick<Address | Cidr, 'family'> | undefined, value = 0n): Place {
+export function placeOf(of: Pick<Address | Cidr, 'family'> | undefined, value = 0n): EncodedAddress {
   return of?.family === 6 ? value.toString() : Number(value);
 }

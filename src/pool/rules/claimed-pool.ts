@@ -2,7 +2,7 @@ import type { ClaimedState } from '../../claim.ts';
 import { findById } from '../allocation-id.ts';
 import { findSameMac } from '../decide/mac.ts';
 import type { Owner } from '../events.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { storedOwner } from '../spelling.ts';
 
 /** The spaces of a network's owners, of its MACs, of stored ids, and of the ids of networks. */
@@ -13,9 +13,9 @@ export const NETWORKS = 'network';
 
 /** What the pool answers when claims are tested. */
 export class ClaimedPool implements ClaimedState {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
 
-  constructor(pool: Pool) {
+  constructor(pool: AddressSpace) {
     this.#pool = pool;
   }
 

@@ -21,12 +21,12 @@ import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
 import { foldCapitals } from '../spelling.ts';
 
 /** What a change of the pool requires of the state; see {@link ../claim.ts}. @param pool the state that it was decided on */
-export function requirementsOf(pool: Pool, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
+export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
   const [first] = events;
   if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf); // always alone
   const draft = new Draft(pool, limitsOf);
@@ -37,7 +37,7 @@ export function requirementsOf(pool: Pool, events: readonly PoolEvent[], limitsO
 class Draft {
   readonly claims: Claim[] = [];
   readonly changes = new Set<string>();
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #limitsOf: LimitsOf | undefined;
   readonly #same = new Set<string>();
   /** Networks that the change itself adds: nobody else knows them. */
@@ -46,7 +46,7 @@ class Draft {
   readonly #freed = new Set<string>();
   readonly #released: IpReleased[] = [];
 
-  constructor(pool: Pool, limitsOf?: LimitsOf) {
+  constructor(pool: AddressSpace, limitsOf?: LimitsOf) {
     this.#pool = pool;
     this.#limitsOf = limitsOf;
   }

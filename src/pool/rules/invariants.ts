@@ -8,7 +8,7 @@ import { Assignable } from '../space/assignable.ts';
 import { containerViolation } from './container-invariants.ts';
 import { isDeletion } from '../deleted.ts';
 import type { Network } from '../network.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 import { reshapeViolation } from './reshape-invariants.ts';
 import { badRanges, badShape } from './shape-invariants.ts';
 import { isContainerEvent } from '../tree/tree.ts';
@@ -17,7 +17,7 @@ import { isContainerEvent } from '../tree/tree.ts';
  * The rule that an event breaks in the current state, as text; undefined when it breaks none. It is checked before each event
  * of a journal is applied, so that ippool never serves from a journal that contradicts itself.
  */
-export function violation(pool: Pool, event: PoolEvent): string | undefined {
+export function violation(pool: AddressSpace, event: PoolEvent): string | undefined {
   if (event.type === 'network_added') {
     if (pool.find(event.network) ?? pool.tree.find(event.network)) return `network ${event.network} is added twice`;
     const { vrf = DEFAULT_VRF } = event;
@@ -61,7 +61,7 @@ export function violation(pool: Pool, event: PoolEvent): string | undefined {
 }
 
 /** Applies an event unless it contradicts the state; returns the contradiction. */
-export function admit(pool: Pool, event: PoolEvent): string | undefined {
+export function admit(pool: AddressSpace, event: PoolEvent): string | undefined {
   const contradiction = violation(pool, event);
   if (contradiction === undefined) pool.apply(event);
   return contradiction;
@@ -105,7 +105,7 @@ function badPlace(
   }
 }
 
-function badId(pool: Pool, event: IpAllocated): string | undefined {
+function badId(pool: AddressSpace, event: IpAllocated): string | undefined {
   const { ip, id } = event;
   if (id !== undefined && !isAllocationId(id)) return `${ip} has an invalid id ${JSON.stringify(id.slice(0, 64))}`;
   const other = findSameId(pool, event);
@@ -159,7 +159,7 @@ function reservationRemovedBy(event: PoolEvent): string[] {
 }
 
 /** The rule that a batch would break; checked before the commit, for events that do not build on others of the batch. */
-export function contradictionOf(pool: Pool, events: readonly PoolEvent[]): string | undefined {
+export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
   const added = events.length === 1 ? NONE : new Set(events.flatMap(networkAddedBy));
   const removed = events.length === 1 ? NONE : new Set(events.flatMap(reservationRemovedBy));
   for (const event of events) {
@@ -178,7 +178,7 @@ export function contradictionOf(pool: Pool, events: readonly PoolEvent[]): strin
 }
 
 /** An event in a network that the batch has already removed, or a network that it adds twice. */
-function missingNetwork(pool: Pool, events: readonly PoolEvent[]): string | undefined {
+function missingNetwork(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
   if (!events.some(({ type }) => type === 'network_removed' || type === 'network_added')) return undefined;
   /** Whether a network exists, as far as the batch has changed that. */
   const exists = new Map<string, boolean>();
@@ -195,7 +195,7 @@ function missingNetwork(pool: Pool, events: readonly PoolEvent[]): string | unde
 }
 
 /** An id that two allocations would have after a batch. */
-function repeatedId(pool: Pool, events: readonly PoolEvent[]): string | undefined {
+function repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
   const ids = new AllocationIds();
   /** Whether an allocation has an id, as far as the batch has changed that. */
   const isTaken = new Map<string, boolean>();

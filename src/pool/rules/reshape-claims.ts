@@ -6,14 +6,14 @@ import { NETWORKS } from './claimed-pool.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { NetworksReshaped } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { Pool } from '../pool.ts';
+import type { AddressSpace } from '../pool.ts';
 
 /**
  * What networks in the place of others require. Addresses say which of them an allocation belongs to. So one that is new or gone
  * by then does no harm to a split, unless it lies where two parts meet, or at a gateway. Where networks merge, an owner may have
  * an address in each by then, and where one moves to another VRF, late changes name the former one: nothing in them may change.
  */
-export function reshapeRequirements(pool: Pool, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
+export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [], parts, actor } = event;
   const isSplit = merged.length === 0 && to_vrf === vrf;
   const before = [id, ...merged].flatMap((each) => pool.find(each) ?? []);

@@ -3,12 +3,12 @@ import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { NetworksReshaped } from '../events.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { Network } from '../network.ts';
-import { Pool } from '../pool.ts';
+import { AddressSpace } from '../pool.ts';
 import { findSharedOwner, misplacedIn, type Part } from '../reshape.ts';
 import { badShape } from './shape-invariants.ts';
 
 /** The rule that an event breaks which puts networks in the place of others; see {@link ./invariants.ts}. */
-export function reshapeViolation(pool: Pool, event: NetworksReshaped): string | undefined {
+export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): string | undefined {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [] } = event;
   if (!isVrfName(to_vrf)) return `network ${id} has an invalid vrf ${to_vrf}`;
   const before = new Map<string, Network>();
@@ -20,7 +20,7 @@ export function reshapeViolation(pool: Pool, event: NetworksReshaped): string | 
   if (event.parts[0]?.network !== id) return `network ${id} has no part`;
   const parts: Part[] = [];
   // The parts must fit together, and with all networks but those whose place they take.
-  const others = new Pool();
+  const others = new AddressSpace();
   for (const part of event.parts) {
     const isKnown = part.network !== id && (pool.find(part.network) ?? pool.tree.find(part.network)) !== undefined;
     if (isKnown || others.find(part.network)) return `network ${part.network} is added twice`;

@@ -1,6 +1,6 @@
 import FlatQueue from 'flatqueue';
 import { ownerKey } from '../allocation.ts';
-import { around, type CoolingSpan, isWithin, type Place } from './cooling-span.ts';
+import { around, type CoolingSpan, isWithin, type OffsetRange } from './cooling-span.ts';
 import { filterQueue } from '../../collections/filter-queue.ts';
 import type { Owner } from '../events.ts';
 import { FreeList } from '../../collections/free-list.ts';
@@ -120,7 +120,7 @@ export class Cooldown {
    * Ends the cool-down of addresses that were allocated, and removes what their owner had before. The rest of a partly
    * allocated range continues to cool.
    */
-  allocated(allocation: Owner & Place): void {
+  allocated(allocation: Owner & OffsetRange): void {
     this.#forget(allocation);
     this.#endCooling(allocation);
   }
@@ -158,7 +158,7 @@ export class Cooldown {
   }
 
   /** Ends cooling within a span; the rest of a range continues to cool. */
-  #endCooling(place: Place): void {
+  #endCooling(place: OffsetRange): void {
     if (this.#cooling.size === 0) return;
     const rest: CoolingSpan[] = [];
     for (const cooling of this.#cooling.from(place.offset)) {

@@ -11,15 +11,15 @@ export interface CoolingSpan extends Owner {
   readonly sticky_until: number;
 }
 
-export type Place = Pick<CoolingSpan, 'offset' | 'last'>;
+export type OffsetRange = Pick<CoolingSpan, 'offset' | 'last'>;
 
 /** Whether an interval is entirely within a span. */
-export function isWithin({ offset, last: end }: Place, { first, last }: Span): boolean {
+export function isWithin({ offset, last: end }: OffsetRange, { first, last }: Span): boolean {
   return offset >= first && end <= last;
 }
 
 /** The parts of a cooling span before and after an interval. */
-export function around(cooling: CoolingSpan, { offset, last }: Place): CoolingSpan[] {
+export function around(cooling: CoolingSpan, { offset, last }: OffsetRange): CoolingSpan[] {
   const rest: CoolingSpan[] = [];
   if (cooling.offset < offset) rest.push({ ...cooling, last: offset - 1n });
   if (cooling.last > last) rest.push({ ...cooling, offset: last + 1n });

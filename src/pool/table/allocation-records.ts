@@ -5,7 +5,7 @@ import type { Attributes } from '../events.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
 import type { Bounds } from '../../collections/intervals.ts';
 import { byteAt, SlabAllocator } from '../../collections/slab-allocator.ts';
-import { Glance } from './glance.ts';
+import { RecordCursor } from './glance.ts';
 import {
   type Fact,
   FACTS,
@@ -39,7 +39,7 @@ export class AllocationRecords implements Bounds<number> {
   readonly tally = new Tally();
   readonly #slabs = new SlabAllocator();
   /** Shared by all lists, because a test of a record is synchronous. */
-  readonly glance = new Glance(this.#slabs, this);
+  readonly cursor = new RecordCursor(this.#slabs, this);
   readonly #writer = new ByteWriter();
   /** The facts of the record that is being written, as bits. */
   #written = 0;

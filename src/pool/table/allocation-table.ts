@@ -6,10 +6,10 @@ import { SnapshotView } from './snapshot-view.ts';
 import { makeIntervals } from '../../collections/make-intervals.ts';
 import type { Interval, Intervals } from '../../collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import type { Sieve } from './glance.ts';
+import type { RecordPredicate } from './glance.ts';
 import { isInBothCases } from '../uuid.ts';
 import { MacIndex } from './mac-index.ts';
-import { sift, type Sifted } from './sift.ts';
+import { scan, type Scan } from './sift.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Span } from '../../collections/span.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
@@ -113,9 +113,9 @@ export class AllocationTable {
     for (const record of this.#recordsFrom(offset)) yield this.#records.read(record);
   }
 
-  /** See {@link sift}. */
-  sift(span: Span, sieve: Sieve): Sifted {
-    return sift(this, this.#records, span, sieve);
+  /** See {@link scan}. */
+  scan(span: Span, predicate: RecordPredicate): Scan {
+    return scan(this, this.#records, span, predicate);
   }
 
   /** See {@link Intervals.batch}. */

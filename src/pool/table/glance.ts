@@ -14,9 +14,9 @@ interface Records {
 }
 
 /** Chooses the allocations that are worth reading. It must not keep the glance, which moves on to the next record. */
-export type Sieve = (glance: Glance) => boolean;
+export type RecordPredicate = (cursor: RecordCursor) => boolean;
 
-/** Some facts as one number, for {@link Glance.facts}. */
+/** Some facts as one number, for {@link RecordCursor.facts}. */
 export function factsOf(...facts: readonly Fact[]): number {
   return facts.reduce((all, fact) => all | (1 << NUMBER_OF[fact]), 0);
 }
@@ -25,7 +25,7 @@ export function factsOf(...facts: readonly Fact[]): number {
  * Looks at the bytes of a record of {@link ./allocation-records.ts} where they are. To read an allocation takes up to two
  * microseconds; a glance takes a fiftieth of that, because it creates no object and no text.
  */
-export class Glance {
+export class RecordCursor {
   /** What the last {@link find} took, in glances, apart from the records that it skipped. */
   work = 0;
   readonly #slabs: SlabAllocator;
@@ -45,16 +45,16 @@ export class Glance {
   }
 
   /** The index of the first record that passes a sieve, from an index on; -1: none does. */
-  find(records: readonly number[], from: number, sieve: Sieve): number {
+  find(records: readonly number[], from: number, predicate: RecordPredicate): number {
     const slabs = this.#slabs;
-    this.#sieve = sieve;
+    this.#sieve = predicate;
     this.work = 0;
-    let at = slabs.firstFor(sieve, records, from);
-    for (; at < records.length; at = slabs.firstFor(sieve, records, at + 1)) {
+    let at = slabs.firstFor(predicate, records, from);
+    for (; at < records.length; at = slabs.firstFor(predicate, records, at + 1)) {
       this.#record = records[at] as number;
       this.#facts = UNKNOWN;
       this.work++;
-      if (sieve(this)) break;
+      if (predicate(this)) break;
     }
     // One filter at most, so that a call stays short, and only for a search that is long.
     if (this.#unindexed !== undefined && at === records.length) {

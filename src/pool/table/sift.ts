@@ -1,7 +1,7 @@
 import type { Span } from '../../collections/span.ts';
 import type { Allocation } from '../allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
-import type { Sieve } from './glance.ts';
+import type { RecordPredicate } from './glance.ts';
 
 /** Records that are skipped in the time of a glance. */
 const SKIPPED = 8;
@@ -11,7 +11,7 @@ const BATCH = 32;
 const STEP = 1000;
 
 /** Allocations in the order of their addresses; between them, the work done, in glances, so that the caller can pause. */
-export type Sifted = Generator<Allocation | number, void, void>;
+export type Scan = Generator<Allocation | number, void, void>;
 
 /** The records of a network in the order of their addresses. */
 interface Table {
@@ -24,8 +24,13 @@ interface Table {
  * The allocations of a span that pass a sieve, which sees each at most once. The table may change between two steps: it continues
  * with the first allocation that begins behind the previous one.
  */
-export function* sift(table: Table, records: AllocationRecords, { first, last }: Span, sieve: Sieve): Sifted {
-  const { glance } = records;
+export function* scan(
+  table: Table,
+  records: AllocationRecords,
+  { first, last }: Span,
+  predicate: RecordPredicate,
+): Scan {
+  const { cursor } = records;
   let work = 0;
   for (let next = first, isFirst = true; next <= last; isFirst = false) {
     const { version } = table;
@@ -39,8 +44,8 @@ export function* sift(table: Table, records: AllocationRecords, { first, last }:
     if (batch.length === 0) break;
     let at = 0;
     while (table.version === version) {
-      const found = glance.find(batch, at, sieve);
-      work += glance.work;
+      const found = cursor.find(batch, at, predicate);
+      work += cursor.work;
       const record = batch[found < 0 ? batch.length - 1 : found] as number;
       next = records.last(record) + 1n;
       if (found < 0) break;

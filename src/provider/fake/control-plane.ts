@@ -47,8 +47,8 @@ export interface Effect {
 }
 
 /** The log forgets the oldest beyond so many. */
-const MOST_CALLS = 10_000;
-const MOST_STALE_MS = 3_600_000;
+const MAX_CALLS = 10_000;
+const MAX_STALE_MS = 3_600_000;
 
 /** Where a fake site receives changes. It logs them, and loses, delays, and hides them as its faults say. */
 export class ControlPlane {
@@ -89,7 +89,7 @@ export class ControlPlane {
   ): Promise<Receipt> {
     const requestId = `request-${++this.#requests}`;
     const call: FakeCall = { ...request, requestId };
-    if (this.calls.push(call) > MOST_CALLS) this.calls.shift();
+    if (this.calls.push(call) > MAX_CALLS) this.calls.shift();
     const fate = await this.faults.fate?.(call);
     this.deliver();
     if (fate === 'throttled' || fate === 'denied') {
@@ -125,7 +125,7 @@ export class ControlPlane {
   #apply(call: FakeCall, effect: Effect, at: number): void {
     const { account, region } = call;
     call.effect = effect;
-    this.#recent = [...this.#recent.filter((each) => each.at > at - MOST_STALE_MS), { ...effect, account, region, at }];
+    this.#recent = [...this.#recent.filter((each) => each.at > at - MAX_STALE_MS), { ...effect, account, region, at }];
     if (effect.after) this.#site.put(call, effect.after);
     else if (effect.before) this.#site.remove(call, 'subnet', effect.before.id);
   }

@@ -1,6 +1,6 @@
 import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../../site/decide-account.ts';
 import type { AccountSet, Origin } from '../../site/events.ts';
-import type { Site } from '../../site/site.ts';
+import type { SystemState } from '../../site/site.ts';
 import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -8,7 +8,7 @@ import type { Visibility } from '../core/visibility.ts';
 export type { AccountSet, AccountSpec };
 
 export interface AccountsOptions {
-  readonly site: Site;
+  readonly system: SystemState;
   readonly changes: SerialChanges;
   readonly visibility: Visibility;
 }
@@ -23,8 +23,8 @@ export class Accounts {
 
   /** By key. A limited scope sees those of its networks. */
   list(scope: Scope): AccountSet[] {
-    const { site, visibility } = this.#options;
-    const all = [...site.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
+    const { system, visibility } = this.#options;
+    const all = [...system.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
     if (!isLimited(scope)) return all;
     const used = new Set(visibility.blocks(scope).map(({ settings }) => settings.meta?.account));
     return all.filter(({ account }) => used.has(account));
@@ -40,17 +40,17 @@ export class Accounts {
   /** Adds an account, or replaces what is known about it. */
   async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
-    const { site, changes } = this.#options;
-    const [event] = await changes.run(scope, (origin) => decideSetAccount(site, spec, origin));
-    return event ?? (site.accounts.get(spec.key) as AccountSet);
+    const { system, changes } = this.#options;
+    const [event] = await changes.run(scope, (origin) => decideSetAccount(system, spec, origin));
+    return event ?? (system.accounts.get(spec.key) as AccountSet);
   }
 
   /** Sets the accounts of an export together. @returns how many are new or changed */
   async restore(scope: Scope, specs: readonly AccountSpec[], dryRun: boolean): Promise<number> {
     if (specs.length === 0) return 0;
     requireWholeSite(scope, 'accounts');
-    const { site, changes } = this.#options;
-    const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(site, spec, origin));
+    const { system, changes } = this.#options;
+    const decide = (origin: Origin) => specs.flatMap((spec) => decideSetAccount(system, spec, origin));
     if (dryRun) return decide({ at: 0, actor: scope.actor, request_id: scope.requestId }).length;
     return (await changes.run(scope, decide)).length;
   }
@@ -58,6 +58,6 @@ export class Accounts {
   /** Networks keep its key. @throws PoolError `account_not_found` */
   async remove(scope: Scope, key: string): Promise<void> {
     requireWholeSite(scope, 'accounts');
-    await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.site, key, origin));
+    await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.system, key, origin));
   }
 }

@@ -2,19 +2,19 @@ import { parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 
-export function notFound(details: Record<string, string>): PoolError {
+export function notFoundError(details: Record<string, string>): PoolError {
   return new PoolError('allocation_not_found', 'IP not found', details);
 }
 
 /** The error for text that is not an address, or an address that is in no network, or not in the network named. */
-export function invalidAddress(ip: string, network?: Network, field = 'ip'): PoolError {
+export function invalidAddressError(ip: string, network?: Network, field = 'ip'): PoolError {
   const details = { field, ip: ip.slice(0, 64), ...(network ? { network: network.id } : {}) };
   return new PoolError('invalid_address', `${field} ${whyInvalid(ip, network)}`, details);
 }
 
 /** The same with the message that clients of the Rust ippool expect; the details have the reason. */
-export function notReleasable(ip: string, network: Network | undefined): PoolError {
-  const details = { ...invalidAddress(ip, network).details, reason: whyInvalid(ip, network) };
+export function notReleasableError(ip: string, network: Network | undefined): PoolError {
+  const details = { ...invalidAddressError(ip, network).details, reason: whyInvalid(ip, network) };
   return new PoolError('invalid_address', 'Invalid IP address', details);
 }
 
@@ -27,13 +27,13 @@ function whyInvalid(ip: string, network: Network | undefined): string {
 }
 
 /** For a release that names an address which the VM no longer has. */
-export function hasOther(vm_id: string, current: string, ip: string): PoolError {
+export function otherAddressError(vm_id: string, current: string, ip: string): PoolError {
   const text = `Nothing was released: ${vm_id} now has ${current}, not ${ip}`;
   return new PoolError('address_mismatch', text, { vm_id, ip: current });
 }
 
 /** For a release that names another address of a range than its first. */
-export function insideRange(vm_id: string, first: string, ip: string): PoolError {
+export function insideRangeError(vm_id: string, first: string, ip: string): PoolError {
   const text = `Nothing was released: ${ip} is inside a range: release the range by its first address ${first}`;
   return new PoolError('address_mismatch', text, { field: 'ip', ip: first, vm_id });
 }

@@ -7,7 +7,7 @@ import { decideAdopt } from '../../pool/decide/adopt.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
-import { type Pool } from '../../pool/pool.ts';
+import { type AddressSpace } from '../../pool/pool.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import { storedOwner } from '../../pool/spelling.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
@@ -15,7 +15,7 @@ import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Forwarding } from './forwarding.ts';
-import { ownerSubject, type Subject } from '../core/inflight.ts';
+import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import { AllocationIds, type LocatedAllocation } from '../core/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 
@@ -49,7 +49,7 @@ export interface RequestPart {
   readonly network: Network;
   readonly request: AllocationRequest;
   readonly index: number;
-  readonly subject: Subject | undefined;
+  readonly subject: LockKey | undefined;
   /** See {@link Scope.host}. */
   readonly host: string | undefined;
   /** Whether the request names a network that is renumbered into this one. */
@@ -63,7 +63,7 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: Allocation
   const { host } = scope;
   const own =
     owner === request.owner && host === undefined ? request : { ...request, owner, report: reportOf(request, host) };
-  return { network, request: own, index, subject: ownerSubject(network, owner), host, isForwarded };
+  return { network, request: own, index, subject: ownerLockKey(network, owner), host, isForwarded };
 }
 
 /** A caller that is limited to a host allocates for that one, or hands a VM over to another one. @throws PoolError `forbidden` */
@@ -101,7 +101,7 @@ export function limitedTtl(
  * @throws PoolError as {@link decideAllocate}
  */
 export function decidePart(
-  pool: Pool,
+  pool: AddressSpace,
   part: RequestPart,
   mac: string | undefined,
   random: () => number,
@@ -114,7 +114,7 @@ export function decidePart(
 }
 
 function decideRequest(
-  pool: Pool,
+  pool: AddressSpace,
   { network, request }: RequestPart,
   mac: string | undefined,
   random: () => number,
@@ -152,7 +152,7 @@ export function claimedBy(
 }
 
 function decideClaim(
-  pool: Pool,
+  pool: AddressSpace,
   { network, allocation }: LocatedAllocation,
   { owner, attributes, report, ...spec }: AllocationRequest,
   origin: Origin,

@@ -4,7 +4,7 @@ import { decideHostRelease } from '../../pool/decide/host.ts';
 import { decideRenew } from '../../pool/decide/lease.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { storedOwner } from '../../pool/spelling.ts';
 import { type Affected, affectedBy, type Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
@@ -12,8 +12,8 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Forwarding } from './forwarding.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
-import { hasOther, insideRange, notFound, notReleasable } from './address-errors.ts';
-import { ownerSubject } from '../core/inflight.ts';
+import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
+import { ownerLockKey } from '../core/inflight.ts';
 import {
   allocationAfter,
   type AllocationRequest,
@@ -24,13 +24,13 @@ import {
   type NetworkReference,
 } from './allocation-request.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
-import { isDual, partsOf, subjectsOf, withIndex } from './request-parts.ts';
+import { isDual, partsOf, lockKeysOf, withIndex } from './request-parts.ts';
 
 export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';
-export { invalidAddress, notFound } from './address-errors.ts';
+export { invalidAddressError, notFoundError } from './address-errors.ts';
 
 export interface AllocationsOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   readonly forwarding: Forwarding;
@@ -42,7 +42,7 @@ type Committing = Omit<AllocationsOptions, 'transactions'> & { readonly transact
 
 /** The use cases that change allocations. */
 export class Allocations {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #transactions: Committing['transactions'];
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
@@ -64,7 +64,7 @@ export class Allocations {
   async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
     const affected = () => {
       const part = partOf(this.#forwarding, scope, request, 0);
-      return { networks: [part.network], owners: subjectsOf([part]), part };
+      return { networks: [part.network], owners: lockKeysOf([part]), part };
     };
     return this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
       decidePart(this.#pool, part, undefined, this.#random, origin),
@@ -85,7 +85,7 @@ export class Allocations {
     const affected = () => {
       const all = partsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];
-      return { networks: [...new Set(parts.map(({ network }) => network))], owners: subjectsOf(parts), parts, all };
+      return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };
     return this.#transactions.commit(scope, affected, (origin, hold, { parts, all }) => {
       let mac: string | undefined;
@@ -118,15 +118,15 @@ export class Allocations {
     const affected = (): Affected => {
       // Does not require an allocation, so that the release waits for one that is under way.
       const { network } = this.#forwarding.resolve(scope, request);
-      const subject = ownerSubject(network, storedOwner(network, owner));
+      const subject = ownerLockKey(network, storedOwner(network, owner));
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
     const find = () => {
       const { network } = this.#forwarding.resolve(scope, request);
       const allocation = this.#visibility.ofOwner(scope, network, owner);
-      if (!allocation) throw notFound({ network: network.id, vm_id: owner.vm_id });
+      if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
       if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
-        throw hasOther(owner.vm_id, network.ipAt(allocation.offset), ip);
+        throw otherAddressError(owner.vm_id, network.ipAt(allocation.offset), ip);
       return { network, allocation };
     };
     return this.#release(scope, find, host, affected, (old, origin) =>
@@ -144,10 +144,10 @@ export class Allocations {
       const network =
         text === undefined ? visibility.networkAt(scope, ip, vrf) : visibility.resolveNetwork(scope, text, vrf);
       const offset = network?.offsetOf(ip);
-      if (!network || offset === undefined) throw notReleasable(ip, network);
+      if (!network || offset === undefined) throw notReleasableError(ip, network);
       const allocation = visibility.visible(scope, network.byOffset(offset));
-      if (!allocation) throw notFound({ network: network.id, ip });
-      if (allocation.offset !== offset) throw insideRange(allocation.vm_id, network.ipAt(allocation.offset), ip);
+      if (!allocation) throw notFoundError({ network: network.id, ip });
+      if (allocation.offset !== offset) throw insideRangeError(allocation.vm_id, network.ipAt(allocation.offset), ip);
       return { network, allocation };
     });
   }
@@ -195,7 +195,7 @@ export class Allocations {
   #byId(scope: Scope, id: string): LocatedAllocation {
     const found = this.#visibility.findAllocation(scope, id);
     if (found) return found;
-    throw notFound({ id: id.slice(0, 64) });
+    throw notFoundError({ id: id.slice(0, 64) });
   }
 
   #decide(part: RequestPart, mac: string | undefined, origin: Origin, of: number): Decision<AllocationResult> {

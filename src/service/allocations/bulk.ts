@@ -1,12 +1,12 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { AllocationsOptions } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
-import type { Subject } from '../core/inflight.ts';
+import type { LockKey } from '../core/inflight.ts';
 import type { CountedAllocations } from './outcomes.ts';
 import {
   type AllocationRequest,
@@ -30,7 +30,7 @@ export interface BulkOptions extends AllocationsOptions {
 
 /** The use case of many allocations in one request, each with its own outcome. */
 export class Bulk {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
@@ -61,7 +61,7 @@ export class Bulk {
         continue;
       }
       const together = this.#isTogether ? await this.#allocateTogether(scope, slice) : [];
-      this.#allocations.outcomes.allocated(Object.values(together)); // the array has gaps
+      this.#allocations.counters.allocated(Object.values(together)); // the array has gaps
       const outcomes: Outcome[] = together;
       // Concurrently, so that they share a commit too; those of one owner wait for each other in their order.
       const rest: Promise<Outcome>[] = [];
@@ -88,7 +88,7 @@ export class Bulk {
   ): Promise<AllocationResult[]> {
     let attempts = 0;
     const affected = () => {
-      const subjects = new Set<Subject>();
+      const subjects = new Set<LockKey>();
       const parts: RequestPart[] = [];
       // With many owners, some change may always be under way; then each request waits on its own.
       const isBusy = ++attempts > ATTEMPTS;

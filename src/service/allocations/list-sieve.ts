@@ -1,5 +1,5 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
-import { factsOf, type Sieve } from '../../pool/table/glance.ts';
+import { factsOf, type RecordPredicate } from '../../pool/table/glance.ts';
 import type { MetadataQuery } from '../../pool/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
@@ -25,7 +25,7 @@ const NOT_LITERAL = /[^ -~]|["\\=]/;
  *
  * @param now milliseconds since 1970
  */
-export function sieveOf(scope: Scope, filter: ContentFilter, now: number): Sieve {
+export function predicateOf(scope: Scope, filter: ContentFilter, now: number): RecordPredicate {
   const { vmId, vmIdPrefix, hostname, tag, text, expiresWithin, isMissing, label, role, purpose, environment } = filter;
   const metadata = [label, role, purpose, environment];
   const patterns = [text, vmId, vmIdPrefix, hostname?.replace(/\.$/, ''), tag, ...metadata].flatMap(patternsOf);
@@ -38,12 +38,12 @@ export function sieveOf(scope: Scope, filter: ContentFilter, now: number): Sieve
   const nearby = isLimited(scope) ? 0 : facts;
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;
-  return (glance) => {
-    if (nearby !== 0 && (glance.factsNearby & nearby) !== nearby) return glance.skipNearby();
-    if (indexed && !glance.isNear(indexed)) return glance.skipNearby();
-    if (facts !== 0 && (glance.facts & facts) !== facts) return false;
-    if (until !== undefined && glance.expiry > until) return false;
-    for (const pattern of patterns) if (!glance.contains(pattern)) return glance.isWide;
+  return (cursor) => {
+    if (nearby !== 0 && (cursor.factsNearby & nearby) !== nearby) return cursor.skipNearby();
+    if (indexed && !cursor.isNear(indexed)) return cursor.skipNearby();
+    if (facts !== 0 && (cursor.facts & facts) !== facts) return false;
+    if (until !== undefined && cursor.expiry > until) return false;
+    for (const pattern of patterns) if (!cursor.contains(pattern)) return cursor.isWide;
     return true;
   };
 }

@@ -9,12 +9,12 @@ import { hasMetadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { PoolError } from '../../errors.ts';
 import type { NetworkReference } from './allocation-request.ts';
-import { type AllocationsOptions, invalidAddress, notFound } from './allocations.ts';
+import { type AllocationsOptions, invalidAddressError, notFoundError } from './allocations.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
-import { type ContentFilter, sieveOf } from './list-sieve.ts';
+import { type ContentFilter, predicateOf } from './list-sieve.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
@@ -42,7 +42,7 @@ const SLICE = 250;
 /** Allocations that it can skip in the time in which it reads one. */
 const SKIPPED = 32;
 /** Leases that are sorted for a list: a few milliseconds of work. Where more expire, it finds a page of them sooner by looking at all. */
-const MOST_LEASES = 4000;
+const MAX_LEASES = 4000;
 
 /** The use cases that read allocations. */
 export class Listing {
@@ -69,7 +69,7 @@ export class Listing {
     await this.#transactions.latest();
     const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
     const allocation = this.#visibility.ofOwner(scope, network, owner);
-    if (!allocation || this.#isOver(allocation)) throw notFound({ network: network.id, vm_id: owner.vm_id });
+    if (!allocation || this.#isOver(allocation)) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
     return { network, allocation };
   }
 
@@ -82,7 +82,7 @@ export class Listing {
   async byId(scope: Scope, id: string): Promise<LocatedAllocation> {
     await this.#transactions.latest();
     const found = this.#visibility.findAllocation(scope, id);
-    if (!found || this.#isOver(found.allocation)) throw notFound({ id: id.slice(0, 64) });
+    if (!found || this.#isOver(found.allocation)) throw notFoundError({ id: id.slice(0, 64) });
     return found;
   }
 
@@ -122,11 +122,11 @@ export class Listing {
     let slice: LocatedAllocation[] = [];
     let visited = 0;
     const now = this.now();
-    const sieve = sieveOf(scope, filter, now);
+    const predicate = predicateOf(scope, filter, now);
     for (const network of networks) {
       const span = this.#mayMatch(network, filter) ? spanOf(network, after, only, filter) : undefined;
       if (!span) continue;
-      for (const step of indexed(network, span, filter, now) ?? network.sift(sieve, span)) {
+      for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
         if (typeof step === 'number') visited += Math.ceil(step / SKIPPED);
         else {
           visited++;
@@ -177,7 +177,7 @@ function indexed(network: Network, span: Span, filter: ListFilter, now: number):
   if (mac !== undefined) return sorted(network.byMac(mac));
   if (vmId !== '' && !network.hasOddSpelling) return sorted(spellingsOf(vmId).flatMap((each) => network.ofVm(each)));
   if (expiresWithin === undefined) return undefined;
-  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MOST_LEASES);
+  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MAX_LEASES);
   return offsets && beginningAt(network, offsets, span);
 }
 
@@ -207,5 +207,5 @@ function isIn(network: Network, { family, value }: Address): boolean {
 function addressIn(network: Network | undefined, ip: string): Address {
   const address = parseAddress(ip);
   if (address && (!network || isIn(network, address))) return address;
-  throw invalidAddress(ip, network);
+  throw invalidAddressError(ip, network);
 }

@@ -4,7 +4,7 @@ import type { AllocationRequest, AllocationResult } from './allocation-request.t
 import type { Scope } from '../core/scope.ts';
 
 /** What became of the requests for addresses since the start, each address by itself. */
-export class Outcomes {
+export class AllocationCounters {
   created = 0;
   /** The owner had the address already. */
   existing = 0;
@@ -27,16 +27,16 @@ export class Outcomes {
 
 /** Counts the outcomes of all requests for addresses, also of those that no route of ours received. */
 export class CountedAllocations extends Allocations {
-  readonly outcomes = new Outcomes();
+  readonly counters = new AllocationCounters();
 
   override async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
     try {
       const result = await super.allocate(scope, request);
-      if (result.created) this.outcomes.created++;
-      else this.outcomes.existing++;
+      if (result.created) this.counters.created++;
+      else this.counters.existing++;
       return result;
     } catch (error) {
-      this.outcomes.failed(error, 1);
+      this.counters.failed(error, 1);
       throw error;
     }
   }
@@ -48,10 +48,10 @@ export class CountedAllocations extends Allocations {
   ): Promise<AllocationResult[]> {
     try {
       const results = await super.allocateAll(scope, requests, field);
-      this.outcomes.allocated(results);
+      this.counters.allocated(results);
       return results;
     } catch (error) {
-      this.outcomes.failed(error, requests.length);
+      this.counters.failed(error, requests.length);
       throw error;
     }
   }

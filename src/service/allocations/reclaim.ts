@@ -5,13 +5,13 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import { foldVm } from '../../pool/spelling.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { ownerSubject } from '../core/inflight.ts';
+import { ownerLockKey } from '../core/inflight.ts';
 
 export interface ReclaimRequest {
   /** Id, name or CIDR; undefined: all. */
@@ -60,7 +60,7 @@ const SLICE = 500;
  * new VM (cf. the repair loop of Kubernetes' ClusterIPs).
  */
 export class Reclaim {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #destructions: Destructions;
@@ -68,7 +68,7 @@ export class Reclaim {
 
   /** @param options `atOnce`: the most allocations that one commit may change */
   constructor(options: {
-    readonly pool: Pool;
+    readonly pool: AddressSpace;
     readonly transactions: Transactions;
     readonly visibility: Visibility;
     readonly destructions: Destructions;
@@ -237,6 +237,6 @@ function judge({ network, allocation }: LocatedAllocation, { graceSeconds, liste
 
 function affectedBy(all: readonly LocatedAllocation[]) {
   const networks = [...new Set(all.map(({ network }) => network))];
-  const owners = all.flatMap(({ network, allocation }) => ownerSubject(network, allocation, allocation.offset) ?? []);
+  const owners = all.flatMap(({ network, allocation }) => ownerLockKey(network, allocation, allocation.offset) ?? []);
   return () => ({ networks, owners });
 }

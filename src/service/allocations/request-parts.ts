@@ -4,7 +4,7 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/spelling.ts';
 import { type AllocationRequest, claimedBy, partOf, type RequestPart } from './allocation-request.ts';
 import type { Forwarding } from './forwarding.ts';
-import { ownerSubject, type Subject } from '../core/inflight.ts';
+import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 
 // Several requests for addresses that succeed or fail together.
@@ -56,32 +56,33 @@ export function withIndex(error: unknown, index: number): unknown {
 }
 
 /** The owners of all parts. @throws PoolError `invalid_request` if one of them, a named address, or a unique MAC occurs twice */
-export function subjectsOf(parts: readonly RequestPart[]): Subject[] {
-  const subjects = new Set<Subject>();
+export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
+  const subjects = new Set<LockKey>();
   const named = new Set<string>();
   const vms = new Map<string, string>();
   for (const { subject, index, network, request } of parts) {
     const offset = request.ip === undefined ? undefined : network.offsetOf(request.ip);
     const address = offset === undefined ? undefined : `${network.id} ${offset}`;
-    if (subject !== undefined && subjects.has(subject)) throw twice('vm_id', 'for the same owner and network', index);
-    if (address !== undefined && named.has(address)) throw twice('ip', 'for the same address', index);
+    if (subject !== undefined && subjects.has(subject))
+      throw duplicateError('vm_id', 'for the same owner and network', index);
+    if (address !== undefined && named.has(address)) throw duplicateError('ip', 'for the same address', index);
     if (subject !== undefined) subjects.add(subject);
     const { owner, attributes } = request;
     if (network.settings.unique_mac && attributes.mac && attributes.mac !== 'auto' && owner.vm_id !== '') {
       const mac = `${network.id} ${attributes.mac}`;
       const vm = vms.get(mac) ?? owner.vm_id;
-      if (!isSameVm(vm, owner.vm_id)) throw twice('mac', 'for another VM with the same MAC', index);
+      if (!isSameVm(vm, owner.vm_id)) throw duplicateError('mac', 'for another VM with the same MAC', index);
       vms.set(mac, vm);
     }
     const claimed = claimedBy(network, request);
-    const claim = claimed && ownerSubject(network, claimed, claimed.offset);
+    const claim = claimed && ownerLockKey(network, claimed, claimed.offset);
     if (claim !== undefined) subjects.add(claim);
     if (address !== undefined) named.add(address);
   }
   return [...subjects];
 }
 
-function twice(field: string, what: string, index: number): PoolError {
+function duplicateError(field: string, what: string, index: number): PoolError {
   return new PoolError('invalid_request', `Request ${index} is ${what} as an earlier one`, { field, index });
 }
 

@@ -63,7 +63,7 @@ export class Reservations {
   /** Reserves addresses. @throws PoolError as {@link decideReserve} */
   add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
     const id = newId('res', this.#random);
-    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
         throw new PoolError('invalid_request', 'expires_at is invalid: it is not in the future', {
@@ -84,7 +84,7 @@ export class Reservations {
     vrf?: string,
     precondition?: Precondition<LocatedReservation>,
   ): Promise<void> {
-    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const found = this.#resolve(scope, text, id, vrf);
       const events = decideIf(precondition?.(found), () => decideUnreserve(found.network, id, 'removed', origin));
       return { events, result: undefined };

@@ -5,9 +5,9 @@ import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import { type AllocationRequest, type AllocationResult, decidePart, partOf } from './allocation-request.ts';
 import type { AllocationsOptions } from './allocations.ts';
-import type { Outcomes } from './outcomes.ts';
+import type { AllocationCounters } from './outcomes.ts';
 import { refuseFull } from '../core/quotas.ts';
-import { subjectsOf } from './request-parts.ts';
+import { lockKeysOf } from './request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 
 /** Which networks an address may come from: those that have all of this. */
@@ -16,16 +16,16 @@ export interface NetworkSelector extends MetadataFilter {
 }
 
 /** How many networks a selector may match: each request looks at all of them. */
-const MOST = 1000;
+const MAX_CANDIDATES = 1000;
 
 /** Chooses the network of an allocation. */
-export class Selection {
+export class NetworkPicker {
   readonly #options: AllocationsOptions;
-  readonly #outcomes: Outcomes;
+  readonly #counters: AllocationCounters;
 
-  constructor(options: AllocationsOptions, outcomes: Outcomes) {
+  constructor(options: AllocationsOptions, counters: AllocationCounters) {
     this.#options = options;
-    this.#outcomes = outcomes;
+    this.#counters = counters;
   }
 
   /**
@@ -41,7 +41,7 @@ export class Selection {
       const matching = this.#matching(scope, selector, request);
       const parts = matching.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
       const networks = [...new Set(parts.map(({ network }) => network))]; // a renumbering may forward to others
-      return { networks, owners: [...new Set(parts.flatMap((part) => subjectsOf([part])))], parts };
+      return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
     };
     try {
       const result = await transactions.commit(scope, affected, (origin, _hold, { networks, parts }) => {
@@ -60,12 +60,12 @@ export class Selection {
             if (refusal?.code !== 'pool_exhausted') refusal = error; // the one that may end by itself
           }
         }
-        throw refusal ?? noneMatches();
+        throw refusal ?? noMatchError();
       });
-      this.#outcomes.allocated([result]);
+      this.#counters.allocated([result]);
       return result;
     } catch (error) {
-      this.#outcomes.failed(error, 1);
+      this.#counters.failed(error, 1);
       throw error;
     }
   }
@@ -76,9 +76,9 @@ export class Selection {
         (family ?? network.cidr.family) === network.cidr.family && (pool === undefined || network.pools?.named(pool))
       );
     });
-    if (matching.length === 0) throw noneMatches();
-    if (matching.length <= MOST) return matching.sort(byPosition);
-    const text = `select matches ${matching.length} networks, and at most ${MOST} are possible: add a label, site, or role`;
+    if (matching.length === 0) throw noMatchError();
+    if (matching.length <= MAX_CANDIDATES) return matching.sort(byPosition);
+    const text = `select matches ${matching.length} networks, and at most ${MAX_CANDIDATES} are possible: add a label, site, or role`;
     throw new PoolError('invalid_request', text, { field: 'select' });
   }
 }
@@ -86,7 +86,7 @@ export class Selection {
 /** Reasons to try the next network. */
 const FULL: ReadonlySet<string> = new Set(['pool_exhausted', 'network_draining', 'quota_exceeded']);
 
-function noneMatches(): PoolError {
+function noMatchError(): PoolError {
   return new PoolError(
     'network_not_found',
     'No network matches select: change it, or the site, role, or labels of a network',

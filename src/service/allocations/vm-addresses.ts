@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { spellingsOf } from '../../pool/spelling.ts';
-import { notFound } from './allocations.ts';
-import { ownerSubject } from '../core/inflight.ts';
+import { notFoundError } from './allocations.ts';
+import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -45,11 +45,11 @@ export class VmAddresses {
   ): Promise<LocatedAllocation[]> {
     const affected = () => {
       const found = this.of(scope, vmId, vrf);
-      const owners = found.flatMap(({ network, allocation }) => ownerSubject(network, allocation) ?? []);
+      const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };
     const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _hold, { found }) => {
-      if (found.length === 0) throw notFound({ vm_id: vmId });
+      if (found.length === 0) throw notFoundError({ vm_id: vmId });
       const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
       if (ip !== undefined && !found.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset)) {
         const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip}`;

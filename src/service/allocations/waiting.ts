@@ -6,7 +6,7 @@ import type { NetworkSelector } from './selection.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 /** Requests that wait on a node at the same time. Each has a connection and a few kilobytes. */
-const MOST = 1000;
+const MAX_WAITERS = 1000;
 /** Cool-downs and quotas end without an event of their network. Milliseconds. */
 const RETRY_MS = 1000;
 /** Between two attempts of a queue, however many addresses are released elsewhere in its networks; milliseconds. */
@@ -36,7 +36,7 @@ interface Waiter {
  * Requests that wait until an address is free. Those that wait for the same are served in the order in which they came to this
  * node; the first ones of several nodes compete, as all changes do. While they wait, they hold nothing that others need.
  */
-export class Waiting {
+export class AllocationWaitQueue {
   readonly #feed: Feed;
   readonly #visibility: Visibility;
   readonly #queues = new Map<string, Queue>();
@@ -104,7 +104,7 @@ export class Waiting {
    */
   #makeRoom(caller: string | undefined): boolean {
     const all = [...this.#queues.values()].flatMap((queue) => [...queue]);
-    if (all.length < MOST) return true;
+    if (all.length < MAX_WAITERS) return true;
     const places = new Map<string | undefined, number>([[caller, 0]]);
     for (const waiter of all) places.set(waiter.caller, (places.get(waiter.caller) ?? 0) + 1);
     const [[first, most] = [caller, 0]] = [...places].sort(([, a], [, b]) => b - a);

@@ -1,11 +1,11 @@
 import { decideSeen } from '../../site/decide.ts';
-import type { Site } from '../../site/site.ts';
+import type { SystemState } from '../../site/site.ts';
 import type { Cluster } from './cluster.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
 export interface ClusterLogOptions {
-  readonly site: Site;
+  readonly system: SystemState;
   readonly cluster: Pick<Cluster, 'seen'>;
   readonly changes: SerialChanges;
   /** Name of this node. */
@@ -27,16 +27,16 @@ export class ClusterLog {
   }
 
   /** Whether this node has been running longest. What only one of them should do is its work. */
-  get isFirst(): boolean {
-    const [first] = this.#options.site.nodes.keys();
+  get isLeader(): boolean {
+    const [first] = this.#options.system.nodes.keys();
     return first === this.#options.node;
   }
 
   /** Compares the cluster with what was recorded last. @param scope of the request that has changed it, if there was one */
-  async look(scope = SELF): Promise<void> {
-    const { site, cluster, changes } = this.#options;
+  async poll(scope = SELF): Promise<void> {
+    const { system, cluster, changes } = this.#options;
     const seen = await cluster.seen();
-    if (decideSeen(site, seen, NOBODY).length === 0) return;
-    await changes.run(scope, (origin) => decideSeen(site, seen, origin));
+    if (decideSeen(system, seen, NOBODY).length === 0) return;
+    await changes.run(scope, (origin) => decideSeen(system, seen, origin));
   }
 }

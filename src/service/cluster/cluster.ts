@@ -44,7 +44,7 @@ export interface ClusterState {
 }
 
 /** One in this many calls of {@link Cluster.tend} looks for learners that this node did not add. */
-const LOOK = 10;
+const POLL_EVERY = 10;
 /** Milliseconds between two attempts to change the members. */
 const RETRY_MS = 500;
 
@@ -121,8 +121,8 @@ export class Cluster {
   /** Promotes learners that have caught up. Called about every second; most calls do nothing. */
   async tend(): Promise<void> {
     const { membership, ownsMembers } = this.#options;
-    const isTurn = this.#calls++ % LOOK === 0;
-    if (!this.#expects && !(ownsMembers && isTurn)) return;
+    const isDue = this.#calls++ % POLL_EVERY === 0;
+    if (!this.#expects && !(ownsMembers && isDue)) return;
     const { members } = await membership.cluster();
     const learners = members.filter(({ isLearner }) => isLearner);
     const promoted = await Promise.all(learners.map(({ id }) => membership.promote(id)));

@@ -1,18 +1,18 @@
 import type { PoolEvent } from '../../pool/events.ts';
 import { isPoolEvent } from '../../pool/family.ts';
 import type { Delivered } from '../../store/delivered.ts';
-import type { Families } from '../../store/families.ts';
+import type { Reducers } from '../../store/families.ts';
 import type { SearchOrigin } from './search-origin.ts';
 
 /** Applies what the store delivers. Nothing else in a running service changes the state. */
 export class Applier {
-  readonly #families: Pick<Families, 'apply'>;
+  readonly #reducers: Pick<Reducers, 'apply'>;
   readonly #searchOrigin: SearchOrigin | undefined;
   #isEmpty = true;
 
   /** @param searchOrigin when other nodes share the store: where this node searches */
-  constructor(families: Pick<Families, 'apply'>, searchOrigin?: SearchOrigin) {
-    this.#families = families;
+  constructor(reducers: Pick<Reducers, 'apply'>, searchOrigin?: SearchOrigin) {
+    this.#reducers = reducers;
     this.#searchOrigin = searchOrigin;
   }
 
@@ -25,7 +25,7 @@ export class Applier {
     const origin = this.#searchOrigin;
     for (const event of events) {
       if (isPoolEvent(event)) this.#isEmpty = false;
-      this.#families.apply(origin && source === 'other' && isPoolEvent(event) ? origin.adopt(event) : event);
+      this.#reducers.apply(origin && source === 'other' && isPoolEvent(event) ? origin.adopt(event) : event);
       if (origin && isPoolEvent(event)) for (const id of addedBy(event)) origin.move(id);
     }
   }

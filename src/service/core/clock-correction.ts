@@ -1,13 +1,13 @@
 import { type ClockSet, decideClockSet } from '../../pool/clock-set.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { type Clock, FIRST_SET } from './clock.ts';
-import type { DecideAlone } from './decision.ts';
+import type { DecideExclusive } from './decision.ts';
 import { ALL } from './inflight.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 
 export interface ClockCorrectionOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly clock: Clock;
 }
@@ -38,12 +38,12 @@ export class ClockCorrection {
     let begun = 0;
     // Once more after each commit: another request may have had the old time until then.
     while (clock.jump) {
-      const decide: DecideAlone<number> = (origin) => {
+      const decide: DecideExclusive<number> = (origin) => {
         const groups = [...pool.networks].flatMap((network) => [...decideClockSet(network, set, origin)]);
         if (groups.length === 0) clock.follow();
         return { events: groups.flat(), result: groups.length };
       };
-      begun += await transactions.commitAlone(scope, () => ALL, decide);
+      begun += await transactions.commitExclusive(scope, () => ALL, decide);
     }
     return { now, begun };
   }

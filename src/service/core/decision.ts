@@ -1,13 +1,13 @@
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { DomainEvent } from '../../store/families.ts';
 import type { Network } from '../../pool/network.ts';
-import { type Exclusive, ownerSubject, type Subject } from './inflight.ts';
+import { type Exclusive, ownerLockKey, type LockKey } from './inflight.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 
 /** What a transaction changes. It is computed again before each attempt, because it may depend on the state. */
 export interface Affected {
   readonly networks: readonly Network[];
-  readonly owners: readonly Subject[];
+  readonly owners: readonly LockKey[];
 }
 
 /** The events of a transaction, and what its caller receives once they are durable. */
@@ -33,7 +33,7 @@ export function hasEvents({ events, also }: Decision<unknown>): boolean {
 export type Decide<T, A = undefined> = (origin: Origin, hold: Hold, affected: A) => Decision<T>;
 
 /** As {@link Decide}, with exclusive access to a network, or to all, which a long decision shares with others now and then. */
-export type DecideAlone<T> = (origin: Origin, hold: Hold, access: Exclusive) => Decision<T> | Promise<Decision<T>>;
+export type DecideExclusive<T> = (origin: Origin, hold: Hold, access: Exclusive) => Decision<T> | Promise<Decision<T>>;
 
 export type Hold = (events: readonly PoolEvent[]) => void;
 
@@ -46,7 +46,7 @@ export function affectedBy(
     const found = find();
     const { network, allocation } = found;
     const owners = [allocation, nextOwner(found)].flatMap((owner) => {
-      return ownerSubject(network, owner, allocation.offset) ?? [];
+      return ownerLockKey(network, owner, allocation.offset) ?? [];
     });
     return { networks: [network], owners: [...new Set(owners)] };
   };

@@ -15,7 +15,7 @@ export type Permit = (action: Destruction, description: string) => void;
 type DestructionOptions = Pick<ProposalOptions, 'table' | 'transactions' | 'changes' | 'random'>;
 
 /** Addresses that a description names. */
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 
 class Unapproved extends Error {
   readonly action: Destruction;
@@ -116,6 +116,6 @@ export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction
 
 /** A release of addresses, in words. @param why such as `that nothing uses` */
 export function describeRelease(why: string, addresses: readonly string[]): string {
-  const rest = addresses.length > MOST_NAMED ? `, and ${addresses.length - MOST_NAMED} more` : '';
-  return `Release addresses ${why}: ${addresses.slice(0, MOST_NAMED).join(', ')}${rest}`;
+  const rest = addresses.length > MAX_NAMED ? `, and ${addresses.length - MAX_NAMED} more` : '';
+  return `Release addresses ${why}: ${addresses.slice(0, MAX_NAMED).join(', ')}${rest}`;
 }

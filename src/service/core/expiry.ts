@@ -2,10 +2,10 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Affected } from './decision.ts';
-import { allocationsOf, type InFlight, ownerSubject } from './inflight.ts';
+import { allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
 /** How often a sweep continues after a conflict. After each of them, another node has made progress. */
@@ -15,7 +15,7 @@ const SWEEP = 1000;
 const SWEEPER: Scope = { actor: 'ippool', requestId: 'expiry' };
 
 export interface ExpiryOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly inFlight: InFlight;
   readonly commit: (events: readonly PoolEvent[]) => Promise<void>;
   readonly originOf: (scope: Scope) => Origin;
@@ -77,7 +77,7 @@ export class Expiry {
     for (let attempt = 1; ;) {
       if (pool.find(network.id) !== network) return;
       const expired = network.leases.expired(until, this.#atOnce).flatMap((allocation) => {
-        const subject = ownerSubject(network, allocation, allocation.offset);
+        const subject = ownerLockKey(network, allocation, allocation.offset);
         return subject === undefined ? [] : [{ network, allocation, subject }];
       });
       if (expired.length === 0) return;

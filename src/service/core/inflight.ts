@@ -2,16 +2,16 @@ import { Mutex } from 'async-mutex';
 import { type Allocation, ownerKey } from '../../pool/allocation.ts';
 import type { Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { foldCapitals, spellingsOf } from '../../pool/spelling.ts';
 
 /** Every network. */
 export const ALL = '*';
 
 /** The key of an owner in a network, the same for a UUID in either case; or of an address without an owner. */
-export type Subject = string;
+export type LockKey = string;
 
-export function ownerSubject(network: Network, owner: Owner, offset?: bigint): Subject | undefined {
+export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): LockKey | undefined {
   const vm_id = foldCapitals(owner.vm_id);
   const key =
     ownerKey(vm_id === owner.vm_id ? owner : { ...owner, vm_id }) ??
@@ -20,7 +20,7 @@ export function ownerSubject(network: Network, owner: Owner, offset?: bigint): S
 }
 
 /** The allocation of a subject; none if it belongs to another network. Earlier versions may have stored one for each case. */
-export function allocationsOf(network: Network, subject: Subject): Allocation[] {
+export function allocationsOf(network: Network, subject: LockKey): Allocation[] {
   const [id, vm_id = '', second = '', third] = subject.split('\0');
   if (id !== network.id) return [];
   if (vm_id !== '') return spellingsOf(vm_id).flatMap((vm_id) => network.byOwner({ vm_id, nic: second }) ?? []);
@@ -41,9 +41,9 @@ export interface Exclusive {
    * Lets other changes run for a moment, and waits for them. They wait for the end of this one if they concern the owners that it
    * has decided about. It must have put its addresses on hold.
    */
-  share(owners: ReadonlySet<Subject>): Promise<void>;
+  share(owners: ReadonlySet<LockKey>): Promise<void>;
   /** Lets them run until the end, for example during the commit. */
-  open(owners: ReadonlySet<Subject>): void;
+  open(owners: ReadonlySet<LockKey>): void;
   end(): void;
 }
 
@@ -53,8 +53,8 @@ export interface Exclusive {
  * wait for it.
  */
 export class InFlight {
-  readonly #pool: Pool;
-  readonly #owners = new Map<Subject, Change>();
+  readonly #pool: AddressSpace;
+  readonly #owners = new Map<LockKey, Change>();
   /** Changes without an owner. */
   readonly #others = new Set<Change>();
   /** Decisions are synchronous and need no mutex; changes of networks wait, and run one at a time. */
@@ -62,14 +62,14 @@ export class InFlight {
   /** The change of a network that is under way, or waits for earlier changes in it. */
   #alone: { readonly network: string; readonly ended: Promise<void> } | undefined;
   /** The owners that a change has decided about, while it lets others run. */
-  #shared: { readonly has: (owner: Subject) => boolean; readonly ended: Promise<void> } | undefined;
+  #shared: { readonly has: (owner: LockKey) => boolean; readonly ended: Promise<void> } | undefined;
 
-  constructor(pool: Pool) {
+  constructor(pool: AddressSpace) {
     this.#pool = pool;
   }
 
   /** The outcome of a change that these have to wait for; undefined when there is none. */
-  before(networks: readonly Network[], owners: readonly Subject[]): Promise<void> | undefined {
+  before(networks: readonly Network[], owners: readonly LockKey[]): Promise<void> | undefined {
     if (this.#alone) {
       const { network, ended } = this.#alone;
       if (network === ALL || networks.some(({ id }) => id === network)) return ended;
@@ -86,12 +86,12 @@ export class InFlight {
    *
    * @param limited the subjects of quotas, which also wait for its commit: what it allocates counts, and is not in the pool yet
    */
-  async alone(network: string, limited: () => readonly Subject[]): Promise<Exclusive> {
+  async alone(network: string, limited: () => readonly LockKey[]): Promise<Exclusive> {
     const release = await this.#mutex.acquire();
     const whole = settlement();
     let resume = this.#close(network);
     await this.#idle(network);
-    const open = (owners: ReadonlySet<Subject>, others: readonly Subject[] = []) => {
+    const open = (owners: ReadonlySet<LockKey>, others: readonly LockKey[] = []) => {
       this.#shared = { has: (owner) => owners.has(owner) || others.includes(owner), ended: whole.ended };
       resume();
     };
@@ -172,7 +172,7 @@ export class InFlight {
    */
   track(
     networks: readonly Network[],
-    owners: readonly Subject[],
+    owners: readonly LockKey[],
     commit: Promise<void>,
     letGo: () => void,
   ): Promise<void> {

@@ -4,7 +4,7 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { ownerOf } from '../../pool/allocation.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { storedOwner } from '../../pool/spelling.ts';
 import type { Affected, Decide } from './decision.ts';
 import type { Scope } from './scope.ts';
@@ -13,7 +13,7 @@ import type { Visibility } from './visibility.ts';
 
 /** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
 export class MirroredTransactions extends Transactions {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #partners: RenumberingTable['partners'];
 

@@ -5,7 +5,7 @@ import type { PoolEvent } from '../../pool/events.ts';
 import type { Metadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';
@@ -39,7 +39,7 @@ export function ownBlocks<T extends Block>(
 
 /** As {@link ownBlocks}, but in the order of {@link byPosition}; for a scope that may see every network, from the index. */
 export function orderedNetworks(
-  pool: Pool,
+  pool: AddressSpace,
   tenants: TenantTable,
   scope: Pick<Scope, 'networks' | 'tenant'>,
 ): Network[] {

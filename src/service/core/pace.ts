@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 const SLICE = 4000;
 
 /** Lets only one of all long searches work in each turn of the event loop, so that many delay other requests no longer than one. */
-export class Turns {
+export class Scheduler {
   readonly #waiting: (() => void)[] = [];
 
   next(): Promise<void> {
@@ -22,13 +22,13 @@ export class Turns {
 }
 
 /** Serves other requests between the steps of a long search, and ends it when nobody waits for its result. */
-export class Pace {
-  readonly #turns: Turns;
+export class TimeSlicer {
+  readonly #scheduler: Scheduler;
   readonly #isAbandoned: () => boolean;
   #steps = 0;
 
-  constructor(turns: Turns, isAbandoned: () => boolean) {
-    this.#turns = turns;
+  constructor(scheduler: Scheduler, isAbandoned: () => boolean) {
+    this.#scheduler = scheduler;
     this.#isAbandoned = isAbandoned;
   }
 
@@ -41,7 +41,7 @@ export class Pace {
   /** @throws PoolError `invalid_request` when the client has disconnected */
   async pause(): Promise<void> {
     this.#steps = 0;
-    await this.#turns.next();
+    await this.#scheduler.next();
     if (this.#isAbandoned()) throw new PoolError('invalid_request', 'The client has disconnected');
   }
 }

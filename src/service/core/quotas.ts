@@ -6,8 +6,8 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
-import type { Subject } from './inflight.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
+import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
 /** A network, a pool in one, a tenant, or a token with a quota. */
@@ -23,10 +23,10 @@ interface Limited {
 
 /** Limits how many addresses and delegated prefixes a network has, a tenant in all of its networks together, and a token. */
 export class Quotas {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #tokens: TokenTable;
 
-  constructor(pool: Pool, tokens: TokenTable) {
+  constructor(pool: AddressSpace, tokens: TokenTable) {
     this.#pool = pool;
     this.#tokens = tokens;
   }
@@ -35,7 +35,7 @@ export class Quotas {
    * Those of a change that have a quota: the token of its scope, its networks (default: all), and their tenants. Their changes
    * wait for each other, because each depends on the sum.
    */
-  subjectsOf(scope: Scope, networks: Iterable<Network> = this.#pool.networks): Subject[] {
+  lockKeysOf(scope: Scope, networks: Iterable<Network> = this.#pool.networks): LockKey[] {
     const token = this.#tokenOf(scope);
     const limited = token ? [this.#ofToken(token)] : [];
     for (const { id, vrf } of networks) limited.push(...this.#limitedIn(id, vrf));
@@ -45,7 +45,7 @@ export class Quotas {
   /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
   charge(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
     const token = this.#tokenOf(scope);
-    const changes = new Map<Subject, { readonly limited: Limited; readonly added: Amount }>();
+    const changes = new Map<LockKey, { readonly limited: Limited; readonly added: Amount }>();
     const count = (limited: Limited, event: IpAllocated | IpReleased) => {
       const subject = subjectOf(limited);
       const change = changes.get(subject) ?? { limited, added: new Amount() };
@@ -107,7 +107,7 @@ export class Quotas {
 }
 
 const NONE: readonly Limited[] = [];
-const subjectOf = ({ kind, name, network }: Limited): Subject =>
+const subjectOf = ({ kind, name, network }: Limited): LockKey =>
   `\0${kind}/${network === undefined ? name : `${network}/${name}`}`;
 const factOf = ({ own }: Token) => (own ? 'host' : 'allocated_by');
 

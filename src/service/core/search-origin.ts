@@ -1,6 +1,6 @@
 import type { PoolEvent } from '../../pool/events.ts';
 import { cursorAt, regionsOf } from '../../pool/space/network-pools.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { randomStrategy } from '../../pool/space/strategy.ts';
 
 /** In addresses: another node that allocates this close behind our search would soon collide with it. */
@@ -11,13 +11,13 @@ const NEAR = 256n;
  * same one. This is only a hint: the commit decides who gets an address.
  */
 export class SearchOrigin {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #random: () => number;
   /** Commits that lost against another node. */
   conflicts = 0;
 
   /** @param random uniform in [0, 1) */
-  constructor(pool: Pool, random: () => number) {
+  constructor(pool: AddressSpace, random: () => number) {
     this.#pool = pool;
     this.#random = random;
   }

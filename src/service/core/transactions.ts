@@ -2,12 +2,12 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { contradictionOf } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Store } from '../../store/store.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
-import { type Affected, type Decide, type DecideAlone, type Decision, hasEvents } from './decision.ts';
+import { type Affected, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';
 import { Expiry } from './expiry.ts';
 import { ALL, InFlight } from './inflight.ts';
 import type { Quotas } from './quotas.ts';
@@ -19,7 +19,7 @@ import type { Visibility } from './visibility.ts';
 const ATTEMPTS = 16;
 
 export interface TransactionsOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly visibility: Visibility;
   readonly quotas: Quotas;
   readonly store: Store;
@@ -35,7 +35,7 @@ export interface TransactionsOptions {
  * during one sync share the next one. A change never builds on another change of the same owner that is not durable yet.
  */
 export class Transactions {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #quotas: Quotas;
   readonly #store: Store;
@@ -74,13 +74,13 @@ export class Transactions {
   }
 
   /** The newest state: everything that any node had committed before this call. */
-  async latest(): Promise<Pool> {
+  async latest(): Promise<AddressSpace> {
     await this.#store.barrier();
     return this.local();
   }
 
   /** The state as this node knows it, without asking the store: for lists, which may be stale. */
-  local(): Pool {
+  local(): AddressSpace {
     this.#pool.advance(this.now());
     return this.#pool;
   }
@@ -99,7 +99,7 @@ export class Transactions {
     let all: A | undefined;
     const step = (): Step<T> | Promise<Step<T>> => {
       all = affected();
-      const limited = this.#quotas.subjectsOf(scope, all.networks);
+      const limited = this.#quotas.lockKeysOf(scope, all.networks);
       if (limited.length > 0) all = { ...all, owners: [...all.owners, ...limited] };
       const earlier = this.#inFlight.before(all.networks, all.owners);
       if (earlier) return { earlier };
@@ -119,13 +119,13 @@ export class Transactions {
    * @param id the network, or ALL
    * @param decide may take several turns of the event loop
    */
-  commitAlone<T>(scope: Scope, id: () => string, decide: DecideAlone<T>): Promise<T> {
+  commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>): Promise<T> {
     return this.#run(scope, async (isLate): Promise<Step<T>> => {
       const network = id();
       for (const each of network === ALL ? [...this.#pool.networks] : [this.#pool.find(network)]) {
         if (each && this.#expiry.hasExpired(each)) await this.sweep(each);
       }
-      const access = await this.#inFlight.alone(network, () => this.#quotas.subjectsOf(scope));
+      const access = await this.#inFlight.alone(network, () => this.#quotas.lockKeysOf(scope));
       const holds: (() => void)[] = [];
       try {
         if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now

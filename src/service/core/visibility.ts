@@ -10,13 +10,13 @@ import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Deletion } from '../../pool/deleted.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { isPoolEvent } from '../../pool/family.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { findById } from '../../pool/allocation-id.ts';
 import { CONCEALED, TAKEN } from './concealed-errors.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
-import { isContainer, networkNotFound } from './network-errors.ts';
+import { containerError, networkNotFoundError } from './network-errors.ts';
 import { onlyNetwork } from './only-network.ts';
 import type { DomainEvent } from '../../store/families.ts';
 import type { Within } from '../../store/history.ts';
@@ -34,11 +34,11 @@ interface BlockIndex<T> {
  * what is outside a scope looks exactly like what does not exist.
  */
 export class Visibility {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
 
   readonly #tenants: TenantTable;
 
-  constructor(pool: Pool, tenants = new TenantTable()) {
+  constructor(pool: AddressSpace, tenants = new TenantTable()) {
     this.#pool = pool;
     this.#tenants = tenants;
   }
@@ -144,7 +144,7 @@ export class Visibility {
    */
   resolveBlock(scope: Scope, text: string, vrf?: string): Block {
     const block = this.findBlock(scope, text, vrf);
-    if (!block) throw networkNotFound(text, vrf);
+    if (!block) throw networkNotFoundError(text, vrf);
     return block;
   }
 
@@ -189,7 +189,7 @@ export class Visibility {
     const network = this.findNetwork(scope, text, vrf);
     if (network) return network;
     const container = this.#findContainer(scope, text, vrf);
-    throw container ? isContainer(container) : networkNotFound(text, vrf);
+    throw container ? containerError(container) : networkNotFoundError(text, vrf);
   }
 
   /** As {@link resolveNetwork}; undefined when there is none. @throws PoolError `ambiguous_vrf` */

@@ -5,13 +5,13 @@ import { isPoolEvent } from '../../pool/family.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isSameVm } from '../../pool/spelling.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { AllocationIds, isAllocationId, parseAllocationId } from '../../pool/allocation-id.ts';
-import { invalidAddress, notFound } from '../allocations/allocations.ts';
+import { invalidAddressError, notFoundError } from '../allocations/allocations.ts';
 import { type AuditQuery, auditTest } from './audit-filter.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import { isSyncDetail } from '../../drift/observed/family.ts';
-import { isUpkeep } from '../../site/family.ts';
+import { isHousekeeping } from '../../site/family.ts';
 import type { Scope } from '../core/scope.ts';
 import type { ListFilter, Listing } from '../allocations/listing.ts';
 import { isListed, isPlacedRecord } from './past-filter.ts';
@@ -46,7 +46,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 ]);
 
 export interface HistoryServiceOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly history: History;
   readonly listing: Listing;
   readonly transactions: Transactions;
@@ -55,7 +55,7 @@ export interface HistoryServiceOptions {
 
 /** The use cases that read the history. */
 export class HistoryService {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #history: History;
   readonly #listing: Listing;
   readonly #transactions: Transactions;
@@ -129,7 +129,7 @@ export class HistoryService {
 
   /** The allocation of an id that has ended. @throws PoolError `allocation_not_found` */
   async endedById(scope: Scope, id: string): Promise<PastAllocation> {
-    if (!isAllocationId(id)) throw notFound({ id: id.slice(0, 64) });
+    if (!isAllocationId(id)) throw notFoundError({ id: id.slice(0, 64) });
     const parsed = parseAllocationId(id);
     // A stored id may look like a derived one. One search finds both, because a store without an index reads every record.
     const about = { id, ...(parsed && { ip: parsed.ip }), texts: [] };
@@ -138,7 +138,7 @@ export class HistoryService {
       if (!isPoolEvent(event) || event.type !== 'ip_released' || this.#ids.ofEvent(event) !== id) continue;
       return { id: record, event, network: this.#pool.find(event.network) };
     }
-    throw notFound({ id: id.slice(0, 64) });
+    throw notFoundError({ id: id.slice(0, 64) });
   }
 
   /** Whether a text is the position of a record in the history. */
@@ -169,7 +169,7 @@ export class HistoryService {
     const within = this.#visibility.within(scope);
     for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }))
       if (
-        !isUpkeep(recorded.event) &&
+        !isHousekeeping(recorded.event) &&
         !isSyncDetail(recorded.event) &&
         recorded.event.type !== 'proposals_forgotten' &&
         this.#visibility.canSeeEvent(scope, recorded.event)
@@ -218,7 +218,7 @@ export class HistoryService {
 /** An address in its canonical spelling, which is that of the records. @throws PoolError `invalid_address` */
 function canonicalIp(ip: string): string {
   const address = parseAddress(ip);
-  if (!address) throw invalidAddress(ip);
+  if (!address) throw invalidAddressError(ip);
   return formatAddress(address.family, address.value);
 }
 

@@ -1,5 +1,5 @@
 import { decideAddWebhook, decideRemoveWebhook, requireWebhook, type WebhookSpec } from '../../site/decide.ts';
-import type { Site, Webhook } from '../../site/site.ts';
+import type { SystemState, Webhook } from '../../site/site.ts';
 import type { Events } from './events.ts';
 import { newId } from '../core/id.ts';
 import type { Scope } from '../core/scope.ts';
@@ -8,7 +8,7 @@ import type { SerialChanges } from '../core/serial-changes.ts';
 export type { Webhook, WebhookSpec };
 
 export interface WebhooksOptions {
-  readonly site: Site;
+  readonly system: SystemState;
   readonly events: Events;
   readonly changes: SerialChanges;
   /** Uniform in [0, 1). */
@@ -26,26 +26,28 @@ export class Webhooks {
   }
 
   list(): Webhook[] {
-    return [...this.#options.site.webhooks.values()];
+    return [...this.#options.system.webhooks.values()];
   }
 
   /** @param text its id or its URL. @throws PoolError `webhook_not_found` */
   get(text: string): Webhook {
-    const { site } = this.#options;
-    const { webhook } = requireWebhook(site, text);
-    return site.webhooks.get(webhook) as Webhook;
+    const { system } = this.#options;
+    const { webhook } = requireWebhook(system, text);
+    return system.webhooks.get(webhook) as Webhook;
   }
 
   /** It gets everything that happens from now on. @throws PoolError `webhook_exists` */
   async add(scope: Scope, spec: WebhookSpec): Promise<Webhook> {
-    const { site, events, changes, random } = this.#options;
-    await changes.run(scope, (origin) => decideAddWebhook(site, newId('hook', random), spec, events.newest(), origin));
+    const { system, events, changes, random } = this.#options;
+    await changes.run(scope, (origin) =>
+      decideAddWebhook(system, newId('hook', random), spec, events.newest(), origin),
+    );
     return this.get(spec.url);
   }
 
   /** @throws PoolError `webhook_not_found` */
   async remove(scope: Scope, text: string): Promise<void> {
-    await this.#options.changes.run(scope, (origin) => decideRemoveWebhook(this.#options.site, text, origin));
+    await this.#options.changes.run(scope, (origin) => decideRemoveWebhook(this.#options.system, text, origin));
   }
 
   /** Remembers that a webhook has got everything up to an event. */

@@ -33,7 +33,7 @@ interface Waiting {
 type Outcome = { readonly result: unknown } | { readonly error: unknown } | undefined;
 
 /** Networks that one commit adds at most, unless one request has more. */
-const MOST = 100;
+const MAX_BATCH = 100;
 
 /**
  * Decides requests together that arrive while a commit is on its way, and commits them at once: changes of networks run one at a
@@ -82,7 +82,7 @@ export class CarveBatches {
   async #commit(batch: readonly Waiting[]): Promise<Outcome[]> {
     await this.#transactions.latest(); // so that what is refused here is refused by the newest state
     const own = { actor: '', requestId: '' }; // each event has the actor of its request
-    return this.#transactions.commitAlone(
+    return this.#transactions.commitExclusive(
       own,
       () => '',
       (origin) => {
@@ -90,7 +90,7 @@ export class CarveBatches {
         const events: PoolEvent[] = [];
         try {
           const result = batch.map(({ scope, decide }): Outcome => {
-            if (events.length >= MOST) return undefined;
+            if (events.length >= MAX_BATCH) return undefined;
             const pending = draft.pending.count;
             try {
               const decision = decide({ ...origin, actor: scope.actor, request_id: scope.requestId }, draft);

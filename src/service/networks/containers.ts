@@ -10,7 +10,7 @@ import {
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { newId } from '../core/id.ts';
@@ -40,7 +40,7 @@ interface TreeQuery {
 }
 
 export interface ContainersOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
@@ -80,7 +80,7 @@ export class Containers {
     id = newId('net', this.#options.random),
   ): Promise<Container> {
     const { pool, transactions, visibility } = this.#options;
-    return transactions.commitAlone(
+    return transactions.commitExclusive(
       scope,
       () => id,
       (origin) => {
@@ -222,7 +222,7 @@ export class Containers {
   ): Promise<Container> {
     const { transactions, visibility } = this.#options;
     const find = () => visibility.resolveContainer(scope, text, vrf);
-    return transactions.commitAlone(
+    return transactions.commitExclusive(
       scope,
       () => find().id,
       (origin) => {

@@ -3,11 +3,11 @@ import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import { isPoolEvent } from '../../pool/family.ts';
 import { violation } from '../../pool/rules/invariants.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { History } from '../../store/history.ts';
-import { networkNotFound } from '../core/network-errors.ts';
+import { networkNotFoundError } from '../core/network-errors.ts';
 import { coolingAgain, fitting } from '../transfer/restore-released.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -23,7 +23,7 @@ export interface DeletedBlock {
 }
 
 export interface DeletedNetworksOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   readonly history: History;
@@ -67,12 +67,12 @@ export class DeletedNetworks {
     const { network: id } = deletion ?? { network: visibility.resolveBlock(scope, text, vrf).id };
     if (deletion) {
       const released = await this.#releasedBy(deletion);
-      await transactions.commitAlone(
+      await transactions.commitExclusive(
         scope,
         () => id,
         (origin) => {
           if (pool.find(id) ?? pool.tree.find(id)) return { events: [], result: undefined };
-          if (this.#find(scope, id) !== deletion) throw networkNotFound(text, vrf);
+          if (this.#find(scope, id) !== deletion) throw networkNotFoundError(text, vrf);
           visibility.requireVrf(scope, deletion.vrf);
           const events = decideRestoreDeleted(pool, deletion, origin);
           const state = stateOf(events);
@@ -99,7 +99,7 @@ export class DeletedNetworks {
     const deletion = visibility.findBlock(scope, text, vrf) ? undefined : this.#find(scope, text, vrf);
     if (!deletion) return false;
     before?.(deletion);
-    return transactions.commitAlone(
+    return transactions.commitExclusive(
       scope,
       () => deletion.network,
       (origin) => {
@@ -116,7 +116,7 @@ export class DeletedNetworks {
     const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
     const missing = await this.#missingIn(id);
     for (let at = 0; at < missing.length; at += atOnce) {
-      await transactions.commitAlone(
+      await transactions.commitExclusive(
         scope,
         () => id,
         (origin) => {
@@ -199,7 +199,7 @@ function isNamed(event: PoolEvent, text: string): boolean {
   return 'name' in event && event.name === text;
 }
 
-function blocksOf({ networks, tree }: Pool): Block[] {
+function blocksOf({ networks, tree }: AddressSpace): Block[] {
   return [...networks, ...tree.containers];
 }
 

@@ -18,7 +18,7 @@ import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Decision } from '../core/decision.ts';
@@ -30,7 +30,7 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 export const DEFAULT_NETWORK_ID = 'default';
 
 export interface NetworksOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
@@ -48,7 +48,7 @@ const SLICE = 500;
 
 /** The use cases of networks. */
 export class Networks {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #random: () => number;
@@ -85,7 +85,7 @@ export class Networks {
 
   /** Adds a network with a new id. @throws PoolError as {@link decideAddNetwork}, and as {@link Visibility.requireVrf} */
   add(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)): Promise<Network> {
-    return this.#transactions.commitAlone(scope, () => id, this.addition(scope, spec, id));
+    return this.#transactions.commitExclusive(scope, () => id, this.addition(scope, spec, id));
   }
 
   /** The decision of {@link add}, for a commit that does more. */
@@ -111,7 +111,7 @@ export class Networks {
     vrf?: string,
     precondition?: Precondition<Network>,
   ): Promise<Network> {
-    return this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+    return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
       const decide = () => {
         if (spec.cidr && !contains(network.cidr, spec.cidr)) this.#visibility.requireVrf(scope, network.vrf);
@@ -138,7 +138,7 @@ export class Networks {
   ): Promise<void> {
     let isRemoved = false;
     while (!isRemoved) {
-      isRemoved = await this.#transactions.commitAlone(scope, this.#idOf(scope, text, vrf), (origin) => {
+      isRemoved = await this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, text, vrf);
         const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs);
         const events = decideIf(precondition?.(network), decide);
@@ -201,7 +201,7 @@ export class Networks {
       if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
       for (const { id, expires_at } of network.reservations.values()) {
         if (expires_at === undefined || expires_at > now) continue;
-        const ended = this.#transactions.commitAlone(
+        const ended = this.#transactions.commitExclusive(
           scope,
           () => network.id,
           (origin) => {

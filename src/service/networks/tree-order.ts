@@ -1,4 +1,4 @@
-import { FirstFew } from '../../collections/first-few.ts';
+import { TopK } from '../../collections/first-few.ts';
 import { capacityOf } from '../../plan/check/finding.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -56,7 +56,7 @@ export async function sortTree(
     if (a === b) return 0;
     return typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
   };
-  const first = new FirstFew<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
+  const first = new TopK<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
   const add = (entry: TreeEntry) => first.add(keyOf(entry.block), entry);
   for await (const slice of list((block) => first.admits(keyOf(block)))) slice.forEach(add);
   return first.sorted();

@@ -13,7 +13,7 @@ export interface Reference {
 
 /** A VM has one on each side of a live migration, and no more. */
 const LABELS: readonly string[] = ['ovn/reference-1', 'ovn/reference-2'];
-export const MOST_REFERENCES = LABELS.length;
+export const MAX_REFERENCES = LABELS.length;
 const OWNER_LABEL = 'ovn/owner';
 
 export function isSameReference(a: Reference, b: Reference): boolean {
@@ -53,7 +53,7 @@ export function* referencesIn(
 ): Generator<Reference & { readonly allocation: Allocation }> {
   // Labels are kept as JSON, which escapes some characters.
   const pattern = new BytePattern(JSON.stringify(`${cluster}/${workload ?? ''}`).slice(1, -1));
-  for (const allocation of network.sift((glance) => glance.contains(pattern) || glance.isWide)) {
+  for (const allocation of network.scan((cursor) => cursor.contains(pattern) || cursor.isWide)) {
     if (typeof allocation === 'number') continue;
     for (const found of referencesOf(allocation.attributes)) {
       if (isSameReference(found, { cluster, workload: workload ?? found.workload })) yield { ...found, allocation };

@@ -34,7 +34,7 @@ const VRF_PREFIX = 'ovn-';
 /** Followed by the name of a cluster, it is a tag of each network that the cluster has registered. */
 const CLUSTER_TAG = 'ovn:';
 /** As many tags as the API accepts, so that an export can be imported. */
-const MOST_TAGS = 32;
+const MAX_TAGS = 32;
 
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
@@ -86,8 +86,8 @@ export class Registrations {
       return networks.flatMap((network) => {
         const { tags = [] } = network.settings;
         if (isRegistered(network, cluster)) return [];
-        if (tags.length >= MOST_TAGS) {
-          const text = `The network ${name} has ${MOST_TAGS} clusters and tags, and takes no more: deregister one`;
+        if (tags.length >= MAX_TAGS) {
+          const text = `The network ${name} has ${MAX_TAGS} clusters and tags, and takes no more: deregister one`;
           throw new PoolError('quota_exceeded', text);
         }
         return decideUpdateNetwork(pool, network, { tags: [...tags, CLUSTER_TAG + cluster] }, origin);
@@ -122,7 +122,7 @@ export class Registrations {
   async #commit(scope: Scope, name: string, decide: (networks: Network[], origin: Origin) => PoolEvent[]) {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
-    await transactions.commitAlone(
+    await transactions.commitExclusive(
       scope,
       () => ALL,
       (origin) => ({ events: decide(networksOf(visibility, scope, name), origin), result: undefined }),

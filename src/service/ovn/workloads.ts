@@ -7,13 +7,13 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Network } from '../../pool/network.ts';
 import { type AllocationRequest, type AllocationResult, decidePart } from '../allocations/allocation-request.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
-import { ownerSubject } from '../core/inflight.ts';
+import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
-import { partsOf, subjectsOf } from '../allocations/request-parts.ts';
+import { partsOf, lockKeysOf } from '../allocations/request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 import {
   isSameReference,
-  MOST_REFERENCES,
+  MAX_REFERENCES,
   type Reference,
   referencesIn,
   referencesOf,
@@ -49,7 +49,7 @@ export class Workloads {
     const affected = () => {
       const requests = requestsFor(this.#resolve(scope, request), request);
       const parts = partsOf(forwarding, scope, requests, 'requested_ips');
-      return { networks: parts.map(({ network }) => network), owners: subjectsOf(parts), parts };
+      return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
     return transactions.commit(scope, affected, (origin, _hold, { parts }) => {
       const decisions = parts.map((part) => decidePart(pool, part, undefined, random, origin));
@@ -64,7 +64,7 @@ export class Workloads {
     const affected = () => {
       const networks = this.#resolve(scope, request);
       const found = allocationsOf(networks, request);
-      return { networks, owners: found.flatMap((each) => ownerSubject(each.network, each.allocation) ?? []), found };
+      return { networks, owners: found.flatMap((each) => ownerLockKey(each.network, each.allocation) ?? []), found };
     };
     await transactions.commit(scope, affected, (origin, _hold, { found }) => {
       const events = found.flatMap(({ network, allocation }) => {
@@ -117,8 +117,8 @@ function requestsFor(networks: readonly Network[], request: WorkloadRequest): Al
     const before = network.byOwner(owner)?.attributes ?? {};
     const references = referencesOf(before);
     if (!references.some((each) => isSameReference(each, request))) references.push(request);
-    if (references.length > MOST_REFERENCES) {
-      const text = `${MOST_REFERENCES} workloads of ${request.owner ?? owner.vm_id} use its address already: release one first`;
+    if (references.length > MAX_REFERENCES) {
+      const text = `${MAX_REFERENCES} workloads of ${request.owner ?? owner.vm_id} use its address already: release one first`;
       throw new PoolError('address_taken', text, { field: 'owner' });
     }
     return {

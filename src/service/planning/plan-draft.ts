@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { draft } from '../../plan/draft.ts';
 import type { Planned } from '../../plan/events.ts';
 import type { PlanStrategy } from '../../plan/place.ts';
-import type { Wanted } from '../../plan/wanted.ts';
+import type { PlannedNetwork } from '../../plan/wanted.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { CarvingOptions } from '../networks/carving.ts';
@@ -20,7 +20,7 @@ export interface PlanSpec {
   /** Undefined: that of the container, or `default`. */
   readonly vrf?: string | undefined;
   readonly strategy: PlanStrategy;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly PlannedNetwork[];
 }
 
 /**
@@ -58,7 +58,7 @@ interface Place {
   readonly vrf: string;
   /** The CIDR that everything lies in. */
   readonly inside: string | undefined;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly PlannedNetwork[];
 }
 
 function placeOf(
@@ -76,7 +76,7 @@ function placeOf(
   const own = vrf ?? DEFAULT_VRF;
   visibility.requireVrf(scope, own);
   const other = pool.tree.within(cidr, own) ?? pool.overlapping(cidr, own);
-  if (other) throw withoutContainer(ref, other);
+  if (other) throw noContainerError(ref, other);
   const all = wanted.map((each) => (each.parent === undefined ? { ...each, parent: ref } : each));
   return {
     container: pool.tree.parent({ kind: 'container', vrf: own, cidr }),
@@ -86,7 +86,7 @@ function placeOf(
   };
 }
 
-function withoutContainer(cidr: string, { kind, id, cidrText }: Block): PoolError {
+function noContainerError(cidr: string, { kind, id, cidrText }: Block): PoolError {
   const remedy = `name the container that has it, or add one (ippool network add ${cidr} --container)`;
   const text = `container ${cidr} does not exist, and ${kind} ${id} (${cidrText}) has addresses of it: ${remedy}`;
   return new PoolError('network_overlap', text, { field: 'container', network: id, cidr: cidrText });

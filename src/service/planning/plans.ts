@@ -1,5 +1,5 @@
 import { Mutex } from 'async-mutex';
-import { type SavedPlan, MOST_PLANS, type PlanTable } from '../../plan/plan-table.ts';
+import { type SavedPlan, MAX_PLANS, type PlanTable } from '../../plan/plan-table.ts';
 import { decideApply } from '../../plan/apply.ts';
 import { PoolError } from '../../errors.ts';
 import { isAnyPlaced, type Placement } from '../../net/placement.ts';
@@ -15,7 +15,7 @@ import type { RealizationRequest, Realizations, Realized, Terms } from '../cloud
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
-export { DIMENSIONS, type Level, repeated, times, type Wanted } from '../../plan/wanted.ts';
+export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/wanted.ts';
 export type { SavedPlan } from '../../plan/plan-table.ts';
 export type { Planned } from '../../plan/events.ts';
 
@@ -79,8 +79,8 @@ export class Plans {
     const id = newId('plan', random);
     await this.#set(scope, request, id, ({ vrf }) => {
       const open = plans.ofVrf(vrf).filter((plan) => !plan.applied && this.#canSee(scope, plan));
-      if (open.length < MOST_PLANS) return;
-      const text = `The VRF ${vrf} has ${MOST_PLANS} plans that nobody has applied: discard one first (ippool plan list)`;
+      if (open.length < MAX_PLANS) return;
+      const text = `The VRF ${vrf} has ${MAX_PLANS} plans that nobody has applied: discard one first (ippool plan list)`;
       throw new PoolError('quota_exceeded', text);
     });
     return this.#require(scope, id);
@@ -119,7 +119,7 @@ export class Plans {
         return realizations.add(scope, { ...terms, plan: id }, [...requests.values()], decide, (network) =>
           requests.get(network),
         );
-      await transactions.commitAlone(scope, () => '', decide);
+      await transactions.commitExclusive(scope, () => '', decide);
       return { isDryRun: false, networks: new Map<string, never>(), proposing: [] };
     });
     return { ...realized, result: this.#require(scope, id) };

@@ -161,7 +161,7 @@ export class RenumberingJob {
       if (pool.find(source)) return decide(current, origin, hold);
       return { events: [], also: [{ type: 'renumbering_removed', source, ...origin }] };
     };
-    return transactions.commitAlone(
+    return transactions.commitExclusive(
       SELF,
       () => ALL,
       (origin, hold) => {

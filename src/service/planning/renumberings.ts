@@ -15,7 +15,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { foldVm, spellingsOf } from '../../pool/spelling.ts';
-import { notFound } from '../allocations/address-errors.ts';
+import { notFoundError } from '../allocations/address-errors.ts';
 import type { NetworkReference } from '../allocations/allocation-request.ts';
 import { ALL } from '../core/inflight.ts';
 import { type RenumberingOptions, requireTarget, slicesOf } from './renumbering-job.ts';
@@ -146,7 +146,7 @@ export class Renumberings {
   async #commit(scope: Scope, decide: (origin: Origin) => Step): Promise<void> {
     const { transactions } = this.#options;
     await transactions.latest();
-    await transactions.commitAlone(
+    await transactions.commitExclusive(
       scope,
       () => ALL,
       (origin) => ({ ...decide(origin), result: undefined }),
@@ -175,7 +175,7 @@ export class Renumberings {
 function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
   const ofVm = (network: Network | undefined) => spellingsOf(vm_id).flatMap((each) => network?.ofVm(each) ?? []);
   const [old, hasNew] = [ofVm(source), ofVm(target).length > 0];
-  if (old.length === 0 && !hasNew) throw notFound({ network: source.id, vm_id });
+  if (old.length === 0 && !hasNew) throw notFoundError({ network: source.id, vm_id });
   if (hasNew && !old.some((each) => stageOf(target, each) === 'waiting')) return old;
   const text = `Nothing was released: ${vm_id} has no new address yet (ippool renumber addresses ${source.id})`;
   throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id });

@@ -1,7 +1,7 @@
 import { lastAddress } from '../../net/cidr.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 
 /** A network with the number of what lies in it. */
@@ -19,7 +19,7 @@ export interface ReshapedNetworks {
 }
 
 /** What an event does to a network. It need not be applied, so that a dry run shows the same. @param event undefined: nothing */
-export function reshapedBy(pool: Pool, network: Network, event: PoolEvent | undefined): ReshapedNetworks {
+export function reshapedBy(pool: AddressSpace, network: Network, event: PoolEvent | undefined): ReshapedNetworks {
   const isReshaped = event?.type === 'networks_reshaped';
   const networks = [network, ...((isReshaped && event.merged) || []).flatMap((id) => pool.find(id) ?? [])];
   const before = networks.map((each) => ({

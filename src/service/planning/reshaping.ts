@@ -10,7 +10,7 @@ import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts'
 import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
@@ -39,7 +39,7 @@ export interface ReshapeOptions {
 }
 
 export interface ReshapingOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly tokens: TokenTable;
   readonly quotas: Quotas;
   readonly guard: RealizationGuard;
@@ -125,7 +125,7 @@ export class Reshaping {
   ): Promise<ReshapedNetworks> {
     const { pool, transactions, visibility } = this.#options;
     const find = () => visibility.resolveNetwork(scope, text, vrf);
-    return transactions.commitAlone(
+    return transactions.commitExclusive(
       scope,
       () => alone ?? find().id,
       (origin) => {

@@ -18,7 +18,7 @@ export interface AddressCount {
 }
 
 /** With more networks or tenants than this, they are counted together: a monitoring system keeps each count for weeks. */
-export const MOST_GROUPS = 1000;
+export const MAX_GROUPS = 1000;
 /** Networks that are counted between two turns of the event loop: about a millisecond of work. */
 const SLICE = 250;
 
@@ -32,10 +32,10 @@ export class AddressCounts {
     this.#tenants = tenants;
   }
 
-  /** By network; with more than {@link MOST_GROUPS}, by tenant. */
+  /** By network; with more than {@link MAX_GROUPS}, by tenant. */
   async count(scope: Scope): Promise<AddressCount[]> {
     const networks = this.#visibility.networks(scope);
-    const groupOf = networks.length > MOST_GROUPS ? this.#byTenant() : undefined;
+    const groupOf = networks.length > MAX_GROUPS ? this.#byTenant() : undefined;
     const counts: AddressCount[] = [];
     const groups = new Map<string, AddressCount>();
     for (const [index, network] of networks.entries()) {
@@ -55,7 +55,7 @@ export class AddressCounts {
 
   #byTenant(): (network: Network) => string {
     const tenants = [...this.#tenants];
-    if (tenants.length > MOST_GROUPS) return () => '';
+    if (tenants.length > MAX_GROUPS) return () => '';
     const delegated = new Map(tenants.flatMap(({ name, networks }) => networks.map(([id]) => [id, name] as const)));
     return ({ id, vrf }) => this.#tenants.ownerOf(vrf) ?? delegated.get(id) ?? '';
   }

@@ -12,7 +12,7 @@ import { RuleSwitches } from '../../plan/check/switches.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { Pace, Turns } from '../core/pace.ts';
+import { TimeSlicer, Scheduler } from '../core/pace.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -51,7 +51,7 @@ interface CheckReport {
 }
 
 /** Findings of a rule that are listed. */
-const MOST_FINDINGS = 1000;
+const MAX_FINDINGS = 1000;
 /** Steps that it takes to read and check an allocation, and a network. */
 const [READ, BLOCK] = [8, 40] as const;
 
@@ -59,7 +59,7 @@ const [READ, BLOCK] = [8, 40] as const;
 export class Checks {
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
-  readonly #turns = new Turns();
+  readonly #scheduler = new Scheduler();
   // Made by the first check.
   #hashes: NameHashes | undefined;
   #surveys: Surveys | undefined;
@@ -79,8 +79,8 @@ export class Checks {
     isAbandoned = () => false,
   ): Promise<CheckReport> {
     const { transactions, visibility, tenants } = this.#options;
-    const pace = new Pace(this.#turns, isAbandoned);
-    await pace.pause();
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    await slicer.pause();
     transactions.local();
     const blocks = network === undefined ? visibility.blocks(scope, vrf) : this.#blocksAt(scope, network, vrf);
     const networks = blocks.filter((block) => block.kind === 'network');
@@ -93,7 +93,7 @@ export class Checks {
 
     for (const block of blocks) {
       found.add(checkBlock(block, this.#settings.names, transactions.now()), byId.get(block.id));
-      if (pace.isDue(BLOCK)) await pace.pause();
+      if (slicer.isDue(BLOCK)) await slicer.pause();
     }
     const groups = new Map<string | undefined, Network[]>();
     for (const each of networks) {
@@ -106,11 +106,11 @@ export class Checks {
     for (const step of steps) {
       for (const finding of step) {
         if (finding) found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
-        if (pace.isDue(BLOCK)) await pace.pause();
+        if (slicer.isDue(BLOCK)) await slicer.pause();
       }
     }
     const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
-    const allocations = await this.#checkAllocations(networks, view, found, byId, pace);
+    const allocations = await this.#checkAllocations(networks, view, found, byId, slicer);
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
   }
 
@@ -128,7 +128,7 @@ export class Checks {
     view: string,
     found: Findings,
     tenants: ReadonlyMap<string, string | undefined>,
-    pace: Pace,
+    slicer: TimeSlicer,
   ): Promise<number> {
     const { transactions, random } = this.#options;
     const count = networks.reduce((sum, network) => sum + network.count, 0);
@@ -141,24 +141,24 @@ export class Checks {
       const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
       const reading = surveys.partsOf(network);
       let step = reading.next();
-      for (; !step.done; step = reading.next()) if (pace.isDue(stepsOf(step.value))) await pace.pause();
+      for (; !step.done; step = reading.next()) if (slicer.isDue(stepsOf(step.value))) await slicer.pause();
       for (const part of step.value) all.push(part);
       if (!surveys.has(network)) passing += step.value.length;
       found.add(check.findings(step.value, transactions.now()), tenant);
       for (const finding of check.macs()) {
         if (finding) found.add([finding], tenant);
-        if (pace.isDue(BLOCK)) await pace.pause();
+        if (slicer.isDue(BLOCK)) await slicer.pause();
       }
-      if (pace.isDue(BLOCK)) await pace.pause();
+      if (slicer.isDue(BLOCK)) await slicer.pause();
     }
     const names = new NameCheck();
     for (const step of hashes.repeated(all, view, passing)) {
       if (typeof step !== 'number') names.compare(...step, (each) => new AllocationCheck(step[0]).subjectOf(each));
-      if (pace.isDue(stepsOf(step))) await pace.pause();
+      if (slicer.isDue(stepsOf(step))) await slicer.pause();
     }
     for (const each of names.findings()) {
       if (each) found.add([each[0]], tenants.get(each[1].id));
-      if (pace.isDue(READ)) await pace.pause();
+      if (slicer.isDue(READ)) await slicer.pause();
     }
     return count;
   }
@@ -188,7 +188,7 @@ class Findings {
       const known = this.#byRule.get(finding.rule);
       if (!this.#severities.includes(finding.severity)) continue;
       if (!known) this.#byRule.set(finding.rule, [finding]);
-      else if (known.length < MOST_FINDINGS) known.push(finding);
+      else if (known.length < MAX_FINDINGS) known.push(finding);
     }
   }
 

@@ -4,7 +4,7 @@ import { poolKey } from '../../pool/use-by-hour.ts';
 import { statsOfPool } from '../networks/pool-stats.ts';
 
 /** A network, or a pool in one, whose use is counted by hour. */
-export interface Counted {
+export interface UsageSource {
   /** What the history counts it under. */
   readonly key: string;
   readonly network: Network;
@@ -13,12 +13,12 @@ export interface Counted {
 }
 
 /** A network as a whole. */
-export function wholeOf(network: Network): Counted[] {
+export function wholeOf(network: Network): UsageSource[] {
   return [{ key: network.id, network, present: () => presentOf(network, network.released ?? { cooling: 0n }) }];
 }
 
 /** Each pool of a network. */
-export function poolsOf(network: Network): Counted[] {
+export function poolsOf(network: Network): UsageSource[] {
   return (network.pools?.all ?? []).map((pool) => {
     const { name } = pool.settings;
     const present = () => {

@@ -1,7 +1,7 @@
 import { countOf } from '../../net/count.ts';
 import { isPoolEvent } from '../../pool/family.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { Listener } from '../core/feed.ts';
 
@@ -13,12 +13,12 @@ const MARGIN = 5;
 /** Logs when a network passes a fill level, and when it falls below that level again. */
 export class FillLevels implements Listener {
   readonly name = 'fill levels';
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
   readonly #log: { warn(facts: object, message: string): void };
   /** The level that each network has passed; absent: none. */
   readonly #passed = new Map<string, number>();
 
-  constructor(pool: Pool, log: { warn(facts: object, message: string): void }) {
+  constructor(pool: AddressSpace, log: { warn(facts: object, message: string): void }) {
     this.#pool = pool;
     this.#log = log;
   }

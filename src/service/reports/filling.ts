@@ -28,27 +28,27 @@ interface Ranking {
   readonly recent: Map<Network, readonly UseOfStep[]>;
 }
 
-export interface FillingOptions {
+export interface CapacityForecastsOptions {
   readonly usage: Pick<Usage, 'forecasts'>;
   readonly tenants: TenantTable;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
 
-const MOST = 10;
+const MAX_NETWORKS = 10;
 const DAYS = 30;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** A result is reused for this many times as long as it took, so that forecasts take at most 1 % of the time of a large site. */
 const REUSE = 100;
 
 /** Ranks networks by the day on which they will be full. */
-export class Filling {
-  readonly #options: FillingOptions;
+export class CapacityForecasts {
+  readonly #options: CapacityForecastsOptions;
   /** For callers that see all networks. */
   #shared: Promise<Ranking> | undefined;
   #sharedUntil = 0;
 
-  constructor(options: FillingOptions) {
+  constructor(options: CapacityForecastsOptions) {
     this.#options = options;
   }
 
@@ -66,7 +66,7 @@ export class Filling {
         if (day) day.added += added;
       }
     }
-    return { networks: filling.filter(({ network }) => isWanted(network)).slice(0, MOST), days };
+    return { networks: filling.filter(({ network }) => isWanted(network)).slice(0, MAX_NETWORKS), days };
   }
 
   #rankShared(scope: Scope): Promise<Ranking> {

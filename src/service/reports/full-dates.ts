@@ -3,25 +3,25 @@ import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
 
 /** A network, and when it will be full if its use goes on as in the last weeks. */
-export interface FullDate {
+export interface ExhaustionDate {
   readonly network: Pick<Network, 'id' | 'vrf' | 'cidrText'>;
   /** Milliseconds since 1970. */
   readonly at: number;
 }
 
 /** A monitoring system keeps each of them for weeks, and people plan for the first ones. */
-const MOST_DATES = 100;
+const MAX_DATES = 100;
 /** The use of a day changes a forecast little. */
 const REFRESH_MS = 60 * 60 * 1000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SELF: Scope = { actor: 'ippool', requestId: 'forecast' };
 
 /** Knows which networks are full first. */
-export class FullDates {
+export class ExhaustionDates {
   readonly #usage: Pick<Usage, 'forecasts'>;
   readonly #now: () => number;
   #refreshed = -Infinity;
-  #dates: readonly FullDate[] = [];
+  #dates: readonly ExhaustionDate[] = [];
 
   /** @param now milliseconds since 1970 */
   constructor(usage: Pick<Usage, 'forecasts'>, now: () => number) {
@@ -30,7 +30,7 @@ export class FullDates {
   }
 
   /** The dates of the last refresh, the first one first. Nobody waits for a new one: it reads half a year of history. */
-  get current(): readonly FullDate[] {
+  get current(): readonly ExhaustionDate[] {
     if (this.#now() - this.#refreshed >= REFRESH_MS) void this.refresh().catch(() => undefined); // the next scrape tries again
     return this.#dates;
   }
@@ -38,7 +38,7 @@ export class FullDates {
   async refresh(): Promise<void> {
     const before = this.#refreshed;
     this.#refreshed = this.#now();
-    const dates: FullDate[] = [];
+    const dates: ExhaustionDate[] = [];
     try {
       for await (const { network, capacity, now, forecast } of this.#usage.forecasts(SELF)) {
         const days = forecast && capacity > 0 ? forecast.reaches(capacity).expected : Infinity;
@@ -48,6 +48,6 @@ export class FullDates {
       this.#refreshed = before;
       throw error;
     }
-    this.#dates = dates.sort((a, b) => a.at - b.at).slice(0, MOST_DATES);
+    this.#dates = dates.sort((a, b) => a.at - b.at).slice(0, MAX_DATES);
   }
 }

@@ -26,7 +26,7 @@ interface Recent {
 }
 
 /** How many selections of networks keep their recent counts. */
-const MOST_SELECTIONS = 256;
+const MAX_SELECTIONS = 256;
 
 /**
  * Reads what changed by hour from the history, when somebody asks:
@@ -68,7 +68,7 @@ export class HoursOfUse {
       after = until;
       for (const [id, hours] of changes) for (const [hour, change] of storedHours(use, id)) add(hours, hour, change);
     }
-    if (after !== this.#after || this.#recent.size > MOST_SELECTIONS) this.#recent.clear();
+    if (after !== this.#after || this.#recent.size > MAX_SELECTIONS) this.#recent.clear();
     this.#after = after;
     const key = within ? JSON.stringify([[...within.networks], [...within.vrfs]]) : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { decideBeginJob } from '../../site/decide-job.ts';
 import type { JobFinished } from '../../site/events.ts';
-import type { Job, Site } from '../../site/site.ts';
+import type { Job, SystemState } from '../../site/site.ts';
 import type { Networks } from '../networks/networks.ts';
 import type { Reports } from './reports.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
@@ -35,7 +35,7 @@ export interface JobStatus {
 }
 
 export interface JobsOptions {
-  readonly site: Site;
+  readonly system: SystemState;
   readonly changes: SerialChanges;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
@@ -63,11 +63,11 @@ export class Jobs {
   /** @throws PoolError `forbidden` for a scope that does not see everything: the counts are those of all */
   list(scope: Scope): JobStatus[] {
     requireWholeSite(scope, 'jobs');
-    const { schedules, site, transactions } = this.#options;
+    const { schedules, system, transactions } = this.#options;
     return JOB_NAMES.map((name) => {
       const schedule = schedules?.get(name);
       const next = schedule?.next(transactions.now());
-      return { name, schedule: schedule?.text, next, last: site.jobs.get(name)?.finished };
+      return { name, schedule: schedule?.text, next, last: system.jobs.get(name)?.finished };
     });
   }
 
@@ -94,12 +94,13 @@ export class Jobs {
 
   /** Runs the jobs whose time has come since the last call, unless another node does. What nobody was there for is not made up for. */
   async runDue(): Promise<void> {
-    const { schedules, transactions, changes, site } = this.#options;
+    const { schedules, transactions, changes, system } = this.#options;
     const now = transactions.now();
     for (const job of JOB_NAMES) {
       const due = this.#due.get(job);
       if (due !== undefined && due > now) continue;
-      const [begun] = due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(site, job, due, at));
+      const [begun] =
+        due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(system, job, due, at));
       // Not earlier: if the store fails, the job stays due.
       this.#due.set(job, schedules?.get(job)?.next(now));
       if (begun) await this.run(SELF, job, false);

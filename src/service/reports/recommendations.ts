@@ -6,9 +6,9 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../../plan/steps.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { DismissedRecommendation } from '../../site/events.ts';
-import type { Site } from '../../site/site.ts';
+import type { SystemState } from '../../site/site.ts';
 import type { Checks } from './checks.ts';
 import { findFree } from '../networks/free-space.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -19,8 +19,8 @@ import type { Visibility } from '../core/visibility.ts';
 export { type Recommendation };
 
 export interface RecommendationsOptions {
-  readonly pool: Pool;
-  readonly site: Site;
+  readonly pool: AddressSpace;
+  readonly system: SystemState;
   readonly tokens: TokenTable;
   readonly renumberings: RenumberingTable;
   readonly checks: Checks;
@@ -74,7 +74,7 @@ export class Recommendations {
   }
 
   async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
-    const { dismissals } = this.#options.site;
+    const { dismissals } = this.#options.system;
     const all = await this.#all(scope, isAbandoned);
     return all.filter(({ id, facts }) => dismissals.get(id)?.facts !== facts).sort((a, b) => b.score - a.score);
   }

@@ -2,7 +2,7 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import type { Network } from '../../pool/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
-import { Pace, Turns } from '../core/pace.ts';
+import { TimeSlicer, Scheduler } from '../core/pace.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -29,7 +29,7 @@ const [READ, COUNT] = [4, 20] as const;
 /** Reports on the use of networks, in slices between which other requests are served. */
 export class Reports {
   readonly #options: ReportsOptions;
-  readonly #turns = new Turns();
+  readonly #scheduler = new Scheduler();
 
   constructor(options: ReportsOptions) {
     this.#options = options;
@@ -38,26 +38,26 @@ export class Reports {
   /** @param isAbandoned whether nobody waits for the result any more */
   async utilization(scope: Scope, isAbandoned = () => false, placement: Placement = {}): Promise<NetworkReport[]> {
     const { transactions, visibility, tenants } = this.#options;
-    const pace = new Pace(this.#turns, isAbandoned);
-    await pace.pause();
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    await slicer.pause();
     transactions.local();
     const rows: NetworkReport[] = [];
     for (const network of visibility.networks(scope)) {
       if (!isPlaced(rangeOf(network.cidr), placement)) continue;
-      const counts = await this.#count(network, pace);
+      const counts = await this.#count(network, slicer);
       rows.push({ ...statsOf(network), tenant: tenants.nameOf(network), ...counts });
-      if (pace.isDue(COUNT)) await pace.pause();
+      if (slicer.isDue(COUNT)) await slicer.pause();
     }
     return rows;
   }
 
-  async #count(network: Network, pace: Pace): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
+  async #count(network: Network, slicer: TimeSlicer): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
     const now = this.#options.transactions.now();
     let [recent, expiring] = [0, 0];
     for (const { allocated_at, attributes } of network.allocations()) {
       if (allocated_at > now - DAY_MS) recent++;
       if ((attributes.expires_at ?? Infinity) <= now + 7 * DAY_MS) expiring++;
-      if (pace.isDue(READ)) await pace.pause();
+      if (slicer.isDue(READ)) await slicer.pause();
     }
     return { recent, expiring };
   }

@@ -1,5 +1,5 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
-import { FirstFew } from '../../collections/first-few.ts';
+import { TopK } from '../../collections/first-few.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
@@ -58,10 +58,10 @@ export interface Summary {
 
 /** Percent of the addresses that can be allocated. */
 const LEVELS = [80, 90, 100] as const;
-const MOST_FULL = 10;
-const MOST_CONTAINERS = 10;
-const MOST_GROUPS = 20;
-const MOST_EXPIRING = 1000;
+const MAX_FULL = 10;
+const MAX_CONTAINERS = 10;
+const MAX_GROUPS = 20;
+const MAX_EXPIRING = 1000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface SummariesOptions {
@@ -124,7 +124,7 @@ class Groups {
   }
 
   largest(): NetworkGroup[] {
-    return largest(this.#byName.values(), ({ allocated }) => allocated, MOST_GROUPS);
+    return largest(this.#byName.values(), ({ allocated }) => allocated, MAX_GROUPS);
   }
 }
 
@@ -135,7 +135,7 @@ class Count {
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
   /** By their use, which is 1 for a full one. */
-  readonly #fullest = new FirstFew<number, Network>(MOST_FULL, (a, b) => b - a);
+  readonly #fullest = new TopK<number, Network>(MAX_FULL, (a, b) => b - a);
   #expiring = 0;
   #missing = 0n;
 
@@ -164,8 +164,8 @@ class Count {
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
     if (parent) this.#addTo(parent, total, allocated);
     if (allocated === 0) return;
-    if (this.#expiring < MOST_EXPIRING) {
-      this.#expiring += network.leases.countUntil(this.#until, MOST_EXPIRING - this.#expiring);
+    if (this.#expiring < MAX_EXPIRING) {
+      this.#expiring += network.leases.countUntil(this.#until, MAX_EXPIRING - this.#expiring);
     }
     this.#missing += network.amount.missing;
   }
@@ -185,7 +185,7 @@ class Count {
       addresses,
       levels: this.#levels,
       fullest: this.#fullest.sorted().map(statsOf),
-      containers: largest(this.#containers.values(), ({ allocated }) => allocated, MOST_CONTAINERS),
+      containers: largest(this.#containers.values(), ({ allocated }) => allocated, MAX_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),
     };

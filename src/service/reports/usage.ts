@@ -5,13 +5,13 @@ import { type Forecast, forecast } from '../../plan/forecast.ts';
 import type { Metadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { hourOf } from '../../pool/use-by-hour.ts';
-import { type Counted, poolsOf, wholeOf } from './counted.ts';
+import { type UsageSource, poolsOf, wholeOf } from './counted.ts';
 import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-export { LEAST_DAYS } from '../../plan/forecast.ts';
+export { MIN_DAYS } from '../../plan/forecast.ts';
 export type { UseOfStep };
 
 /** Which part of the time, and how finely. Milliseconds since 1970. */
@@ -69,7 +69,7 @@ export interface UsageOptions extends HoursOfUseOptions {
 const DAYS_OF_FORECAST = 182;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Of one response: about 10 MB of JSON. */
-const MOST_STEPS = 100_000;
+const MAX_STEPS = 100_000;
 /** Steps that are added up between two turns of the event loop. */
 const SLICE = 10_000;
 
@@ -99,7 +99,7 @@ export class Usage {
   }
 
   /**
-   * How the use of a network goes on, from its last 26 weeks; without a forecast if it has fewer than {@link LEAST_DAYS}.
+   * How the use of a network goes on, from its last 26 weeks; without a forecast if it has fewer than {@link MIN_DAYS}.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
@@ -139,8 +139,8 @@ export class Usage {
     const names = subjects.map(({ key, network }) => (grouping === 'pool' ? key : nameOf(network)));
     const span = this.#spanOf(period);
     const count = new Set(names).size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
-    if (count > MOST_STEPS) {
-      const text = `from is too early for steps of one ${span.step}: ${count} steps are more than the ${MOST_STEPS} of a response`;
+    if (count > MAX_STEPS) {
+      const text = `from is too early for steps of one ${span.step}: ${count} steps are more than the ${MAX_STEPS} of a response`;
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();
@@ -169,7 +169,7 @@ export class Usage {
   }
 
   /** Reads the history once, and leaves the calculation for each subject to the caller. */
-  async #read(scope: Scope, subjects: readonly Counted[], span: Span) {
+  async #read(scope: Scope, subjects: readonly UsageSource[], span: Span) {
     const keys = subjects.map(({ key }) => key);
     const own = this.#options.visibility.within(scope);
     // With the VRFs, because the first addresses of a network that was split off come with an event of another one.

@@ -1,11 +1,11 @@
-import { DAY_MS, type Subject, subjectOf } from '../../plan/check/finding.ts';
+import { DAY_MS, type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/spelling.ts';
 import type { History } from '../../store/history.ts';
-import { Pace, Turns } from '../core/pace.ts';
+import { TimeSlicer, Scheduler } from '../core/pace.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -26,7 +26,7 @@ export interface Conflict {
   readonly kind: ConflictKind;
   readonly severity: (typeof CONFLICT_SEVERITIES)[ConflictKind];
   /** Undefined: the whole service. */
-  readonly object: Subject | undefined;
+  readonly object: FindingSubject | undefined;
   readonly problem: string;
 }
 
@@ -37,7 +37,7 @@ export interface Replicas {
 }
 
 export interface Verified {
-  /** At most {@link MOST_CONFLICTS} of each kind. */
+  /** At most {@link MAX_CONFLICTS} of each kind. */
   readonly conflicts: readonly Conflict[];
   /** How many there are. */
   readonly count: number;
@@ -57,11 +57,11 @@ export interface VerificationOptions {
   readonly replicas?: (() => Replicas) | undefined;
 }
 
-const MOST_CONFLICTS = 100;
+const MAX_CONFLICTS = 100;
 /** Allocations of a network that are compared with the history, which takes up to 20 ms each before a journal is compacted. */
 const SAMPLES = 10;
 /** Of all networks. */
-const MOST_SAMPLES = 100;
+const MAX_SAMPLES = 100;
 /** A lease that has expired is released within a second, or as soon as changes can be stored. */
 const OVERDUE_MS = 60_000;
 const STEP = 8;
@@ -69,7 +69,7 @@ const STEP = 8;
 /** Compares what a running service knows in several ways, in slices between which requests are served. */
 export class Verification {
   readonly #options: VerificationOptions;
-  readonly #turns = new Turns();
+  readonly #scheduler = new Scheduler();
 
   constructor(options: VerificationOptions) {
     this.#options = options;
@@ -78,17 +78,17 @@ export class Verification {
   /** @param isAbandoned whether nobody waits for the result any more */
   async run(scope: Scope, isAbandoned = () => false): Promise<Verified> {
     const { transactions, visibility } = this.#options;
-    const pace = new Pace(this.#turns, isAbandoned);
-    await pace.pause();
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    await slicer.pause();
     transactions.local();
     const networks = visibility.networks(scope);
     const found = new Map<ConflictKind, Conflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
-    const add = (kind: ConflictKind, object: Subject | undefined, problem: string) => {
+    const add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => {
       bySeverity[CONFLICT_SEVERITIES[kind]]++;
       const known = found.get(kind) ?? [];
       found.set(kind, known);
-      if (known.length < MOST_CONFLICTS)
+      if (known.length < MAX_CONFLICTS)
         known.push({
           kind,
           severity: CONFLICT_SEVERITIES[kind],
@@ -104,9 +104,9 @@ export class Verification {
       for (const each of checkConsistency(network)) {
         if (each)
           add(each.kind === 'lost' ? 'lost_address' : 'duplicate_allocation', spanOf(network, each), each.problem);
-        if (pace.isDue(STEP)) await pace.pause();
+        if (slicer.isDue(STEP)) await slicer.pause();
       }
-      if (compared < MOST_SAMPLES) compared += await this.#compare(network, add, pace);
+      if (compared < MAX_SAMPLES) compared += await this.#compare(network, add, slicer);
     }
     const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
     if (replicas && replicas.different > 0)
@@ -132,7 +132,7 @@ export class Verification {
   }
 
   /** Compares some allocations with the last that the history has about their addresses. @returns how many */
-  async #compare(network: Network, add: Add, pace: Pace): Promise<number> {
+  async #compare(network: Network, add: Add, slicer: TimeSlicer): Promise<number> {
     const every = Math.max(1, Math.floor(network.count / SAMPLES));
     let [place, compared] = [0, 0];
     for (const allocation of network.allocations()) {
@@ -142,7 +142,7 @@ export class Verification {
         if (problem !== undefined)
           add('history_mismatch', spanOf(network, { first: allocation.offset, last: allocation.last }), problem);
       }
-      if (pace.isDue(STEP)) await pace.pause();
+      if (slicer.isDue(STEP)) await slicer.pause();
     }
     return compared;
   }
@@ -164,9 +164,9 @@ export class Verification {
   }
 }
 
-type Add = (kind: ConflictKind, object: Subject | undefined, problem: string) => void;
+type Add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => void;
 
-function spanOf(network: Network, { first, last }: { readonly first: bigint; readonly last: bigint }): Subject {
+function spanOf(network: Network, { first, last }: { readonly first: bigint; readonly last: bigint }): FindingSubject {
   const at = first === last ? network.ipAt(first) : `${network.ipAt(first)}-${network.ipAt(last)}`;
   return { kind: 'network', id: network.id, vrf: network.vrf, at };
 }

@@ -4,16 +4,16 @@ import { PoolError } from '../../errors.ts';
 import { contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { parseMac } from '../../net/mac.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import type { Sieve } from '../../pool/table/glance.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { RecordPredicate } from '../../pool/table/glance.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { invalidAddress } from '../allocations/address-errors.ts';
+import { invalidAddressError } from '../allocations/address-errors.ts';
 import { type AddressReport, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
-import { Pace, Turns } from '../core/pace.ts';
+import { TimeSlicer, Scheduler } from '../core/pace.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -46,18 +46,18 @@ const [TRIES, GLANCES] = [2, 64] as const;
  * each part, by which later ones skip most. A limited caller has only the allocations of its own networks read, one by one: those
  * of others would cost time, which shows that they are there.
  */
-export class Finding {
-  readonly #pool: Pool;
+export class SearchService {
+  readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
-  readonly #turns = new Turns();
+  readonly #scheduler = new Scheduler();
 
   constructor({
     pool,
     transactions,
     visibility,
   }: {
-    readonly pool: Pool;
+    readonly pool: AddressSpace;
     readonly transactions: Transactions;
     readonly visibility: Visibility;
   }) {
@@ -71,17 +71,17 @@ export class Finding {
    * @param isAbandoned whether nobody waits for the result any more
    */
   async search(scope: Scope, text: string, limit: number, isAbandoned = () => false): Promise<Found> {
-    const pace = new Pace(this.#turns, isAbandoned);
-    await pace.pause();
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    await slicer.pause();
     this.#transactions.local();
     const blocks: Block[] = [];
     const isFound = blockTest(text);
     for (const block of this.#visibility.blocks(scope)) {
       if (isFound(block) && blocks.push(block) > limit) break;
-      if (pace.isDue(1)) await pace.pause();
+      if (slicer.isDue(1)) await slicer.pause();
     }
     const allocations: LocatedAllocation[] = [];
-    for await (const located of this.#allocations(scope, text, pace)) if (allocations.push(located) > limit) break;
+    for await (const located of this.#allocations(scope, text, slicer)) if (allocations.push(located) > limit) break;
     return {
       blocks: blocks.slice(0, limit),
       allocations: allocations.slice(0, limit),
@@ -96,7 +96,7 @@ export class Finding {
     await this.#transactions.settle(known);
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
     const offset = network.offsetOf(ip);
-    if (offset === undefined) throw invalidAddress(ip, network);
+    if (offset === undefined) throw invalidAddressError(ip, network);
     return reportAddress(network, offset);
   }
 
@@ -116,25 +116,25 @@ export class Finding {
     return { network, ...mapOf(network, view, this.#transactions.now()) };
   }
 
-  async *#allocations(scope: Scope, text: string, pace: Pace): Results {
+  async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
     const all = parseAddress(text) ? this.#visibility.containing(scope, text) : this.#visibility.networks(scope);
     const networks = all.filter(({ count }) => count > 0);
     const exact = exactly(text);
     if (exact) {
       for (const network of networks) {
         for (const allocation of exact(network)) if (this.#isLive(allocation)) yield { network, allocation };
-        if (pace.isDue(1)) await pace.pause();
+        if (slicer.isDue(1)) await slicer.pause();
       }
       return;
     }
     const pattern = new BytePattern(text);
     const folded = text.toLowerCase();
     const isFound = (allocation: Allocation) => this.#isLive(allocation) && mentions(allocation, folded);
-    if (isLimited(scope)) yield* oneByOne(networks, (glance) => glance.contains(pattern), isFound, pace);
-    else yield* this.#all(networks, pattern, isFound, pace);
+    if (isLimited(scope)) yield* oneByOne(networks, (cursor) => cursor.contains(pattern), isFound, slicer);
+    else yield* this.#all(networks, pattern, isFound, slicer);
   }
 
-  async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, pace: Pace): Results {
+  async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, slicer: TimeSlicer): Results {
     const { records } = this.#pool;
     const seen = new Set<string>(); // a change during the search moves an allocation to another record
     const isNew = ({ network, allocation }: LocatedAllocation) => {
@@ -148,15 +148,16 @@ export class Finding {
     let at = 0; // neighbors are often of the same network
     for (const part of records.containing(pattern)) {
       const found = part.filter((record) => isFound(records.read(record)));
-      if (pace.isDue(PART + part.length * READ)) await pace.pause();
+      if (slicer.isDue(PART + part.length * READ)) await slicer.pause();
       for (const record of found) {
         const { located, tried } = locate(networks, record, at);
         if (located && isFound(located.allocation) && isNew(located)) yield located;
         at = (at + tried - 1) % Math.max(1, networks.length);
-        if (pace.isDue(tried)) await pace.pause();
+        if (slicer.isDue(tried)) await slicer.pause();
         if ((tries -= tried - 1) >= 0) continue;
-        const sieve: Sieve = (glance) => (glance.isNear(pattern) ? glance.contains(pattern) : glance.skipNearby());
-        for await (const each of oneByOne(networks, sieve, isFound, pace)) if (isNew(each)) yield each;
+        const predicate: RecordPredicate = (cursor) =>
+          cursor.isNear(pattern) ? cursor.contains(pattern) : cursor.skipNearby();
+        for await (const each of oneByOne(networks, predicate, isFound, slicer)) if (isNew(each)) yield each;
         return;
       }
     }
@@ -170,13 +171,18 @@ export class Finding {
 type Test = (allocation: Allocation) => boolean;
 type Results = AsyncGenerator<LocatedAllocation>;
 
-async function* oneByOne(networks: readonly Network[], sieve: Sieve, isFound: Test, pace: Pace): Results {
+async function* oneByOne(
+  networks: readonly Network[],
+  predicate: RecordPredicate,
+  isFound: Test,
+  slicer: TimeSlicer,
+): Results {
   for (const network of networks) {
-    for (const step of network.sift(sieve)) {
+    for (const step of network.scan(predicate)) {
       if (typeof step !== 'number' && isFound(step)) yield { network, allocation: step };
-      if (pace.isDue(typeof step === 'number' ? step / 2 : READ)) await pace.pause();
+      if (slicer.isDue(typeof step === 'number' ? step / 2 : READ)) await slicer.pause();
     }
-    if (pace.isDue(1)) await pace.pause();
+    if (slicer.isDue(1)) await slicer.pause();
   }
 }
 

@@ -1,12 +1,12 @@
 import { PoolError } from '../../errors.ts';
 import { backupLines } from '../../store/backup/write.ts';
-import type { Families } from '../../store/families.ts';
+import type { Reducers } from '../../store/families.ts';
 import type { History } from '../../store/history.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 
 export interface BackupsOptions {
-  readonly families: Pick<Families, 'snapshot'>;
+  readonly reducers: Pick<Reducers, 'snapshot'>;
   readonly history: Pick<History, 'after'>;
   /** That of the last delivery that was applied. */
   readonly position: () => string;
@@ -33,13 +33,13 @@ export class Backups {
       const text = `${scope.actor} cannot back up: a backup contains the networks and tokens of all tenants`;
       throw new PoolError('forbidden', text);
     }
-    const { families, history, position, transactions } = this.#options;
+    const { reducers, history, position, transactions } = this.#options;
     await transactions.latest();
     return backupLines({
       application,
       created: new Date(transactions.now()).toISOString(),
       position: position(), // in the same turn as the state
-      snapshot: families.snapshot(),
+      snapshot: reducers.snapshot(),
       history: withHistory ? history.after() : undefined,
     });
   }

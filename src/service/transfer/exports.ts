@@ -1,23 +1,23 @@
-import type { Families } from '../../store/families.ts';
+import type { Reducers } from '../../store/families.ts';
 import { exportText } from './export-text.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 export interface ExportsOptions {
-  readonly families: Pick<Families, 'export'>;
+  readonly reducers: Pick<Reducers, 'export'>;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
 }
 
 /** Exports the complete state, from which an import restores it. */
 export class Exports {
-  readonly #families: Pick<Families, 'export'>;
+  readonly #reducers: Pick<Reducers, 'export'>;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
 
-  constructor({ families, transactions, visibility }: ExportsOptions) {
-    this.#families = families;
+  constructor({ reducers, transactions, visibility }: ExportsOptions) {
+    this.#reducers = reducers;
     this.#transactions = transactions;
     this.#visibility = visibility;
   }
@@ -37,6 +37,6 @@ export class Exports {
     for (const { network: id } of this.#visibility.deleted(scope, now, vrf)) ids.add(id);
     const includes = (id: string) => (only === undefined ? ids.has(id) : id === only);
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
-    return exportText(this.#families.export({ now, includes, isPartial }));
+    return exportText(this.#reducers.export({ now, includes, isPartial }));
   }
 }

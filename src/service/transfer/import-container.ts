@@ -2,14 +2,14 @@ import type { Cidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { type ContainerSpec, decideAddContainer } from '../../pool/decide/container.ts';
 import type { ContainerEvent, Origin } from '../../pool/events.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 export interface ImportContainerOptions {
   readonly scope: Scope;
   readonly origin: Origin;
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly visibility: Visibility;
 }
 
@@ -21,7 +21,7 @@ export interface ImportContainerOptions {
  */
 export function importContainer(
   { scope, origin, pool, visibility }: ImportContainerOptions,
-  fresh: Pool,
+  fresh: AddressSpace,
   id: string,
   spec: ContainerSpec & { readonly cidr: Cidr },
 ): ContainerEvent[] {

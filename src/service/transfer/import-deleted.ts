@@ -6,7 +6,7 @@ import { decideAddContainer } from '../../pool/decide/container.ts';
 import { type NetworkToRestore, restoreNetwork, restoreReservation } from '../../pool/decide/restore.ts';
 import type { Restorable } from '../../pool/events.ts';
 import { violation } from '../../pool/rules/invariants.ts';
-import { Pool } from '../../pool/pool.ts';
+import { AddressSpace } from '../../pool/pool.ts';
 import type { ImportContainerOptions } from './import-container.ts';
 
 /**
@@ -25,7 +25,7 @@ export function importDeleted(
     other.network === id || (other.cidr === cidr && (other.vrf ?? DEFAULT_VRF) === vrf && other.kept.until === until);
   if (pool.find(id) ?? pool.tree.find(id) ?? pool.deleted.at(origin.at).find(isSame)) return undefined;
   const vrfField = vrf === DEFAULT_VRF ? {} : { vrf };
-  const state = new Pool();
+  const state = new AddressSpace();
   const events: Restorable['events'][number][] = [];
   const add = (event: Restorable['events'][number]) => {
     const problem = violation(state, event);

@@ -8,7 +8,7 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import { PoolError } from '../../errors.ts';
 import type { NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import { Pool } from '../../pool/pool.ts';
+import { AddressSpace } from '../../pool/pool.ts';
 import { storedOwner } from '../../pool/spelling.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
@@ -16,7 +16,7 @@ import type { Hold } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
-import { ownerSubject, type Subject } from '../core/inflight.ts';
+import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/only-network.ts';
 import { Visibility } from '../core/visibility.ts';
@@ -41,7 +41,7 @@ export interface ImportDraftOptions {
   readonly origin: Origin;
   /** Keeps addresses of existing networks from the later rows. */
   readonly hold: Hold;
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -56,12 +56,12 @@ export class ImportDraft {
   readonly events: PoolEvent[] = [];
   readonly #options: ImportDraftOptions;
   /** The new networks and their allocations. */
-  readonly #fresh = new Pool();
+  readonly #fresh = new AddressSpace();
   readonly #freshVisibility = new Visibility(this.#fresh);
   /** The scope without its limits: every new network is the caller's own. */
   readonly #freshScope: Scope;
   /** Owners, and addresses without an owner, of the rows so far. */
-  readonly subjects = new Set<Subject>();
+  readonly subjects = new Set<LockKey>();
   readonly #report = new ImportReport();
 
   constructor(options: ImportDraftOptions) {
@@ -112,8 +112,8 @@ export class ImportDraft {
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     // Also the allocation that a VM adopts: only one can.
     const owners = existing ? [spec.owner, existing] : [spec.owner];
-    const subjects = owners.flatMap((owner) => ownerSubject(network, owner, existing?.offset) ?? []);
-    if (subjects.some((subject) => this.subjects.has(subject))) throw twice(network, spec, existing);
+    const subjects = owners.flatMap((owner) => ownerLockKey(network, owner, existing?.offset) ?? []);
+    if (subjects.some((subject) => this.subjects.has(subject))) throw duplicateError(network, spec, existing);
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const events = this.#decide(spec, () => {
       if (!existing) {
@@ -125,7 +125,7 @@ export class ImportDraft {
     });
     for (const event of events) {
       const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
-      const made = ownerSubject(network, spec.owner, offset);
+      const made = ownerLockKey(network, spec.owner, offset);
       if (made !== undefined) this.subjects.add(made);
     }
     for (const subject of subjects) this.subjects.add(subject);
@@ -154,7 +154,7 @@ export class ImportDraft {
     }
   }
 
-  #networkOf({ network: text, vrf, ip = '' }: AllocationRow): { pool: Pool; network: Network } {
+  #networkOf({ network: text, vrf, ip = '' }: AllocationRow): { pool: AddressSpace; network: Network } {
     const { pool, visibility, scope } = this.#options;
     const find = (all: Visibility, by: Scope) =>
       text === undefined ? all.containing(by, ip, vrf) : all.named(by, text, vrf);
@@ -188,7 +188,7 @@ function macIn({ attributes: { mac } }: AllocationRow): string | null | undefine
   return mac === 'auto' ? undefined : mac;
 }
 
-function twice(network: Network, { owner }: AllocationRow, existing: Allocation | undefined): PoolError {
+function duplicateError(network: Network, { owner }: AllocationRow, existing: Allocation | undefined): PoolError {
   if (existing) {
     const ip = network.ipAt(existing.offset);
     return new PoolError('address_taken', `ip ${ip} is taken by an earlier row`, { field: 'ip', ip });

@@ -1,10 +1,10 @@
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 import type { Decision, Hold } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
-import { ALL, type Exclusive, type Subject } from '../core/inflight.ts';
+import { ALL, type Exclusive, type LockKey } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 import type { Destructions } from '../core/destructions.ts';
@@ -17,7 +17,7 @@ export type { ImportSummary, Row } from './import-report.ts';
 export type { RestoreRow } from './restore-draft.ts';
 
 export interface ImportsOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   /** The ids of the networks that have subnets. */
@@ -38,7 +38,7 @@ interface Draft<R> {
   readonly events: readonly PoolEvent[];
   readonly summary: ImportSummary;
   /** The owners of the rows so far, if allocations for others may be made between two slices; undefined: they may not. */
-  readonly subjects?: ReadonlySet<Subject>;
+  readonly subjects?: ReadonlySet<LockKey>;
   add(row: R): void;
 }
 
@@ -129,7 +129,7 @@ export class Imports {
   ): Promise<T> {
     const all = () => ALL;
     let events: readonly PoolEvent[] = [];
-    const result = await this.#options.transactions.commitAlone(scope, all, async (origin, hold, access) => {
+    const result = await this.#options.transactions.commitExclusive(scope, all, async (origin, hold, access) => {
       const decision = await decide(draftOf(origin, hold), access);
       events = decision.events;
       return decision;

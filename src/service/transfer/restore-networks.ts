@@ -10,7 +10,7 @@ import { findSameId } from '../../pool/allocation-id.ts';
 import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
-import { Pool } from '../../pool/pool.ts';
+import { AddressSpace } from '../../pool/pool.ts';
 import { settingsOf } from '../../pool/network-settings.ts';
 import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
@@ -23,7 +23,7 @@ import type { Visibility } from '../core/visibility.ts';
 export interface RestoreNetworksOptions {
   readonly scope: Scope;
   readonly origin: Origin;
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly visibility: Visibility;
   /** The ids of the networks that have subnets, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
@@ -56,7 +56,7 @@ const UNCHANGED: RestoredNetwork = { outcome: 'unchanged', removed: [], added: u
  */
 export class RestoreNetworks {
   readonly #options: RestoreNetworksOptions;
-  readonly #added = new Pool();
+  readonly #added = new AddressSpace();
   /** New ids by those in the export. */
   readonly #renamed = new Map<string, string>();
   /** Networks here that stay as they are, for earlier rows. */

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { restoreAllocation, restoreReleased } from '../../pool/decide/restore.ts';
 import type { IpAllocated, IpCooling, IpReleased, Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Pool } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/pool.ts';
 
 /** Undefined: the network knows something newer, or it is over. */
 export function coolingAgain(network: Network, event: IpReleased, origin: Origin): IpCooling | undefined {
@@ -14,7 +14,7 @@ export function coolingAgain(network: Network, event: IpReleased, origin: Origin
 
 /** What a restored network gets again of what it has released, as far as it still fits; it is added to the network. */
 export function fitting(
-  state: Pool,
+  state: AddressSpace,
   network: Network,
   released: readonly IpReleased[],
   origin: Origin,

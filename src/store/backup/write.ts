@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Delivered } from '../delivered.ts';
-import type { FamiliesSnapshot } from '../families.ts';
+import type { ReducersSnapshot } from '../families.ts';
 import { FastEncoder } from '../journal/codec/fast-encode.ts';
 import { seal } from '../journal/codec/format.ts';
 import { type BackupHead, headLine } from './format.ts';
@@ -8,7 +8,7 @@ import { type BackupHead, headLine } from './format.ts';
 /** What a backup contains. */
 export interface BackupSource extends Omit<BackupHead, 'families'> {
   /** The state at the position. */
-  readonly snapshot: FamiliesSnapshot;
+  readonly snapshot: ReducersSnapshot;
   /** Every commit, oldest first; those after the position are left out. Undefined: the backup has no history. */
   readonly history: AsyncIterable<Delivered> | undefined;
 }

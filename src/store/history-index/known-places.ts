@@ -1,18 +1,18 @@
-import type { Places } from './places.ts';
+import type { BlockIndex } from './places.ts';
 
 /** Numbers that are kept at most: 8 MiB. */
-const MOST = 1 << 20;
+const MAX_ENTRIES = 1 << 20;
 
 /** What is known about a part of the history that no longer changes. */
 interface KnownPart {
-  readonly places: Places;
+  readonly places: BlockIndex;
 }
 
 /**
  * Keeps the places of parts, those that were needed last, so that the time of a search for few networks does not grow with the number
  * of parts, which is that of the changes in all others.
  */
-export class KnownPlaces<T extends KnownPart> {
+export class BlockIndexCache<T extends KnownPart> {
   readonly #parts = new Map<number, T>();
   #size = 0;
 
@@ -31,7 +31,7 @@ export class KnownPlaces<T extends KnownPart> {
     this.#parts.set(number, part);
     this.#size += part.places.size;
     for (const oldest of this.#parts.keys()) {
-      if (this.#size <= MOST || oldest === number) return;
+      if (this.#size <= MAX_ENTRIES || oldest === number) return;
       this.#remove(oldest);
     }
   }

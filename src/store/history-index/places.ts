@@ -2,7 +2,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { DomainEvent } from '../families.ts';
 import type { Where } from '../history.ts';
 
-/** What {@link Places} has, as JSON. */
+/** What {@link BlockIndex} has, as JSON. */
 export type StoredPlaces = readonly (readonly [
   vrf: string,
   networks: readonly (readonly [network: string, blocks: number[]])[],
@@ -12,7 +12,7 @@ export type StoredPlaces = readonly (readonly [
  * In which blocks of a part of the history each network has events. What a block is, the part decides: some of its bytes, a record,
  * or a chunk. So a search for few networks takes as long as these have events, whatever happens in all others.
  */
-export class Places {
+export class BlockIndex {
   readonly #vrfs: Map<string, Map<string, number[]>>;
 
   constructor(stored: StoredPlaces = []) {

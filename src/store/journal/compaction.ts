@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent, Families, FamiliesSnapshot } from '../families.ts';
+import type { DomainEvent, Reducers, ReducersSnapshot } from '../families.ts';
 import { deleteUnfinished, isOutOfDescriptors, listFolder } from './folder.ts';
 import type { SegmentIndex } from './history/index-file.ts';
 import { HistoryRetention, type RetentionOptions } from './history/retention.ts';
@@ -10,7 +10,7 @@ import { writeSnapshot } from './snapshot.ts';
 
 export interface CompactionOptions extends RetentionOptions {
   /** The event families with their states; a snapshot of them is taken between two batches. */
-  readonly families: Families;
+  readonly reducers: Reducers;
   /** Compact when the journals after the newest snapshot are larger than this … */
   readonly compactBytes: number;
   /** … and larger than this many times that snapshot. */
@@ -68,7 +68,7 @@ export class Compaction {
 
   /** Starts a compaction; nothing may be committed until this returns. Returns the journal to continue with. @throws what the disk throws */
   async rotate(before: Log): Promise<Log> {
-    const { dir, families, now } = this.#options;
+    const { dir, reducers, now } = this.#options;
     const created = new Date(now()).toISOString();
     const head = { seq: before.seq, chain: before.crc };
     let after: Log;
@@ -81,7 +81,7 @@ export class Compaction {
     this.#olderBytes += before.bytes;
     await before.close();
     const index = before.index();
-    this.#running = this.#write(head, families.snapshot(), created, index)
+    this.#running = this.#write(head, reducers.snapshot(), created, index)
       .catch((error: unknown) => this.#postpone(error))
       .catch(this.#fatal)
       .finally(() => {
@@ -119,7 +119,7 @@ export class Compaction {
 
   async #write(
     head: { seq: number; chain: number },
-    { families, events }: FamiliesSnapshot,
+    { families, events }: ReducersSnapshot,
     created: string,
     index: SegmentIndex | undefined,
   ): Promise<void> {

@@ -1,10 +1,10 @@
-import type { Families } from '../families.ts';
+import type { Reducers } from '../families.ts';
 
 /** How much there is of each kind in a state; see {@link ../families.ts}, `kindOf`. */
-export function countsOf(families: Families): ReadonlyMap<string, number> {
+export function countsOf(reducers: Reducers): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
-  for (const event of families.snapshot().events) {
-    const kind = families.kindOf(event);
+  for (const event of reducers.snapshot().events) {
+    const kind = reducers.kindOf(event);
     if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
   }
   return counts;

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { FamiliesSnapshot } from '../families.ts';
+import type { ReducersSnapshot } from '../families.ts';
 import type { Past } from '../history.ts';
 import {
   type Contents,
@@ -38,7 +38,7 @@ export interface CreateOptions {
  */
 export async function createFolder(
   dir: string,
-  snapshot: FamiliesSnapshot,
+  snapshot: ReducersSnapshot,
   created: string,
   { past, keepIn, remedy = 'Select a new folder' }: CreateOptions = {},
 ): Promise<void> {

@@ -127,7 +127,7 @@ export function ioError(what: string, cause: unknown): PoolError {
 }
 
 /** A folder without a journal where one is needed. */
-export function noData(dir: string): PoolError {
+export function noDataError(dir: string): PoolError {
   return new PoolError('data_mismatch', `${dir} contains no ippool data: mount its volume, or correct the path`, {
     dir,
   });

@@ -15,7 +15,7 @@ import { LOCKING } from './file.ts';
 import { isSigned, lockFolder, signLock } from './lock.ts';
 import { Log } from './log.ts';
 import { recover, type RecordSink } from './recover.ts';
-import { lostJournal, openError, refuseEmpty, unavailable, unregistered } from './refusals.ts';
+import { lostJournalError, openError, refuseEmpty, unavailable, unregisteredError } from './refusals.ts';
 import { endCrash } from './torn.ts';
 
 export interface JournalOptions extends CompactionOptions {
@@ -92,8 +92,8 @@ export class Journal implements Store {
 
   commit(events: readonly DomainEvent[]): Promise<void> {
     if (this.#state === 'closed' || this.#state === 'dead') return Promise.reject(unavailable(REASONS[this.#state]));
-    const { families } = this.#options;
-    for (const { type } of events) if (!families.hasType(type)) return Promise.reject(unregistered(type));
+    const { reducers } = this.#options;
+    for (const { type } of events) if (!reducers.hasType(type)) return Promise.reject(unregisteredError(type));
     return new Promise((resolve, reject) => {
       this.#pending.push({ events, resolve, reject });
       // At the end of this turn of the event loop, so that all its requests share one sync.
@@ -122,19 +122,19 @@ export class Journal implements Store {
   }
 
   async #load(lock: FileHandle): Promise<void> {
-    const { dir, families, accept, now, log } = this.#options;
+    const { dir, reducers, accept, now, log } = this.#options;
     const started = now();
     const sink: RecordSink = {
-      requireKnown: (names) => families.requireKnown(names),
+      requireKnown: (names) => reducers.requireKnown(names),
       admit: (event, seq) => {
-        const violation = families.violation(event);
+        const violation = reducers.violation(event);
         if (violation === undefined) this.#deliver(new Delivery(seq, 'replay', [event]));
         return violation;
       },
     };
     this.#loading = new LoadProgress((facts, message) => log('info', { dir, ...facts }, message), now);
     const found = await recover(dir, sink, this.#loading).finally(() => (this.#loading = undefined));
-    if (!found.last && (await isSigned(lock))) throw lostJournal(dir);
+    if (!found.last && (await isSigned(lock))) throw lostJournalError(dir);
     accept();
     await deleteUnfinished(dir, found.contents);
     if (found.last && found.last.length > found.last.end) await endCrash(found.last, this.#options);

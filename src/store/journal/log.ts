@@ -6,7 +6,7 @@ import { ioError, journalName, publish } from './folder.ts';
 import { FastEncoder } from './codec/fast-encode.ts';
 import { encodeHeader, encodeRecord } from './codec/format.ts';
 import { Indexer } from '../history-index/history-index.ts';
-import { Places } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/places.ts';
 import type { SegmentIndex } from './history/index-file.ts';
 import { addEvent } from './history/stretches.ts';
 import type { Tail } from './recover.ts';
@@ -37,7 +37,7 @@ export class Log {
   /** Indexes every record of this file; undefined when an earlier process wrote some of them. */
   readonly #indexer: Indexer | undefined;
   /** Where in this file each network has events, whichever process wrote them. */
-  readonly places: Places;
+  readonly places: BlockIndex;
   readonly #created: string;
 
   private constructor(
@@ -69,7 +69,7 @@ export class Log {
       throw error;
     }
     file.path = join(dir, name);
-    return new Log(file, { base, seq: base, crc: header.crc, places: new Places() }, created);
+    return new Log(file, { base, seq: base, crc: header.crc, places: new BlockIndex() }, created);
   }
 
   /**

@@ -1,10 +1,10 @@
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
-import type { Families } from '../families.ts';
+import type { Reducers } from '../families.ts';
 import type { StateOrigin } from '../history.ts';
 import { formatPosition } from '../position.ts';
-import { ioError, listFolder, noData } from './folder.ts';
+import { ioError, listFolder, noDataError } from './folder.ts';
 import { JournalHistory } from './history/history.ts';
 import { lockFolder, lockForReading } from './lock.ts';
 import { recover } from './recover.ts';
@@ -19,7 +19,7 @@ import { type Verified, verifyFolder } from './verify.ts';
 const HEADER_BYTES = 1000;
 
 /** Names every rule that the files of a folder break; see {@link verifyFolder}. @throws PoolError `data_locked` */
-export function verify(dir: string, registry: Families): Promise<Verified> {
+export function verify(dir: string, registry: Reducers): Promise<Verified> {
   return locked(dir, () => verifyFolder(dir, registry));
 }
 
@@ -29,39 +29,39 @@ export function verify(dir: string, registry: Families): Promise<Verified> {
  * @param now milliseconds since 1970, for the names of the files that are replaced
  * @throws PoolError `data_locked`, `data_corrupt`, `data_mismatch`
  */
-export function repair(dir: string, registry: Families, acceptLoss: boolean, now: number): Promise<Repaired> {
+export function repair(dir: string, registry: Reducers, acceptLoss: boolean, now: number): Promise<Repaired> {
   const time = new Date(now).toISOString();
   return locked(dir, () => repairFolder(dir, registry, acceptLoss, time), lockToChange);
 }
 
 /** What in a folder is later than a time; see {@link findLater}. @throws PoolError as {@link repair} */
-export function later(dir: string, registry: Families, time: number): Promise<Later> {
+export function later(dir: string, registry: Reducers, time: number): Promise<Later> {
   return locked(dir, () => findLater(dir, registry, time), lockToChange);
 }
 
 /** Ends the effects of a clock that was ahead; see {@link setFolderTime}. @throws PoolError as {@link repair} */
-export function setTime(dir: string, registry: Families, time: number): ReturnType<typeof setFolderTime> {
+export function setTime(dir: string, registry: Reducers, time: number): ReturnType<typeof setFolderTime> {
   return locked(dir, () => setFolderTime(dir, registry, time), lockToChange);
 }
 
 /** Reads the state of a folder and changes nothing in it. @throws PoolError `data_locked`, `data_corrupt`, `data_mismatch` */
-export function load(dir: string, registry: Families): Promise<Families> {
-  return inspect(dir, registry, (families) => Promise.resolve(families));
+export function load(dir: string, registry: Reducers): Promise<Reducers> {
+  return inspect(dir, registry, (reducers) => Promise.resolve(reducers));
 }
 
 /** Works on the state of a folder while the folder stays locked. @throws PoolError as {@link load} */
 export function inspect<T>(
   dir: string,
-  registry: Families,
-  work: (families: Families, origin: StateOrigin) => Promise<T>,
+  registry: Reducers,
+  work: (reducers: Reducers, origin: StateOrigin) => Promise<T>,
 ): Promise<T> {
   return locked(dir, async () => {
-    const families = registry.empty();
-    const { last } = await recover(dir, families);
-    if (!last) throw noData(dir);
+    const reducers = registry.empty();
+    const { last } = await recover(dir, reducers);
+    if (!last) throw noDataError(dir);
     const { base, end: bytes, seq, places } = last;
     const history = new JournalHistory(dir, () => ({ base, bytes, places: new Map([[base, places]]) }));
-    return work(families, { position: formatPosition(seq), history });
+    return work(reducers, { position: formatPosition(seq), history });
   });
 }
 
@@ -72,7 +72,7 @@ export function inspect<T>(
  */
 export async function formatOf(dir: string): Promise<number> {
   const journal = (await listFolder(dir)).journals.at(-1);
-  if (!journal) throw noData(dir);
+  if (!journal) throw noDataError(dir);
   const input = createReadStream(journal.path, { end: HEADER_BYTES }).setEncoding('utf8');
   const version = /^\{"v":(\d{1,9}),"journal"/.exec((await input.toArray()).join(''))?.[1];
   if (version !== undefined) return Number(version);
@@ -81,7 +81,7 @@ export async function formatOf(dir: string): Promise<number> {
 
 async function lockToChange(dir: string): Promise<FileHandle> {
   const { journals, snapshots } = await listFolder(dir);
-  if (journals.length + snapshots.length === 0) throw noData(dir);
+  if (journals.length + snapshots.length === 0) throw noDataError(dir);
   return lockFolder(dir);
 }
 

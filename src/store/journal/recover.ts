@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import { hex32 } from '../../net/hex.ts';
 import type { DomainEvent } from '../families.ts';
-import { Places } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/places.ts';
 import { addEvent } from './history/stretches.ts';
 import { type Contents, listFolder } from './folder.ts';
-import { corrupt, FORMAT_VERSION, type Header } from './codec/format.ts';
+import { corruptError, FORMAT_VERSION, type Header } from './codec/format.ts';
 import { type Damage, scanJournal, type Sink } from './scan.ts';
 import type { LoadProgress } from './load-progress.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -31,7 +31,7 @@ export interface Tail {
   readonly end: number;
   readonly length: number;
   /** Where each network has events. */
-  readonly places: Places;
+  readonly places: BlockIndex;
 }
 
 /** Receives the events of a data folder with the numbers of their records. */
@@ -66,7 +66,7 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
   }
   if (first?.seq !== base) {
     const name = first?.name ?? snapshot?.name ?? dir;
-    throw corrupt(name, 0, 'generation', missing(base, first?.seq));
+    throw corruptError(name, 0, 'generation', missing(base, first?.seq));
   }
   await loading?.begin([...(snapshot ? [snapshot] : []), ...journals].map(({ path }) => path));
   const read = (bytes: number) => loading?.read(bytes);
@@ -78,7 +78,8 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
       { requireKnown: (names) => sink.requireKnown(names), admit: (event) => sink.admit(event, base) },
       read,
     );
-    if (head.seq !== base) throw corrupt(snapshot.name, 0, 'generation', `it holds the state after record ${head.seq}`);
+    if (head.seq !== base)
+      throw corruptError(snapshot.name, 0, 'generation', `it holds the state after record ${head.seq}`);
     chain = head.chain;
     snapshotBytes = head.size;
   }
@@ -86,7 +87,7 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
   let journalBytes = 0;
   for (const { path, name, seq } of journals) {
     if (last && (last.seq !== seq || last.length !== last.end)) {
-      throw corrupt(
+      throw corruptError(
         basename(last.path),
         last.end,
         'generation',
@@ -95,7 +96,7 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
     }
     const expected = chain;
     let head = { v: FORMAT_VERSION, prev: 0 };
-    const places = new Places();
+    const places = new BlockIndex();
     const records: Sink = {
       header: (header) => {
         checkHeader(name, header, seq, expected);
@@ -110,7 +111,7 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
         return undefined;
       },
       damage: ({ offset, rule, what }: Damage) => {
-        throw corrupt(name, offset, rule, what);
+        throw corruptError(name, offset, rule, what);
       },
     };
     const end = await scanJournal(path, seq, records, read);
@@ -124,9 +125,9 @@ export async function recover(dir: string, sink: RecordSink, loading?: LoadProgr
 /** Checks the header of a journal against its name and its place in the chain. */
 export function checkHeader(name: string, header: Header, base: number, chain: number | undefined): void {
   if (header.base !== base)
-    throw corrupt(name, 0, 'generation', `its header says that it begins after record ${header.base}`);
+    throw corruptError(name, 0, 'generation', `its header says that it begins after record ${header.base}`);
   if (chain !== undefined && header.prev !== hex32(chain)) {
-    throw corrupt(
+    throw corruptError(
       name,
       0,
       'chain',

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import { ioError, journalName, listFolder, noData } from './folder.ts';
+import { ioError, journalName, listFolder, noDataError } from './folder.ts';
 import { isFull } from './log.ts';
 
 // Why a journal does not open, or does not commit.
@@ -10,7 +10,7 @@ export function unavailable(reason: string): PoolError {
 }
 
 /** An event that no start could read again: the folder would be refused. */
-export function unregistered(type: string): PoolError {
+export function unregisteredError(type: string): PoolError {
   return new PoolError('internal', `Nothing was changed: no event family is registered for the type ${type}`, { type });
 }
 
@@ -24,11 +24,11 @@ export function openError(dir: string, error: unknown): PoolError {
 /** @throws PoolError `data_mismatch` for a folder without journals and snapshots */
 export async function refuseEmpty(dir: string): Promise<void> {
   const { journals, snapshots } = await listFolder(dir);
-  if (journals.length === 0 && snapshots.length === 0) throw noData(dir);
+  if (journals.length === 0 && snapshots.length === 0) throw noDataError(dir);
 }
 
 /** A folder with a signed lock and nothing else: an empty pool would allocate addresses twice. */
-export function lostJournal(dir: string): PoolError {
+export function lostJournalError(dir: string): PoolError {
   return new PoolError(
     'data_corrupt',
     `${dir} has lost its journal: ippool has served from it before. Restore its files. To start with an empty pool, delete LOCK`,

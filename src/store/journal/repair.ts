@@ -1,8 +1,8 @@
 import { rename } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent, Families } from '../families.ts';
+import type { DomainEvent, Reducers } from '../families.ts';
 import { countsOf } from './counts.ts';
-import { journalName, listFolder, noData, type Numbered, syncFolder } from './folder.ts';
+import { journalName, listFolder, noDataError, type Numbered, syncFolder } from './folder.ts';
 import { missingRecords } from './codec/format.ts';
 import { Log } from './log.ts';
 import { scanJournal } from './scan.ts';
@@ -28,14 +28,14 @@ export interface Repaired {
  */
 export async function repairFolder(
   dir: string,
-  registry: Families,
+  registry: Reducers,
   acceptLoss: boolean,
   time: string,
 ): Promise<Repaired> {
   const suffix = `damaged-${time.replaceAll(':', '-')}`;
   const sound = await readSound(dir, registry.empty());
   if (sound) {
-    if (!sound.last) throw noData(dir);
+    if (!sound.last) throw noDataError(dir);
     if (sound.last.length === sound.last.end) return { done: [], lost: [] };
     const copy = await truncateTornTail(sound.last, time);
     return { done: [`truncated an unfinished write, saved as ${copy}`], lost: [] };
@@ -50,14 +50,14 @@ export async function repairFolder(
       { lost: salvage.lost },
     );
   }
-  if (salvage.families.isEmpty()) {
+  if (salvage.reducers.isEmpty()) {
     throw new PoolError('data_corrupt', `${dir} has no readable network: restore it from a backup`, { dir });
   }
   const newest = Math.max(salvage.seq, ...[...snapshots, ...journals].map(({ seq }) => seq));
-  await writeGeneration(dir, salvage.families, { seq: newest + 1, chain: salvage.chain }, time);
+  await writeGeneration(dir, salvage.reducers, { seq: newest + 1, chain: salvage.chain }, time);
   for (const { path } of [...snapshots, ...journals]) await rename(path, `${path}.${suffix}`);
   await syncFolder(dir);
-  const kept = countsOf(salvage.families).get('allocations') ?? 0;
+  const kept = countsOf(salvage.reducers).get('allocations') ?? 0;
   return {
     done: [
       `wrote a new generation with ${kept} ${kept === 1 ? 'allocation' : 'allocations'}; the old files are saved as *.${suffix}`,
@@ -67,9 +67,9 @@ export async function repairFolder(
 }
 
 /** What a start would read; undefined when it would refuse the folder. */
-async function readSound(dir: string, families: Families) {
+async function readSound(dir: string, reducers: Reducers) {
   try {
-    return await recover(dir, families);
+    return await recover(dir, reducers);
   } catch (error) {
     if (error instanceof PoolError && error.code === 'data_corrupt') return undefined;
     throw error;
@@ -78,13 +78,13 @@ async function readSound(dir: string, families: Families) {
 
 /** The state that the readable files lead to, and what is missing. */
 class Salvage {
-  families: Families;
+  reducers: Reducers;
   readonly lost: string[] = [];
   seq = 0;
   chain = 0;
 
-  constructor(registry: Families) {
-    this.families = registry.empty();
+  constructor(registry: Reducers) {
+    this.reducers = registry.empty();
   }
 
   /**
@@ -97,7 +97,7 @@ class Salvage {
     if (journals[0]?.seq === 0) starts.push(undefined);
     let best: Salvage | undefined;
     for (const start of starts) {
-      const attempt = new Salvage(this.families);
+      const attempt = new Salvage(this.reducers);
       if (!(await attempt.#from(start, journals))) continue;
       if (!best || attempt.lost.length < best.lost.length) best = attempt;
       if (best.lost.length === 0) break;
@@ -106,7 +106,7 @@ class Salvage {
       this.lost.push('no snapshot is readable, and the first journal is missing');
       return;
     }
-    this.families = best.families;
+    this.reducers = best.reducers;
     this.seq = best.seq;
     this.chain = best.chain;
     this.lost.push(...best.lost);
@@ -115,7 +115,7 @@ class Salvage {
   async #from(start: Numbered | undefined, journals: readonly Numbered[]): Promise<boolean> {
     if (start) {
       try {
-        const head = await readSnapshot(start.path, this.families);
+        const head = await readSnapshot(start.path, this.reducers);
         this.seq = head.seq;
         this.chain = head.chain;
       } catch (error) {
@@ -136,7 +136,7 @@ class Salvage {
         for (const { seq, event } of records) {
           if (seq > this.seq + 1) this.lost.push(missingRecords(this.seq + 1, seq - 1));
           this.seq = Math.max(this.seq, seq);
-          const violation = this.families.admit(event);
+          const violation = this.reducers.admit(event);
           if (violation !== undefined) this.#overrule(event, violation);
         }
         return undefined;
@@ -156,13 +156,13 @@ class Salvage {
   /** A violation means that an earlier record is lost: the later one is true. */
   #overrule(event: DomainEvent, violation: string): void {
     this.lost.push(violation);
-    this.families.overrule(event);
+    this.reducers.overrule(event);
   }
 }
 
 /** Numbered after all other files: a start sees either the old files, and refuses them, or the new generation. */
-async function writeGeneration(dir: string, families: Families, head: SnapshotHead, time: string): Promise<void> {
+async function writeGeneration(dir: string, reducers: Reducers, head: SnapshotHead, time: string): Promise<void> {
   const log = await Log.create(dir, head.seq, head.chain, time);
   await log.close();
-  await writeSnapshot(dir, head, families.snapshot(), time);
+  await writeSnapshot(dir, head, reducers.snapshot(), time);
 }

@@ -1,8 +1,8 @@
 import { copyFile, link, mkdir, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { Families } from '../families.ts';
-import { noData, segmentName, syncFolder } from './folder.ts';
+import type { Reducers } from '../families.ts';
+import { noDataError, segmentName, syncFolder } from './folder.ts';
 import { Log } from './log.ts';
 import { type Recovered, recover, type Tail } from './recover.ts';
 import { writeSnapshot } from './snapshot.ts';
@@ -17,7 +17,7 @@ export interface Later {
 }
 
 /** Finds what is later than a time, and changes nothing. @param time milliseconds since 1970 @throws PoolError as {@link recover} */
-export async function findLater(dir: string, registry: Families, time: number): Promise<Later> {
+export async function findLater(dir: string, registry: Reducers, time: number): Promise<Later> {
   return (await read(dir, registry, time)).later;
 }
 
@@ -35,7 +35,7 @@ export async function findLater(dir: string, registry: Families, time: number): 
  */
 export async function setFolderTime(
   dir: string,
-  registry: Families,
+  registry: Reducers,
   time: number,
 ): Promise<Later & { readonly backup: string | undefined }> {
   const { later, last, contents, next } = await read(dir, registry, time);
@@ -56,20 +56,20 @@ export async function setFolderTime(
   return { ...later, backup };
 }
 
-async function read(dir: string, registry: Families, time: number) {
-  const families = registry.empty();
-  const { last, contents } = await recover(dir, families);
-  if (!last) throw noData(dir);
+async function read(dir: string, registry: Reducers, time: number) {
+  const reducers = registry.empty();
+  const { last, contents } = await recover(dir, reducers);
+  if (!last) throw noDataError(dir);
   const next = registry.empty();
   const counts = new Map<string, number>();
   let isAny = false;
-  for (const event of families.snapshot().events) {
-    const changed = families.notAfter(event, time);
+  for (const event of reducers.snapshot().events) {
+    const changed = reducers.notAfter(event, time);
     const violation = next.admit(changed);
     if (violation !== undefined) throw new PoolError('internal', `${dir} cannot have this time: ${violation}`);
     if (changed === event) continue;
     isAny = true;
-    const kind = families.kindOf(event);
+    const kind = reducers.kindOf(event);
     if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
   }
   return { later: { counts, isAny }, last, contents, next };

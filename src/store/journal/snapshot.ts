@@ -2,8 +2,8 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../../net/hex.ts';
-import type { DomainEvent, EventSink, FamiliesSnapshot } from '../families.ts';
-import { corrupt, FAMILIES_VERSION, FORMAT_VERSION, newerVersion } from './codec/format.ts';
+import type { DomainEvent, EventSink, ReducersSnapshot } from '../families.ts';
+import { corruptError, FAMILIES_VERSION, FORMAT_VERSION, newerVersionError } from './codec/format.ts';
 import { REPLACING } from './file.ts';
 import { ioError, publish, snapshotName } from './folder.ts';
 import { blocksOf, type Line } from './codec/lines.ts';
@@ -54,7 +54,7 @@ export interface Pace {
 export async function writeSnapshot(
   dir: string,
   { seq, chain }: SnapshotHead,
-  { families, events }: FamiliesSnapshot,
+  { families, events }: ReducersSnapshot,
   created: string,
   pace?: Pace,
 ): Promise<number> {
@@ -131,14 +131,15 @@ export async function readSnapshot(
       const { offset } = line;
       if (offset === 0 || offset >= end) continue;
       const value = eventOf(line, decoder);
-      if (!value) throw corrupt(file, offset, 'form', `event ${events + 1} cannot be read`);
+      if (!value) throw corruptError(file, offset, 'form', `event ${events + 1} cannot be read`);
       const violation = sink.admit(value);
-      if (violation !== undefined) throw corrupt(file, offset, 'event', violation);
+      if (violation !== undefined) throw corruptError(file, offset, 'event', violation);
       events++;
     }
     read?.(block.bytes.length);
   }
-  if (events !== count) throw corrupt(file, end, 'count', `the snapshot should have ${count} events, it has ${events}`);
+  if (events !== count)
+    throw corruptError(file, end, 'count', `the snapshot should have ${count} events, it has ${events}`);
   return { seq: head.seq, chain: head.chain, size };
 }
 
@@ -164,9 +165,9 @@ async function verifyChecksum(path: string, file: string) {
     last = { offset: offset + start, bytes: Buffer.from(bytes.subarray(start)) };
   }
   const seal = /^\],"count":(\d{1,15}),"crc":"([0-9a-f]{8})"\}\n$/.exec(last.bytes.toString('latin1'));
-  if (!head || !seal) throw corrupt(file, last.offset, 'form', 'the snapshot has no end');
+  if (!head || !seal) throw corruptError(file, last.offset, 'form', 'the snapshot has no end');
   crc = crc32(last.bytes.subarray(0, last.bytes.lastIndexOf(',"crc"')), crc);
-  if (seal[2] !== hex32(crc)) throw corrupt(file, last.offset, 'crc', 'the snapshot has a wrong checksum');
+  if (seal[2] !== hex32(crc)) throw corruptError(file, last.offset, 'crc', 'the snapshot has a wrong checksum');
   return { head, end: last.offset, count: Number(seal[1]), size: last.offset + last.bytes.length };
 }
 
@@ -177,11 +178,11 @@ function firstLine(bytes: Buffer): Buffer {
 
 function readHead(bytes: Buffer, file: string): FullHead {
   const value = parse(`${bytes.toString('utf8')}]}`);
-  if (typeof value?.v === 'number' && value.v > FORMAT_VERSION) throw newerVersion(file, value.v);
+  if (typeof value?.v === 'number' && value.v > FORMAT_VERSION) throw newerVersionError(file, value.v);
   const { v, seq, chain } = value ?? {};
   const families = Number(v) < FAMILIES_VERSION ? [] : value?.families;
   if (value?.snapshot !== 'ippool' || typeof seq !== 'number' || typeof chain !== 'string' || !areTexts(families)) {
-    throw corrupt(file, 0, 'header', 'the first line of the snapshot cannot be read');
+    throw corruptError(file, 0, 'header', 'the first line of the snapshot cannot be read');
   }
   return { seq, chain: Number.parseInt(chain, 16), families };
 }

@@ -1,14 +1,14 @@
 import { PoolError } from '../../errors.ts';
-import type { Families } from '../families.ts';
+import type { Reducers } from '../families.ts';
 import { countsOf } from './counts.ts';
-import { type Contents, listFolder, noData, type Numbered } from './folder.ts';
+import { type Contents, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';
 import { checkHeader } from './recover.ts';
 import { type ScanEnd, scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
 
 /** A rule that a data folder breaks, and where. */
-export interface Finding {
+export interface JournalProblem {
   readonly file: string;
   readonly offset: number;
   readonly rule: string;
@@ -18,7 +18,7 @@ export interface Finding {
 }
 
 export interface Verified {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly JournalProblem[];
   readonly files: number;
   readonly records: number;
   /** How much there is of each kind at the end; see {@link OfflineFamily.kindOf}. */
@@ -33,10 +33,10 @@ export interface Verified {
  *
  * @throws PoolError `data_mismatch` when the folder has no journal, or one of a newer version
  */
-export async function verifyFolder(dir: string, registry: Families): Promise<Verified> {
+export async function verifyFolder(dir: string, registry: Reducers): Promise<Verified> {
   const contents = await listFolder(dir);
   const files = contents.journals.length + contents.snapshots.length;
-  if (files === 0) throw noData(dir);
+  if (files === 0) throw noDataError(dir);
   const verifier = new Verifier(registry);
   for (const name of contents.unfinished) {
     verifier.note(name, 0, 'unfinished', 'left by an unfinished compaction; the next start deletes it');
@@ -47,21 +47,21 @@ export async function verifyFolder(dir: string, registry: Families): Promise<Ver
     findings: asSeenByStart(verifier.findings, contents),
     files: files + contents.segments.length,
     records: verifier.records + history,
-    counts: countsOf(verifier.families),
+    counts: countsOf(verifier.reducers),
   };
 }
 
 class Verifier {
-  readonly findings: Finding[] = [];
+  readonly findings: JournalProblem[] = [];
   records = 0;
-  families: Families;
+  reducers: Reducers;
   #seq: number | undefined;
   #chain: number | undefined;
   /** Whether there was damage after the last readable snapshot: then there is no state to compare the next one with. */
   #doubtful = false;
 
-  constructor(registry: Families) {
-    this.families = registry.empty();
+  constructor(registry: Reducers) {
+    this.reducers = registry.empty();
   }
 
   note(file: string, offset: number, rule: string, what: string): void {
@@ -105,7 +105,7 @@ class Verifier {
   }
 
   async #snapshot({ path, name, seq }: Numbered): Promise<void> {
-    const own = this.families.empty();
+    const own = this.reducers.empty();
     const comparable = this.#seq === seq && !this.#doubtful;
     let head: { seq: number; chain: number } | undefined;
     const sound = await this.#guard(name, async () => {
@@ -115,11 +115,11 @@ class Verifier {
     if (head.seq !== seq) this.#damage(name, 0, 'generation', `it holds the state after record ${head.seq}`);
     if (comparable) {
       if (this.#chain !== head.chain) this.#damage(name, 0, 'chain', 'it does not belong to the journal before it');
-      if (!sameState(own, this.families)) {
+      if (!sameState(own, this.reducers)) {
         this.#damage(name, 0, 'state', 'it is not the state that the journal before it leads to');
       }
     }
-    this.families = own;
+    this.reducers = own;
     this.#seq = seq;
     this.#chain = head.chain;
     this.#doubtful = false;
@@ -148,7 +148,7 @@ class Verifier {
         header: (header) => checkHeader(name, header, seq, expected),
         commit: (records) => {
           this.records += records.length;
-          return records.map(({ event }) => this.families.admit(event)).find((problem) => problem !== undefined);
+          return records.map(({ event }) => this.reducers.admit(event)).find((problem) => problem !== undefined);
         },
         damage: ({ offset, rule, what }) => this.#damage(name, offset, rule, what),
       });
@@ -164,7 +164,7 @@ class Verifier {
 }
 
 /** A start does not read files before a sound newest snapshot: damage there is a note. */
-function asSeenByStart(findings: readonly Finding[], { snapshots }: Contents): Finding[] {
+function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: Contents): JournalProblem[] {
   const newest = snapshots.at(-1);
   if (!newest || findings.some(({ file, damage }) => damage && file === newest.name)) return [...findings];
   return findings.map((finding) => {
@@ -179,7 +179,7 @@ function asSeenByStart(findings: readonly Finding[], { snapshots }: Contents): F
 }
 
 /** Compares event by event: the text of a large state does not fit into one string. */
-function sameState(a: Families, b: Families): boolean {
+function sameState(a: Reducers, b: Reducers): boolean {
   const right = linesOf(b);
   for (const left of linesOf(a)) {
     if (left !== right.next().value) return false;
@@ -188,9 +188,9 @@ function sameState(a: Families, b: Families): boolean {
 }
 
 /** A state as lines that are the same after every replay of the same history. */
-function* linesOf(families: Families): Generator<string> {
-  for (const event of families.snapshot().events) {
-    const part = families.afterReplay(event);
+function* linesOf(reducers: Reducers): Generator<string> {
+  for (const event of reducers.snapshot().events) {
+    const part = reducers.afterReplay(event);
     if (part !== undefined) yield JSON.stringify(part);
   }
 }

@@ -1,6 +1,6 @@
 import type { PoolError } from '../../errors.ts';
 import { EngineError, type Failure } from '../replicated/engine.ts';
-import { restored } from '../unavailable.ts';
+import { restoredError } from '../unavailable.ts';
 
 /** What the driver reports: an error of the server has an SQLSTATE. Its severity is a word in the language of the server. */
 interface Reported {
@@ -25,7 +25,7 @@ const REFUSALS = /^(0A|22|23|3F|42|54|P0|XX)/;
 
 /** What a call to PostgreSQL that did not succeed means for the log. */
 export function failureOf({ message = 'no reason', code = '' }: Reported, server: string): PoolError {
-  if (code === 'IP001') return restored();
+  if (code === 'IP001') return restoredError();
   const [, remedy] = REMEDIES.find(([codes]) => codes.test(code)) ?? [];
   const reason = `PostgreSQL at ${server}: ${message}${code === '' ? '' : ` (${code})`}${remedy === undefined ? '' : `: ${remedy}`}`;
   return new EngineError(kindOf(code), reason);

@@ -1,4 +1,4 @@
-import type { Claim, Place } from '../../claim.ts';
+import type { Claim, EncodedAddress } from '../../claim.ts';
 import { formatAddress } from '../../net/address.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds, parseAllocationId } from '../../pool/allocation-id.ts';
@@ -7,7 +7,7 @@ import type { Attributes, PoolEvent } from '../../pool/events.ts';
 import { isPoolEvent } from '../../pool/family.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { foldVm, spellingsOf } from '../../pool/spelling.ts';
-import { isSiteEvent } from '../../site/family.ts';
+import { isSystemEvent } from '../../site/family.ts';
 import type { DomainEvent } from '../families.ts';
 import type { Unit } from '../replicated/record.ts';
 
@@ -39,7 +39,7 @@ export function rowsText(events: readonly DomainEvent[]): string {
 
 /** The row of an account; nothing of other events, which may have secrets. */
 function accountOf(event: DomainEvent): object {
-  if (!isSiteEvent(event)) return {};
+  if (!isSystemEvent(event)) return {};
   if (event.type === 'account_removed') return { key: event.account };
   if (event.type !== 'account_set') return {};
   const { account: key, at, created_at = at, type: _, actor: __, request_id: ___, ...facts } = event;
@@ -165,7 +165,7 @@ function timeOf(ms: number | undefined): string | undefined {
   return ms < 253_402_300_800_000 ? new Date(ms).toISOString() : 'infinity';
 }
 
-/** See {@link Place}. */
-function addressOf(place: Place): string {
+/** See {@link EncodedAddress}. */
+function addressOf(place: EncodedAddress): string {
   return formatAddress(typeof place === 'number' ? 4 : 6, BigInt(place));
 }

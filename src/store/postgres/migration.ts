@@ -112,7 +112,7 @@ async function becomeOwner(session: Session, schema: string, { version }: Schema
   );
   if (found?.rowCount === 1) return;
   await session.query('ROLLBACK', TIMEOUT_MS);
-  throw outdated(schema, version);
+  throw outdatedError(schema, version);
 }
 
 /** Permits a role to serve, and no more: it can neither change a table nor the schema. Repeat it after a migration. */
@@ -132,7 +132,7 @@ export async function permit(session: Session, schema: string, role: string): Pr
  */
 export async function stamp(session: Session, schema: string, application: string): Promise<void> {
   const { version } = await stateOf(session, schema);
-  if (version === 0) throw noSchema(schema);
+  if (version === 0) throw noSchemaError(schema);
   const rows = MIGRATIONS.map((each, i) =>
     [i + 1, each.minimum, literal(application), literal(checksumOf(each))].join(),
   );
@@ -148,15 +148,15 @@ export async function stamp(session: Session, schema: string, application: strin
 export function refuseOther(state: SchemaState, schema: string): void {
   refuseUnknown(state, schema);
   if (state.version >= NEWEST) return;
-  throw state.version === 0 ? noSchema(schema) : outdated(schema, state.version);
+  throw state.version === 0 ? noSchemaError(schema) : outdatedError(schema, state.version);
 }
 
-function outdated(schema: string, version: number): PoolError {
+function outdatedError(schema: string, version: number): PoolError {
   const text = `The schema ${schema} has version ${version}, and this ippool needs ${NEWEST}: run ippool db migrate as the owner of its tables`;
   return new PoolError('data_mismatch', text, { version });
 }
 
-function noSchema(schema: string): PoolError {
+function noSchemaError(schema: string): PoolError {
   const remedy = 'name another --postgres-schema, or create them with ippool db migrate';
   return new PoolError('data_mismatch', `The schema ${schema} has no tables of ippool: ${remedy}`);
 }

@@ -4,7 +4,7 @@ import type { Ending, Registration } from './registration.ts';
 const REMEMBERED = 64;
 
 /** Compares the digest of this node at the end of a segment with those of the other nodes. All are equal unless one is damaged. */
-export class Agreement {
+export class ConsistencyChecker {
   readonly #digests = new Map<number, string>();
   readonly #others: () => Registration['endings'];
   /** The last segment that has ended here. */

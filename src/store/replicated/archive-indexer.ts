@@ -1,12 +1,12 @@
 import { Indexer } from '../history-index/history-index.ts';
-import { Places } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/places.ts';
 import type { ArchiveFilter } from './history.ts';
 import type { ArchivedUnit } from './load.ts';
 
 /** Collects what an archive is about, while its chunks are written. */
 export class ArchiveIndexer {
   readonly #indexer = new Indexer();
-  readonly #places = new Places();
+  readonly #places = new BlockIndex();
 
   /** @param chunk number of the chunk with these units */
   add(units: readonly ArchivedUnit[], chunk: number): void {

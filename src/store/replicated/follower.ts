@@ -1,5 +1,5 @@
 import type { PoolError } from '../../errors.ts';
-import { restored } from '../unavailable.ts';
+import { restoredError } from '../unavailable.ts';
 import { type Document, EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';
 
@@ -96,7 +96,7 @@ export class Follower {
     const known = this.#options.newest()?.position ?? 0;
     const { position, newest } = await this.#options.engine.last();
     if (position < before || newest < known) {
-      const error = restored();
+      const error = restoredError();
       this.#options.fatal(error);
       throw error;
     }
@@ -154,7 +154,7 @@ export class Follower {
     const [before, newest] = [this.#position, this.#options.newest()]; // a newer response may arrive first
     const view = await this.#options.engine.view();
     const there = newest && (await view.get(newest.name));
-    if (view.position < before || (there && there.position !== newest.position)) throw restored();
+    if (view.position < before || (there && there.position !== newest.position)) throw restoredError();
     // It was archived meanwhile, or an older copy of the data was restored and has grown since.
     if (isCompacted || (newest && !there)) this.#advance(await this.#options.readOn());
     if (this.#isOpen) this.#watch();

@@ -25,7 +25,7 @@ export function formatOf({ value }: Pick<Document, 'value'>): number {
 }
 
 /** @param what the cluster has */
-export function laterVersion(what: string): PoolError {
+export function newerVersionError(what: string): PoolError {
   return new PoolError(
     'data_mismatch',
     `The cluster has ${what}, which this ippool does not know. Start the newer ippool that wrote it`,

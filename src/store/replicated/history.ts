@@ -2,9 +2,9 @@ import { type Delivered, Delivery } from '../delivered.ts';
 import { type History, type HistoryQuery, matches, type PartOfUse, type Recorded, type Where } from '../history.ts';
 import { Bloom } from '../history-index/bloom.ts';
 import { type HistoryIndex, mayBeOfTime, mayHold } from '../history-index/history-index.ts';
-import { KnownPlaces } from '../history-index/known-places.ts';
-import { Places, type StoredPlaces } from '../history-index/places.ts';
-import { formatPosition, parsePosition, positionGone } from '../position.ts';
+import { BlockIndexCache } from '../history-index/known-places.ts';
+import { BlockIndex, type StoredPlaces } from '../history-index/places.ts';
+import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
 import { type StoredUse, UseByHour } from '../../pool/use-by-hour.ts';
 import type { Engine, View } from './engine.ts';
 import { admittedIn, type ArchiveHead, archiveHeadOf } from './load.ts';
@@ -27,7 +27,7 @@ const ID = /^(\d{16})-(\d{1,9})$/;
 export class LogHistory implements History {
   readonly #engine: Engine;
   readonly #replica: Replica;
-  readonly #known = new KnownPlaces();
+  readonly #known = new BlockIndexCache();
 
   constructor(engine: Engine, replica: Replica) {
     this.#engine = engine;
@@ -65,12 +65,12 @@ export class LogHistory implements History {
     const from = position === undefined ? 0 : parsePosition(position);
     const segments = [...this.#replica.segments];
     const first = segments[0];
-    if (from === undefined || !first) throw positionGone();
+    if (from === undefined || !first) throw positionGoneError();
     if (from < first.since) {
       const view = await this.#engine.view();
       const older = (await archives(view)).filter(({ number }) => number < first.number);
       const goesBackTo = older[0]?.head.since ?? Number.POSITIVE_INFINITY;
-      if (position !== undefined && !(from >= goesBackTo)) throw positionGone();
+      if (position !== undefined && !(from >= goesBackTo)) throw positionGoneError();
       for (const { number, head } of older) {
         for (const chunk of head.until > from ? await this.#chunks(view, number, head, where) : [])
           yield* delivered(await chunkOf(view, number, chunk), from);
@@ -102,7 +102,7 @@ export class LogHistory implements History {
     const document = isNarrow ? await view.get(numbered(FILTER, number)) : undefined;
     if (!document) return all;
     const { ranges, spans, bloom, places: stored } = JSON.parse(document.value.toString()) as ArchiveFilter;
-    const places = stored && new Places(stored);
+    const places = stored && new BlockIndex(stored);
     if (places && isForFew) this.#known.add(number, { places });
     const filter = Bloom.parse(bloom);
     if (filter && !mayHold({ from, to, ranges, spans, filter }, query)) return [];

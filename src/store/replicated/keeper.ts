@@ -1,4 +1,4 @@
-import type { DomainEvent, FamiliesSnapshot } from '../families.ts';
+import type { DomainEvent, ReducersSnapshot } from '../families.ts';
 import { ArchiveIndexer } from './archive-indexer.ts';
 import { packed } from './chunks.ts';
 import type { Change, Condition, Document } from './engine.ts';
@@ -28,11 +28,11 @@ const DELAY_MS = 5000;
 /** A segment ends after a day in any case: only the history of ended segments can be deleted. */
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-export interface KeeperOptions extends LogStoreOptions {
+export interface CompactorOptions extends LogStoreOptions {
   readonly fence: Fence;
   readonly replica: Replica;
   /** The state of all families at the moment of the call. */
-  readonly snapshot: () => FamiliesSnapshot;
+  readonly snapshot: () => ReducersSnapshot;
   /** Whether another node, if there is one, came to the same digest at the end of a segment. */
   readonly isConfirmed: (segment: number) => boolean;
   /** The newest format that all nodes know. */
@@ -48,8 +48,8 @@ export interface KeeperOptions extends LogStoreOptions {
  *     records of a segment ──► confirmed by another node ──► archive instead of the records ──► deleted after the retention
  *     state at its end ──────► snapshot; the last two stay
  */
-export class Keeper {
-  readonly #options: KeeperOptions;
+export class Compactor {
+  readonly #options: CompactorOptions;
   #ending = 0;
   #due: NodeJS.Timeout | undefined;
   /** When the open segment began, or this node. */
@@ -61,7 +61,7 @@ export class Keeper {
   /** Bytes of the log after which the next one is due. */
   #limit = 0;
 
-  constructor(options: KeeperOptions) {
+  constructor(options: CompactorOptions) {
     this.#options = options;
   }
 

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { Delivery, type Deliver, type Source } from '../delivered.ts';
 import type { DomainEvent } from '../families.ts';
-import { restored } from '../unavailable.ts';
+import { restoredError } from '../unavailable.ts';
 import { unpacked, unpackedEach } from './chunks.ts';
 import type { Document, View } from './engine.ts';
 import { ARCHIVE, INDEX, MIGRATION, numbered, numberIn, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
@@ -137,7 +137,7 @@ export async function readParts(view: View, from: number): Promise<Part[]> {
  */
 export async function applyParts(parts: readonly Part[], replica: Replica, source?: Source): Promise<boolean> {
   let isBlind = false;
-  if (replica.number > 0 && !(await isContinued(parts[0], replica))) throw restored();
+  if (replica.number > 0 && !(await isContinued(parts[0], replica))) throw restoredError();
   for (const part of parts) {
     if ('head' in part) {
       for await (const units of unpackedEach<ArchivedUnit>(part.chunks))

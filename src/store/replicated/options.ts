@@ -1,6 +1,6 @@
 import type { PoolError } from '../../errors.ts';
 import type { OnBatch } from '../batches.ts';
-import type { DomainEvent, Families } from '../families.ts';
+import type { DomainEvent, Reducers } from '../families.ts';
 import type { Engine } from './engine.ts';
 
 /** This process, and whether another one has ended. */
@@ -15,7 +15,7 @@ export interface LogStoreOptions {
   /** Id of this node; one process at a time uses it. */
   readonly node: string;
   readonly self: Self;
-  readonly families: Families;
+  readonly reducers: Reducers;
   /** Called with events that had no effect because another node was first. */
   readonly overtaken: (events: readonly DomainEvent[]) => void;
   /** Called when the process must end. */

@@ -5,7 +5,7 @@ import type { LogStoreOptions } from './options.ts';
 import { skewOf } from './skew.ts';
 
 const RENEW_MS = 5000;
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const RAISE_MS = 60_000;
 
 /** The end of a segment: all nodes come to the same digest there. */
@@ -89,14 +89,14 @@ export class Registration {
       if (!there || self.hasEnded(factsIn(there).process ?? '')) return;
       if (seen === undefined)
         log('warn', { node }, 'this node was registered a moment ago: waiting until that process is gone');
-      else if (seen !== there.position) throw inUse(there);
+      else if (seen !== there.position) throw inUseError(there);
       seen = there.position;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
   }
 
   /** Reads what the other nodes publish. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { engine, node, now, clock, log } = this.#options;
     const others = new Map<string, Seen>();
     for (const document of await (await engine.view()).list(NODE)) {
@@ -138,7 +138,7 @@ export class Registration {
     const { engine, node, now, self, ending, format } = this.#options;
     const published = { ...facts(), clock: now(), process: self.name, ending: ending(), format };
     await engine.announce(named(NODE, node), JSON.stringify(published)).catch(() => undefined);
-    await this.look();
+    await this.poll();
   }
 }
 
@@ -150,7 +150,7 @@ function factsIn({ value }: Document): Facts {
   }
 }
 
-function inUse(document: Document): PoolError {
+function inUseError(document: Document): PoolError {
   const why = `Node id ${textIn(NODE, document.name)} is in use: another node runs at ${factsIn(document).url ?? 'an unknown address'}`;
   return new PoolError('data_locked', `${why}. Give every node a --node-id of its own`, { field: 'node-id' });
 }

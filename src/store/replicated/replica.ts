@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { PoolError } from '../../errors.ts';
 import { type Deliver, Delivery, type Source } from '../delivered.ts';
-import type { DomainEvent, Families } from '../families.ts';
+import type { DomainEvent, Reducers } from '../families.ts';
 import type { Commit } from './commit.ts';
 import type { Document } from './engine.ts';
-import { formatOf, laterVersion } from './format.ts';
+import { formatOf, newerVersionError } from './format.ts';
 import { numberIn, RECORD } from './names.ts';
 import { parseRecord, unitPosition, type Unit } from './record.ts';
 import { Changes, isAdmissible } from './rule.ts';
@@ -12,7 +12,7 @@ import type { Ending } from './registration.ts';
 import { type Admitted, Segment } from './tail.ts';
 
 export interface ReplicaOptions {
-  readonly families: Pick<Families, 'hasType' | 'allocatedIn' | 'isOwned' | 'leftOf'>;
+  readonly reducers: Pick<Reducers, 'hasType' | 'allocatedIn' | 'isOwned' | 'leftOf'>;
   /** Must apply the events at once: the next unit is tested against the state that they lead to. */
   readonly deliver: Deliver;
   /** The changes of this process in a record, in the order of its units; undefined: another one wrote it. */
@@ -70,7 +70,7 @@ export class Replica {
   /** Ends the open segment and begins the next one. @throws PoolError `data_mismatch` when a later version has to read it */
   begin(number: number, document: Document): void {
     const format = formatOf(document);
-    if (!(format <= this.#options.format)) throw laterVersion(`data of the format ${format}`);
+    if (!(format <= this.#options.format)) throw newerVersionError(`data of the format ${format}`);
     this.#format = format;
     this.#endSegment();
     this.#position = unitPosition(document.position);
@@ -113,7 +113,7 @@ export class Replica {
       const isAdmitted = this.#isAdmissible(unit);
       // The tables of the database are wrong, or the state of this node.
       if (document.outcome !== undefined && (document.outcome[place] === '1') !== isAdmitted) {
-        const error = different(document.name);
+        const error = divergedError(document.name);
         for (const commit of own ?? []) commit.reject(error);
         throw error;
       }
@@ -138,10 +138,10 @@ export class Replica {
   }
 
   #isAdmissible(unit: Unit): boolean {
-    const { families } = this.#options;
-    const unknown = unit.events.find(({ type }) => !families.hasType(type));
-    if (unknown) throw laterVersion(`an event of the type ${unknown.type}`);
-    return isAdmissible(unit, families, this.#changes);
+    const { reducers } = this.#options;
+    const unknown = unit.events.find(({ type }) => !reducers.hasType(type));
+    if (unknown) throw newerVersionError(`an event of the type ${unknown.type}`);
+    return isAdmissible(unit, reducers, this.#changes);
   }
 
   #admit(unit: Unit, position: number, source: Source): void {
@@ -173,7 +173,7 @@ function unitsOf({ name, value }: Document): Unit[] {
   }
 }
 
-function different(name: string): PoolError {
+function divergedError(name: string): PoolError {
   const text = `This node and the database disagree on whether a change in the record ${name} took effect. Start the node again; if that does not help, restore the database from a backup`;
   return new PoolError('data_corrupt', text, { record: name });
 }

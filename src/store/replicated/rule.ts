@@ -1,5 +1,5 @@
-import type { Claim, ClaimedState, Place, PlaceSpan } from '../../claim.ts';
-import { laterVersion } from './format.ts';
+import type { Claim, ClaimedState, EncodedAddress, PlaceSpan } from '../../claim.ts';
+import { newerVersionError } from './format.ts';
 import type { Unit } from './record.ts';
 
 interface Changed extends PlaceSpan {
@@ -42,7 +42,7 @@ export class Changes {
   }
 
   /** Whether the allocation that begins at an address has changed after a position. */
-  hasChangedAt(network: string, place: Place, on: number): boolean {
+  hasChangedAt(network: string, place: EncodedAddress, on: number): boolean {
     return this.hasChanged(keyOf(network, place), on);
   }
 
@@ -93,7 +93,7 @@ function holds(claim: Claim, unit: Unit, state: ClaimedState, changes: Changes):
     case 'count':
       return claim[2] <= (state.leftOf(claim[1]) ?? Number.POSITIVE_INFINITY);
     default:
-      throw laterVersion(`a claim ${String((claim as readonly unknown[])[0])}`);
+      throw newerVersionError(`a claim ${String((claim as readonly unknown[])[0])}`);
   }
 }
 
@@ -117,4 +117,4 @@ function isClear(
   return true;
 }
 
-const keyOf = (network: string, place: Place) => `${network}\0${place}`;
+const keyOf = (network: string, place: EncodedAddress) => `${network}\0${place}`;

@@ -5,13 +5,13 @@ import type { History } from '../history.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { StoreHealth } from '../store.ts';
 import { unavailable } from '../unavailable.ts';
-import { Agreement } from './agreement.ts';
+import { ConsistencyChecker } from './agreement.ts';
 import type { Document } from './engine.ts';
 import { Fence, FenceLost } from './fence.ts';
 import { Follower } from './follower.ts';
 import { FORMAT, segmentText } from './format.ts';
 import { LogHistory } from './history.ts';
-import { Keeper } from './keeper.ts';
+import { Compactor } from './keeper.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
 import { numbered, numberIn, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
@@ -43,9 +43,9 @@ export class LogStore implements ReplicatedStore {
   readonly #replica: Replica;
   readonly #follower: Follower;
   readonly #writer: Writer;
-  readonly #keeper: Keeper;
+  readonly #compactor: Compactor;
   readonly #registration: Registration;
-  readonly #agreement: Agreement;
+  readonly #consistency: ConsistencyChecker;
   readonly history: History;
   #state: 'closed' | 'open' | 'dead' = 'closed';
   #deliver: Deliver = () => undefined;
@@ -54,17 +54,17 @@ export class LogStore implements ReplicatedStore {
   #closing: Promise<void> | undefined;
 
   constructor(options: LogStoreOptions) {
-    const { engine, node, families, word, format = FORMAT } = options;
+    const { engine, node, reducers, word, format = FORMAT } = options;
     this.#options = options;
     const common = { ...options, fatal: (error: PoolError): void => this.#die(error) };
-    this.#agreement = new Agreement(() => this.#registration.endings);
+    this.#consistency = new ConsistencyChecker(() => this.#registration.endings);
     this.#fence = new Fence(engine, node, word);
     this.#replica = new Replica({
       ...common,
       deliver: (delivered) => this.#deliver(delivered),
       format,
       own: (record) => this.#writer.take(record),
-      ended: (ending) => this.#agreement.add(ending),
+      ended: (ending) => this.#consistency.add(ending),
     });
     this.#follower = new Follower({
       ...common,
@@ -80,14 +80,14 @@ export class LogStore implements ReplicatedStore {
       following: () => this.#follower.following(),
       catchUp: () => this.#follower.catchUp(),
     });
-    this.#registration = new Registration({ ...common, format, ending: () => this.#agreement.last });
-    this.#keeper = new Keeper({
+    this.#registration = new Registration({ ...common, format, ending: () => this.#consistency.last });
+    this.#compactor = new Compactor({
       ...common,
       fence: this.#fence,
       replica: this.#replica,
-      snapshot: () => families.snapshot(),
+      snapshot: () => reducers.snapshot(),
       commonFormat: () => this.#registration.commonFormat,
-      isConfirmed: (segment) => this.#agreement.confirms(segment),
+      isConfirmed: (segment) => this.#consistency.confirms(segment),
       slowest: () => this.#registration.slowest,
     });
     this.history = new LogHistory(engine, this.#replica);
@@ -98,7 +98,7 @@ export class LogStore implements ReplicatedStore {
   }
 
   get replicas(): ReplicatedStore['replicas'] {
-    return this.#agreement.replicas;
+    return this.#consistency.replicas;
   }
 
   get time(): number {
@@ -112,7 +112,7 @@ export class LogStore implements ReplicatedStore {
     await retry(this.#options, () => engine.open(readsOnly));
     if (!readsOnly) await retry(this.#options, () => this.#registration.alone());
     if (!readsOnly) await retry(this.#options, () => this.#fence.take());
-    await retry(this.#options, () => this.#registration.look());
+    await retry(this.#options, () => this.#registration.poll());
     if (!readsOnly) await retry(this.#options, () => this.#beginLog());
     const { position, stored } = await retry(this.#options, async () => {
       const view = await engine.view();
@@ -122,7 +122,7 @@ export class LogStore implements ReplicatedStore {
     this.#follower.open(position);
     if (!readsOnly) await retry(this.#options, () => this.#fence.confirm()); // another process may have taken it before that
     this.#state = 'open';
-    await (readsOnly ? this.#keeper.close() : retry(this.#options, () => this.#keeper.open()));
+    await (readsOnly ? this.#compactor.close() : retry(this.#options, () => this.#compactor.open()));
     this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT_MS).unref();
     log('info', { revision: position, ms: Math.round(clock() - started) }, 'the state of the cluster is loaded');
   }
@@ -134,7 +134,7 @@ export class LogStore implements ReplicatedStore {
     const { formatOfType } = this.#options;
     const early = events.find(({ type }) => (formatOfType?.(type) ?? 1) > this.#replica.format);
     if (early) throw unavailable('nodes of an earlier version run, which do not know this kind of change: update them');
-    const { claims, changes } = this.#options.families.requirementsOf(events);
+    const { claims, changes } = this.#options.reducers.requirementsOf(events);
     await this.#writer.commit({ on: this.#replica.position, claims, changes, events });
   }
 
@@ -182,7 +182,7 @@ export class LogStore implements ReplicatedStore {
   async #close(): Promise<void> {
     clearInterval(this.#heartbeat);
     await this.#writer.close();
-    await this.#keeper.close();
+    await this.#compactor.close();
     await this.#registration.close();
     this.#follower.close();
     await this.#options.engine.close();
@@ -203,12 +203,12 @@ export class LogStore implements ReplicatedStore {
     try {
       if (name.startsWith(RECORD)) {
         const isOwn = this.#replica.record(document);
-        this.#keeper.recorded(isOwn);
+        this.#compactor.recorded(isOwn);
       } else if (name.startsWith(SEGMENT)) {
         const number = numberIn(SEGMENT, name);
         if (number !== this.#replica.number + 1) throw unavailable('the log was begun anew: start this node again');
         this.#replica.begin(number, document);
-        this.#keeper.began(document);
+        this.#compactor.began(document);
       } else if (name === this.#fence.name && !this.#fence.isOwn(value.toString())) {
         this.#writer.die(new FenceLost(document));
       }
@@ -232,8 +232,8 @@ export class LogStore implements ReplicatedStore {
   #beat(): void {
     this.barrier().catch(() => undefined); // health() reports it
     void this.#writer.probe();
-    this.#keeper.review();
-    const dispute = this.#agreement.dispute;
+    this.#compactor.review();
+    const dispute = this.#consistency.dispute;
     this.#isDisputed = dispute !== undefined;
     if (dispute === 'by most') this.#die(unavailable(OUTVOTED));
   }

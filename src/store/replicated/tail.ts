@@ -2,7 +2,7 @@ import type { Condition, Document } from './engine.ts';
 import { parseRecord, type Unit, unitPosition } from './record.ts';
 import type { DomainEvent } from '../families.ts';
 import type { Where } from '../history.ts';
-import { Places } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/places.ts';
 
 /** Events that took effect together, and where. */
 export interface Admitted {
@@ -27,7 +27,7 @@ export class Segment {
   newest: Document;
   readonly #entries: Entry[] = [];
   /** The entries with events of each network. */
-  readonly #places = new Places();
+  readonly #places = new BlockIndex();
   bytes = 0;
   /** When it has ended: over the outcomes of all records up to its end. */
   digest: string | undefined;

@@ -186,7 +186,7 @@ export class Writer {
       if (!isDecided) throw error;
       await this.#options.catchUp();
       if (error.failure === 'refused' && (this.#sent.get(name)?.length ?? 0) > 1) await this.#sendEach(name);
-      else this.#drop(name, error.failure === 'full' ? full(error) : error);
+      else this.#drop(name, error.failure === 'full' ? storageFullError(error) : error);
     } catch {
       await this.#fenceOff(name);
     }
@@ -243,7 +243,7 @@ export class Writer {
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-function full(cause: EngineError): PoolError {
+function storageFullError(cause: EngineError): PoolError {
   const text =
     'Nothing was changed: the database of the cluster is full. Compact, defragment and disarm it, or give it a larger quota';
   return new PoolError('storage_full', text, {}, cause);

@@ -5,7 +5,7 @@ import { Command, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 /** Entries of a timeline at most. */
-const MOST = 50;
+const MAX_ENTRIES = 50;
 /** Entries among which a day is looked for. */
 const SEARCHED = 1000;
 const REASONS: Readonly<Record<string, string>> = {
@@ -26,13 +26,13 @@ interface TimelineProps {
 /** Who had an address, or what a VM had; newest first. Nothing, if nobody ever had it. */
 export function Timeline({ client, live, of }: TimelineProps) {
   const [day, setDay] = useState('');
-  const limit = day === '' ? MOST : SEARCHED;
+  const limit = day === '' ? MAX_ENTRIES : SEARCHED;
   const { value = [], error } = useLoaded(live, () => client.history({ ...of, limit }), [
     client,
     JSON.stringify(of),
     limit,
   ]);
-  const shown = (day === '' ? value : value.filter((tenure) => isOn(tenure, day))).slice(0, MOST);
+  const shown = (day === '' ? value : value.filter((tenure) => isOn(tenure, day))).slice(0, MAX_ENTRIES);
   const { ip, vm_id, vrf = 'default' } = of;
   if (error instanceof ApiError && error.code === 'ambiguous_vrf' && of.vrf === undefined) {
     const candidates = error.details.candidates as readonly { readonly vrf: string }[];
@@ -79,7 +79,7 @@ export function Timeline({ client, live, of }: TimelineProps) {
         ))}
       </ol>
       {day !== '' && shown.length === 0 && <p class="empty">Nothing is recorded for this day.</p>}
-      {shown.length === MOST && <p class="hint">Only the last {MOST} are shown.</p>}
+      {shown.length === MAX_ENTRIES && <p class="hint">Only the last {MAX_ENTRIES} are shown.</p>}
       {value.length === SEARCHED && <p class="hint">Only the last {SEARCHED} were searched.</p>}
       <Command path={`/api/v1/history?${query}`} />
     </section>

@@ -4,13 +4,13 @@ import { parseRange, type Range } from '../../net/range.ts';
 import { networksMatching } from '../networks/matching.ts';
 
 type Filters = Readonly<Record<string, string>>;
-export type Subject = Pick<Finding['objects'][number], 'id' | 'vrf' | 'at'>;
+export type FindingTarget = Pick<Finding['objects'][number], 'id' | 'vrf' | 'at'>;
 
 /** The rows with a subject that passes the filters of networks: by its own addresses, and by the metadata of its network. */
 export async function rowsMatching<Row>(
   client: Client,
   rows: readonly Row[],
-  subjectsOf: (row: Row) => readonly Subject[],
+  lockKeysOf: (row: Row) => readonly FindingTarget[],
   filters: Filters,
 ): Promise<readonly Row[]> {
   if (Object.keys(filters).length === 0) return rows;
@@ -18,7 +18,7 @@ export async function rowsMatching<Row>(
   const place = { within: placeOf('within', within), containing: placeOf('containing', containing) };
   const isInNetwork = Object.keys(metadata).length === 0 ? () => true : await networkTest(client, metadata);
   return rows.filter((row) =>
-    subjectsOf(row).some((object) => {
+    lockKeysOf(row).some((object) => {
       const range = parseRange(object.at);
       return range !== undefined && isPlaced(range, place) && isInNetwork(object, range);
     }),
@@ -33,7 +33,10 @@ function placeOf(name: string, text: string | undefined): Range | undefined {
 }
 
 /** A finding does not name the network of an address. A network is aligned to its size, so one lookup for each size finds it. */
-async function networkTest(client: Client, metadata: Filters): Promise<(object: Subject, range: Range) => boolean> {
+async function networkTest(
+  client: Client,
+  metadata: Filters,
+): Promise<(object: FindingTarget, range: Range) => boolean> {
   const [ids, keys, sizes] = [new Set<string>(), new Set<string>(), new Set<bigint>()];
   const keyOf = (vrf: string, { family, first }: Range, size: bigint) => `${vrf} ${family} ${size} ${first / size}`;
   for await (const { id, kind, vrf, cidr } of networksMatching(client, { ...metadata, tree: 'true' })) {

@@ -57,7 +57,7 @@ export function Recommendations({ client, route, can }: PageProps) {
         route={route}
         client={client}
         rows={value}
-        subjectsOf={({ objects }) => objects}
+        lockKeysOf={({ objects }) => objects}
         columns={can('POST /api/v1/recommendations/{recommendation}/dismiss') ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={({ id }) => id}

@@ -2,16 +2,16 @@ import type { Client } from '../../client/client.ts';
 import { NETWORK_FILTERS, splitFilters } from '../table/filter.ts';
 import { pageOf } from '../table/rows.ts';
 import { type LocalTableProps, Table } from '../table/table.tsx';
-import { rowsMatching, type Subject } from './matching.ts';
+import { rowsMatching, type FindingTarget } from './matching.ts';
 
 interface SubjectTableProps<Row> extends LocalTableProps<Row> {
   readonly client: Client;
   /** The networks and addresses that a row is about. */
-  readonly subjectsOf: (row: Row) => readonly Subject[];
+  readonly lockKeysOf: (row: Row) => readonly FindingTarget[];
 }
 
 /** A table of rows that the page has already. It also has the filters of networks, which apply to what a row is about. */
-export function SubjectTable<Row extends object>({ client, rows, subjectsOf, ...props }: SubjectTableProps<Row>) {
+export function SubjectTable<Row extends object>({ client, rows, lockKeysOf, ...props }: SubjectTableProps<Row>) {
   return (
     <Table
       {...props}
@@ -20,7 +20,7 @@ export function SubjectTable<Row extends object>({ client, rows, subjectsOf, ...
       filters={[...(props.filters ?? []), ...NETWORK_FILTERS]}
       load={async (request) => {
         const { ofNetworks, filters } = splitFilters(request.filters);
-        const found = await rowsMatching(client, rows, subjectsOf, ofNetworks);
+        const found = await rowsMatching(client, rows, lockKeysOf, ofNetworks);
         return pageOf(found, props.columns, { ...request, filters });
       }}
     />

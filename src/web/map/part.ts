@@ -4,7 +4,7 @@ import { parseRange, type Range } from '../../net/range.ts';
 import { type Grid, gridOf, turnIn } from './grid.ts';
 
 /** Up to this many addresses, rows are easier to read than a curve: a /22. */
-const MOST_IN_ROWS = 1024n;
+const MAX_IN_ROWS = 1024n;
 /** Bits by which one looks closer: a hexadecimal digit. */
 const STEP = 4;
 
@@ -25,7 +25,7 @@ export class Part {
     this.#whole = whole;
     this.#range = range;
     this.#size = addresses / BigInt(this.count);
-    const isCurve = addresses > MOST_IN_ROWS && Math.log2(this.count) % 2 === 0;
+    const isCurve = addresses > MAX_IN_ROWS && Math.log2(this.count) % 2 === 0;
     const turn = turnIn(whole.last - whole.first + 1n, range.first - whole.first, addresses);
     this.grid = gridOf(this.count, isCurve ? turn : undefined);
   }
@@ -67,7 +67,7 @@ export class Part {
   /** The smaller part around a cell, as a CIDR; undefined: each address can be seen already. */
   closer(index: number): string | undefined {
     const size = this.#range.last - this.#range.first + 1n;
-    return size <= MOST_IN_ROWS ? undefined : this.#around(this.addressOf(index), this.#length + STEP);
+    return size <= MAX_IN_ROWS ? undefined : this.#around(this.addressOf(index), this.#length + STEP);
   }
 
   /** The larger part around this one; undefined: this is the whole network. */

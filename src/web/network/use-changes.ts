@@ -5,7 +5,7 @@ import { take } from '../lists.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 
-/** In a list. With more than a message has (`MOST_LATEST` of the API), a busy network would load it again and again. */
+/** In a list. With more than a message has (`MAX_LATEST` of the API), a busy network would load it again and again. */
 export const LISTED = 8;
 /** That a map by last change is from. */
 const MAPPED = 1000;

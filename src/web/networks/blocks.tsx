@@ -4,7 +4,7 @@ import { useLoaded } from '../live.ts';
 import { Problem } from '../parts.tsx';
 
 /** Blocks that are drawn: more would be too small to tell apart. */
-const MOST = 256;
+const MAX_BLOCKS = 256;
 
 interface BlocksProps {
   readonly client: Client;
@@ -24,13 +24,13 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
       prefix_length: prefixLength,
       status: isFreeOnly ? 'free' : undefined,
     })) {
-      if (found.push(block) > MOST) break;
+      if (found.push(block) > MAX_BLOCKS) break;
     }
     return found;
   };
   const { value = [], error } = useLoaded(undefined, load, [client, container, prefixLength, isFreeOnly]);
   if (error !== undefined) return <Problem error={error} />;
-  const shown = value.slice(0, MOST);
+  const shown = value.slice(0, MAX_BLOCKS);
   const move = (event: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (step === undefined || !(event.target instanceof HTMLElement)) return;
@@ -65,7 +65,7 @@ export function Blocks({ client, container, prefixLength, chosen, onChoose }: Bl
       </div>
       <p class="hint">
         {chosen === '' ? 'The smallest free space that has room is used, unless you choose a block.' : chosen}
-        {value.length > MOST && ` The first ${MOST} blocks are shown.`}
+        {value.length > MAX_BLOCKS && ` The first ${MAX_BLOCKS} blocks are shown.`}
       </p>
     </>
   );

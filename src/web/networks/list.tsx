@@ -10,7 +10,7 @@ import { filtersIn } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { FILTERS, pathOf, toQuery } from './filters.ts';
 import { Pick } from './selection-bar.tsx';
-import type { Selection } from './selection.ts';
+import type { NetworkFilters } from './selection.ts';
 
 type Row = ListedNetwork;
 
@@ -80,7 +80,7 @@ export const COLUMNS: readonly Column<Row>[] = [
 const USUAL = 'cidr,name,vrf,account,allocated_ips,available_ips,utilization_percent';
 
 interface ListProps extends PageProps {
-  readonly selection: Selection;
+  readonly selection: NetworkFilters;
   readonly children: ComponentChildren;
 }
 

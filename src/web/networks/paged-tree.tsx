@@ -5,14 +5,14 @@ import type { PageProps } from '../page.ts';
 import { Command, Problem } from '../parts.tsx';
 import { Carve } from './carve.tsx';
 import { pathOf, toQuery } from './filters.ts';
-import type { Selection } from './selection.ts';
+import type { NetworkFilters } from './selection.ts';
 import { Tree } from './tree.tsx';
 
 const PAGE = 100;
 
 interface PagedTreeProps extends PageProps {
   readonly filters: Readonly<Record<string, string>>;
-  readonly selection: Selection;
+  readonly selection: NetworkFilters;
 }
 
 /** The tree of containers and networks, one page at a time. */

@@ -2,10 +2,10 @@ import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork } from '../../client/client.ts';
 import { BulkEdit, Delete, Drain } from './bulk.tsx';
 import { Split } from './carve.tsx';
-import type { Selection } from './selection.ts';
+import type { NetworkFilters } from './selection.ts';
 
 /** Selects a row. */
-export function Pick({ network, selection }: { readonly network: ListedNetwork; readonly selection: Selection }) {
+export function Pick({ network, selection }: { readonly network: ListedNetwork; readonly selection: NetworkFilters }) {
   if (!selection.canChange) return null;
   return (
     <input
@@ -18,7 +18,7 @@ export function Pick({ network, selection }: { readonly network: ListedNetwork; 
 }
 
 /** What one can do with the selected networks. */
-export function SelectionBar({ client, selection }: { readonly client: Client; readonly selection: Selection }) {
+export function SelectionBar({ client, selection }: { readonly client: Client; readonly selection: NetworkFilters }) {
   const [form, setForm] = useState<'edit' | 'drain' | 'split' | 'delete'>();
   const networks = [...selection.networks.values()];
   const [first] = networks;

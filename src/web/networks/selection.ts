@@ -3,7 +3,7 @@ import type { ListedNetwork } from '../../client/client.ts';
 import type { PageProps } from '../page.ts';
 
 /** The networks and containers that somebody has selected, by id, as they were then. */
-export interface Selection {
+export interface NetworkFilters {
   /** Whether the role of the caller permits changes, which are the only reason to select anything. */
   readonly canChange: boolean;
   readonly networks: ReadonlyMap<string, ListedNetwork>;
@@ -11,7 +11,7 @@ export interface Selection {
   readonly clear: () => void;
 }
 
-export function useSelection({ can }: Pick<PageProps, 'can'>): Selection {
+export function useSelection({ can }: Pick<PageProps, 'can'>): NetworkFilters {
   const [networks, setNetworks] = useState<ReadonlyMap<string, ListedNetwork>>(new Map());
   const toggle = (network: ListedNetwork) => {
     const next = new Map(networks);

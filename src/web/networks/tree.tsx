@@ -3,7 +3,7 @@ import { amount, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
-import type { Selection } from './selection.ts';
+import type { NetworkFilters } from './selection.ts';
 import { takenIn } from './space.ts';
 
 interface TreeProps {
@@ -11,7 +11,7 @@ interface TreeProps {
   readonly networks: readonly ListedNetwork[];
   /** The ids of collapsed containers. Undefined: the rows are a flat list. */
   readonly closed: readonly string[] | undefined;
-  readonly selection: Selection;
+  readonly selection: NetworkFilters;
   readonly onToggle: (id: string) => void;
   readonly onCarve: (container: ListedNetwork) => void;
 }

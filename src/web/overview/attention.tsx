@@ -1,7 +1,7 @@
 import type { ClusterStatus, Summary } from '../../client/client.ts';
 import { amount, counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import type { Selection } from './facets.tsx';
+import type { FacetSelection } from './facets.tsx';
 
 interface Concern {
   readonly text: string;
@@ -11,7 +11,7 @@ interface Concern {
 
 interface AttentionProps {
   readonly summary: Summary;
-  readonly selection: Selection;
+  readonly selection: FacetSelection;
   readonly cluster?: ClusterStatus;
 }
 
@@ -36,7 +36,7 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 
 function concernsOf(
   { status, reason, levels, missing, critical_drift, pending_proposals }: Summary,
-  { vrf = '', account = '' }: Selection,
+  { vrf = '', account = '' }: FacetSelection,
 ): Concern[] {
   const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
   const fullest = linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent' });

@@ -13,15 +13,21 @@ type Facet = (typeof FACETS)[number][0];
 const BUTTONS = 4;
 
 /** Values by facet. */
-export type Selection = Readonly<Record<string, string>>;
+export type FacetSelection = Readonly<Record<string, string>>;
 
 /** What the URL selects. */
-export function selectionIn(query: URLSearchParams): Selection {
+export function selectionIn(query: URLSearchParams): FacetSelection {
   return Object.fromEntries(FACETS.flatMap(([facet]) => (query.has(facet) ? [[facet, query.get(facet) ?? '']] : [])));
 }
 
 /** Selects the networks that the page is about: one click each. */
-export function Facets({ groups, selection }: { readonly groups: Summary['groups']; readonly selection: Selection }) {
+export function Facets({
+  groups,
+  selection,
+}: {
+  readonly groups: Summary['groups'];
+  readonly selection: FacetSelection;
+}) {
   const shown = FACETS.filter(([facet]) => groups[facet].filter(({ name }) => name !== null).length > isChoice(facet));
   if (shown.length === 0) return null;
   return (
@@ -40,7 +46,7 @@ interface ChoiceProps {
   readonly facet: Facet;
   readonly title: string;
   readonly groups: Summary['groups'][Facet];
-  readonly selection: Selection;
+  readonly selection: FacetSelection;
 }
 
 function Choice({ facet, title, groups, selection }: ChoiceProps) {

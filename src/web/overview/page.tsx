@@ -4,7 +4,7 @@ import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
 import { Columns } from './charts.tsx';
-import { Facets, type Selection, selectionIn } from './facets.tsx';
+import { Facets, type FacetSelection, selectionIn } from './facets.tsx';
 import { Accounts, Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
 import { useSummary } from './summary.ts';
@@ -80,7 +80,7 @@ function FirstSteps() {
 
 interface TilesProps {
   readonly summary: Summary;
-  readonly selection: Selection;
+  readonly selection: FacetSelection;
   /** Undefined: the role of the caller does not permit it. */
   readonly perMinute: readonly number[] | undefined;
 }
@@ -88,7 +88,7 @@ interface TilesProps {
 function Tiles({ summary: { addresses, networks, levels, expiring, missing }, selection, perMinute }: TilesProps) {
   const nearly = levels.find((level) => level.percent === 90)?.networks ?? 0;
   const { vrf = '', account = '' } = selection;
-  const listOf = (filter: Selection) => linkTo('allocations', undefined, { ...filter, vrf, account });
+  const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
   return (
     <dl class="tiles">
       {addresses.map((family) => (

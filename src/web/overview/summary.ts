@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Summary } from '../../client/client.ts';
 import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import type { Selection } from './facets.tsx';
+import type { FacetSelection } from './facets.tsx';
 
 /** A member of a cluster that fails or lags causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
@@ -10,7 +10,7 @@ const POLL_MS = 10_000;
 /** The summary of the selected networks, with the members of the cluster if there is one. */
 export function useSummary(
   { client, live }: Pick<PageProps, 'client' | 'live'>,
-  selection: Selection,
+  selection: FacetSelection,
 ): Loaded<Summary> {
   const [round, setRound] = useState(0);
   const load = () => client.summary({ ...selection, include: 'cluster' });

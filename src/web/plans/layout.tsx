@@ -6,8 +6,8 @@ import { counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { save } from '../table/save.ts';
 
-const MOST_ROWS = 200;
-const MOST_PROBLEMS = 20;
+const MAX_ROWS = 200;
+const MAX_PROBLEMS = 20;
 const REASONS = {
   no_room: 'has no room',
   not_free: 'is not free',
@@ -37,7 +37,7 @@ export function Layout({ plan, isApplied = false }: { readonly plan: Plan; reado
           </tr>
         </thead>
         <tbody>
-          {blocks.slice(0, MOST_ROWS).map(({ id, ref, kind, cidr, name, purpose }) => (
+          {blocks.slice(0, MAX_ROWS).map(({ id, ref, kind, cidr, name, purpose }) => (
             <tr key={ref} class={kind === 'container' ? 'container' : ''}>
               <td>
                 <span class="place">
@@ -64,9 +64,9 @@ export function Layout({ plan, isApplied = false }: { readonly plan: Plan; reado
           ))}
         </tbody>
       </table>
-      {blocks.length > MOST_ROWS && (
+      {blocks.length > MAX_ROWS && (
         <p class="hint">
-          The first {MOST_ROWS} of {counted(blocks.length, 'block')}. The files have all of them.
+          The first {MAX_ROWS} of {counted(blocks.length, 'block')}. The files have all of them.
         </p>
       )}
       <p class="tools">
@@ -99,13 +99,13 @@ function Outcome({ plan: { complete, blocks, unsatisfied, missing, container } }
     <div class="problem" role="status">
       <strong>{counted(unsatisfied.length, 'requirement')} cannot be met</strong>
       <ul>
-        {unsatisfied.slice(0, MOST_PROBLEMS).map(({ ref, prefix_length, reason, fits }) => (
+        {unsatisfied.slice(0, MAX_PROBLEMS).map(({ ref, prefix_length, reason, fits }) => (
           <li key={ref}>
             {ref} (/{prefix_length}) {REASONS[reason]}
             {reason === 'no_room' && fits !== null && `; a /${fits} still fits`}.
           </li>
         ))}
-        {missing.slice(0, MOST_PROBLEMS).map(({ parent_ref, prefix_length }) => (
+        {missing.slice(0, MAX_PROBLEMS).map(({ parent_ref, prefix_length }) => (
           <li>
             One more free /{prefix_length} in {parent_ref ?? container} would make room.
           </li>

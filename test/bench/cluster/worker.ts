@@ -3,7 +3,7 @@ import pg from 'pg';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { firstHost, parseCidr } from '../../../src/net/cidr.ts';
 import { PoolError } from '../../../src/errors.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { isPoolEvent } from '../../../src/pool/family.ts';
 import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
@@ -12,7 +12,7 @@ import { EtcdClient } from '../../../src/store/etcd/client.ts';
 import { EtcdEngine } from '../../../src/store/etcd/engine.ts';
 import { thisProcess } from '../../../src/host/process-identity.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { Applier } from '../../../src/service/core/applier.ts';
 import { feedOf } from '../../support/feed.ts';
 
@@ -135,15 +135,15 @@ async function rows({ endpoints: [connectionString = ''], node }: Order) {
 
 /** A node without its HTTP server, wired as in compose.ts. */
 async function service({ prefix, cidr: text, node }: Order, client: EtcdClient, conflicts: { count: number }) {
-  const pool = new Pool(randomInt(2 ** 32));
+  const pool = new AddressSpace(randomInt(2 ** 32));
   const scatter = new SearchOrigin(pool, Math.random);
-  const families = familiesOf(pool);
+  const reducers = reducersOf(pool);
   const engine = new EtcdEngine(client, prefix);
   const store = new LogStore({
     engine,
     node,
     self: thisProcess(),
-    families,
+    reducers,
     overtaken: (events) => {
       conflicts.count++;
       scatter.overtaken(events.filter(isPoolEvent));
@@ -164,14 +164,14 @@ async function service({ prefix, cidr: text, node }: Order, client: EtcdClient, 
   const { allocations, networks } = useCases({
     pool,
     tokens: new TokenTable(),
-    families,
+    reducers,
     position: () => '',
     store,
     feed: feedOf(store),
     clock,
     random: Math.random,
   });
-  const applier = new Applier(families, scatter);
+  const applier = new Applier(reducers, scatter);
   await store.open((delivered) => applier.apply(delivered));
   scatter.moveAll();
   const scope = { actor: 'bench', requestId: 'r' };

@@ -17,7 +17,7 @@ const START_MS = 20_000;
 const FIRST_RATE = 1000;
 const FACTOR = 1.25;
 /** Maximum number of rates per measurement. */
-const MOST_RATES = 14;
+const MAX_RATES = 14;
 /** Clients of one run: more than there are leases. */
 const CLIENTS = 2 ** 18;
 
@@ -48,7 +48,7 @@ export async function startKea(place: Place, { seconds, quick }: PeerOptions): P
   const measure = async (): Promise<Sample> => {
     let found: Sample = { rate: Number.NaN, cpu: Number.NaN };
     let failures = 0;
-    for (let tried = 0, rate = best / FACTOR ** 2; tried < MOST_RATES && failures < 2; tried++) {
+    for (let tried = 0, rate = best / FACTOR ** 2; tried < MAX_RATES && failures < 2; tried++) {
       const before = cpuMicroseconds(server.pid ?? 0);
       const { rate: reached, leases, drops } = await ask(rate, seconds);
       const cpu = (cpuMicroseconds(server.pid ?? 0) - before) / leases;

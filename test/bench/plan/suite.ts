@@ -1,7 +1,7 @@
 import { draft } from '../../../src/plan/draft.ts';
 import { PLAN_STRATEGIES, type PlanStrategy } from '../../../src/plan/place.ts';
-import type { Wanted } from '../../../src/plan/wanted.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import type { PlannedNetwork } from '../../../src/plan/wanted.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { backtest, generatedCases, recordedCases } from '../../plan/backtest.ts';
 import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';
@@ -31,10 +31,14 @@ interface Result {
 }
 
 /** Networks of 1 to 1,500 hosts, with five priorities, in 100 containers. */
-function wantedOf(count: number): Wanted[] {
+function wantedOf(count: number): PlannedNetwork[] {
   const settings = {};
-  const sites = Array.from({ length: 100 }, (_, nth): Wanted => ({ ref: `site-${nth}`, kind: 'container', settings }));
-  const networks = Array.from({ length: count - sites.length }, (_, nth): Wanted => {
+  const sites = Array.from({ length: 100 }, (_, nth): PlannedNetwork => ({
+    ref: `site-${nth}`,
+    kind: 'container',
+    settings,
+  }));
+  const networks = Array.from({ length: count - sites.length }, (_, nth): PlannedNetwork => {
     const size = { minHosts: 1 + ((nth * 7919) % 1500), priority: nth % 5 };
     return { ref: `net-${nth}`, parent: `site-${nth % 100}`, name: `net-${nth}`, kind: 'network', ...size, settings };
   });
@@ -47,7 +51,7 @@ async function measure({ rounds, quick, folder }: Options, progress: Progress): 
   const figures = CONTAINERS.flatMap((container) =>
     PLAN_STRATEGIES.map((strategy): Figures => {
       progress(`${container}, ${strategy}`);
-      const pool = new Pool();
+      const pool = new AddressSpace();
       pool.apply({ ...ORIGIN, type: 'container_added', network: 'all', cidr: container });
       const where = { pool, vrf: 'default', container: pool.tree.container('all'), defaultGateway: undefined };
       const times = Array.from({ length: rounds }, () => {

@@ -1,8 +1,8 @@
 import { Client } from '../../../src/client/client.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import type { Servers } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 
@@ -50,11 +50,11 @@ export async function readYear(servers: Servers, changes: number, rounds: number
 }
 
 async function writeYear(dir: string, begin: number, changes: number): Promise<void> {
-  const families = familiesOf(new Pool());
+  const reducers = reducersOf(new AddressSpace());
   const origin = { at: begin, actor: 'bench', request_id: 'bench' };
   const journal = new Journal({
     dir,
-    families,
+    reducers,
     requireExisting: false,
     accept: () => undefined,
     fatal: (error) => {
@@ -65,7 +65,7 @@ async function writeYear(dir: string, begin: number, changes: number): Promise<v
     compactBytes: 16 * 1024 * 1024, // as a server has them
     compactRatio: 2,
   });
-  await journal.open(({ events }) => events.forEach((event) => families.apply(event)));
+  await journal.open(({ events }) => events.forEach((event) => reducers.apply(event)));
   const added = { type: 'network_added', excluded: [], strategy: 'lowest', ...origin } as const;
   await journal.commit(
     Array.from({ length: NETWORKS }, (_, n) => ({ ...added, network: `net-${n}`, cidr: `10.0.${n}.0/24` })),

@@ -28,7 +28,7 @@ const BARS = 0.72;
 /** Maximum width; wider bars look like areas. */
 const WIDEST = 64;
 /** With more bars, the values above them would overlap. */
-const MOST_VALUES = 18;
+const MAX_VALUES = 18;
 
 /** An SVG picture of a plot. */
 export function draw(plot: Plot): string {
@@ -95,7 +95,7 @@ function drawNamed({ kind, series }: NamedPlot, range: Range): string[] {
   const ticks = names.map((name) => text({ x: middle(name), y: AREA.bottom + 20, 'text-anchor': 'middle' }, name));
   const width = Math.min((BARS * room) / series.length, WIDEST);
   const beside = (i: number) => (i - (series.length - 1) / 2) * width;
-  const shown = names.length * series.length <= MOST_VALUES;
+  const shown = names.length * series.length <= MAX_VALUES;
   const drawn = series.flatMap((of, i) =>
     kind === 'bars'
       ? bars(of, (name) => middle(name) + beside(i), range, { width, i, shown })

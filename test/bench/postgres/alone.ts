@@ -5,7 +5,7 @@ import type { Workers } from '../cluster/workers.ts';
 import { runPgbench } from '../peers/postgres.ts';
 
 /** More connections only take time to open. */
-const MOST_CLIENTS = 64;
+const MAX_CLIENTS = 64;
 /** Transactions for each second of the measurement: about what it reaches. A limit by time would include the connecting. */
 const RATE = 1500;
 const NONE = { p50: Number.NaN, p99: Number.NaN, nodes: Number.NaN };
@@ -25,7 +25,7 @@ export async function alone(postgres: Postgres, workers: Workers, cpu: () => num
     {
       name: 'SKIP LOCKED',
       measure: async (callers, seconds) => {
-        const clients = Math.min(callers * NODES, MOST_CLIENTS);
+        const clients = Math.min(callers * NODES, MAX_CLIENTS);
         const each = Math.ceil((RATE * seconds) / clients);
         const load = ['--client', String(clients), '--jobs', '2', '--transactions', String(each)];
         const { rate, cpu: database } = await runPgbench(postgres, load);

@@ -4,7 +4,7 @@ import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { Network } from '../../../src/pool/network.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import type { Options } from '../options.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';
@@ -17,7 +17,7 @@ const LIMIT_MS = 20_000;
 const ORIGIN = { at: 1_767_225_600_000, actor: 'bench', request_id: 'bench' };
 interface Case {
   readonly name: string;
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly network: Network;
 }
 
@@ -60,7 +60,7 @@ function lastCase(name: string, text: string, real: number): Case {
 }
 
 function makePool(text: string, excluded: readonly Range[]) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const cidr = cidrOf(text);
   const request = { cidr, gateway: { family: cidr.family, value: firstHost(cidr) }, excluded };
   for (const event of decideAddNetwork(pool, 'bench', request, ORIGIN)) pool.apply(event);

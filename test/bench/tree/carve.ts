@@ -7,7 +7,7 @@ import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
 import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import type { Metadata } from '../../../src/pool/metadata.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 
@@ -64,7 +64,7 @@ function meanOf(work: () => number): number {
 
 /** Each of its methods returns the milliseconds of one change, which it takes back. */
 class Site {
-  readonly #pool = new Pool();
+  readonly #pool = new AddressSpace();
   #last = 0;
 
   constructor(children: number) {

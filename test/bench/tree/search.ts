@@ -12,7 +12,7 @@ export interface SearchFigures {
 
 /** Searches a /8 with up to 16 million allocations, without HTTP. */
 export async function measureSearch(allocations: number, rounds: number): Promise<SearchFigures> {
-  const { pool, finding } = await createTestApp({ cidr: '10.0.0.0/8' });
+  const { pool, search } = await createTestApp({ cidr: '10.0.0.0/8' });
   for (let n = 2; n < allocations + 2; n++) {
     const ip = `10.${n >>> 16}.${(n >>> 8) & 255}.${n & 255}`;
     pool.apply({
@@ -34,7 +34,7 @@ export async function measureSearch(allocations: number, rounds: number): Promis
   };
   const timeOf = async (text: string) => {
     const began = performance.now();
-    await finding.search(SCOPE, text, 20);
+    await search.search(SCOPE, text, 20);
     return performance.now() - began;
   };
   const searches = [{ name: 'the first after a start', time: spreadOf([await timeOf('nobody')]) }];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { guarded, unguarded } from '../../../src/api/csv-cell.ts';
+import { escapeFormula, unescapeFormula } from '../../../src/api/csv-cell.ts';
 import { csvWriter, readCsv } from '../../../src/cli/exchange/csv.ts';
 import { linesOfItems } from '../../../src/cli/exchange/json.ts';
 
@@ -10,14 +10,14 @@ describe('guarded', () => {
     const cell = fc.string({ unit: fc.constantFrom('=', '+', '-', '@', "'", '\t', '\r', 'a', ',', '"', '\n') });
     fc.assert(
       fc.property(cell, (text) => {
-        assert.doesNotMatch(guarded(text), /^[=+\-@\t\r]/);
-        assert.equal(unguarded(guarded(text)), text);
+        assert.doesNotMatch(escapeFormula(text), /^[=+\-@\t\r]/);
+        assert.equal(unescapeFormula(escapeFormula(text)), text);
       }),
     );
   });
 
   it('leaves other cells alone', () => {
-    for (const text of ['', 'web', "'quoted'", '10.0.0.1', 'a=b']) assert.equal(guarded(text), text);
+    for (const text of ['', 'web', "'quoted'", '10.0.0.1', 'a=b']) assert.equal(escapeFormula(text), text);
   });
 });
 
@@ -49,7 +49,7 @@ describe('readCsv', () => {
     const row = await csvWriter(['ip', 'description']);
     const text = row(['ip', 'description']) + row(['10.0.0.1', '=a,"b"\nc']);
     const [read] = (await readCsv(text, 'x.csv')).rows;
-    assert.equal(unguarded(read?.cells.description ?? ''), '=a,"b"\nc');
+    assert.equal(unescapeFormula(read?.cells.description ?? ''), '=a,"b"\nc');
   });
 });
 

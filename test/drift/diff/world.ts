@@ -8,7 +8,7 @@ import { cidrField } from '../../../src/api/fields.ts';
 import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
 import type { IpAllocated } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
 
 export const DAY = 86_400_000;
@@ -20,7 +20,7 @@ type WithoutOrigin<E> = E extends unknown ? Omit<E, keyof typeof ORIGIN> : never
 /** The three inputs of a diff, written directly. The plan is a real pool. */
 export class World implements ObservedState {
   readonly version = 0;
-  readonly pool = new Pool();
+  readonly pool = new AddressSpace();
   readonly records = new DriftRecords();
   readonly observations = new Map<string, Observation>();
   /** When everything was last listed completely; undefined: never. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/drift/observed/events.ts';
-import { ProviderFamily } from '../../../src/drift/observed/family.ts';
+import { ProviderReducer } from '../../../src/drift/observed/family.ts';
 import { listingKey, observationKey } from '../../../src/drift/observed/key.ts';
 import { blocksOf, partsOf } from '../../../src/drift/observed/parts.ts';
-import { type Finding, FORGET_MS, isSame, Reading, SEEN_MS } from '../../../src/drift/observed/reading.ts';
+import { type SyncChange, FORGET_MS, isSame, Reading, SEEN_MS } from '../../../src/drift/observed/reading.ts';
 import { lastSuccess, nextSyncAt } from '../../../src/drift/observed/source.ts';
 import type { Resource } from '../../../src/drift/resource.ts';
 
@@ -18,11 +18,12 @@ const syncOf = (sync: number, status: SyncEvent['status']): SyncEvent => {
 };
 
 function start() {
-  const family = new ProviderFamily();
-  const { observed } = family;
+  const reducer = new ProviderReducer();
+  const { observed } = reducer;
   observed.apply({ type: 'provider_set', ...ORIGIN, provider_type: 'fake', settings: {}, interval_seconds: 60 });
   const source = observed.sources.get('lab') ?? assert.fail();
-  const apply = (findings: Iterable<Finding>) => [...findings].map(({ event }) => (observed.apply(event), event.type));
+  const apply = (findings: Iterable<SyncChange>) =>
+    [...findings].map(({ event }) => (observed.apply(event), event.type));
   /** Reads a listing, and returns the types of the events about its resources. */
   const list = (at: number, resources: Resource[], end: 'complete' | 'abandon' = 'complete') => {
     const reading = new Reading(source, VMS);
@@ -39,13 +40,13 @@ function start() {
         [each.first_seen, observed.lastSeen(each), each.stale_since],
       ]),
     );
-  return { family, observed, source, apply, list, times };
+  return { reducer, observed, source, apply, list, times };
 }
 
-function restored(events: Iterable<ProviderEvent>): ProviderFamily {
-  const family = new ProviderFamily();
-  for (const event of events) family.apply(JSON.parse(JSON.stringify(event)) as ProviderEvent);
-  return family;
+function restored(events: Iterable<ProviderEvent>): ProviderReducer {
+  const reducer = new ProviderReducer();
+  for (const event of events) reducer.apply(JSON.parse(JSON.stringify(event)) as ProviderEvent);
+  return reducer;
 }
 
 describe('observed state', () => {
@@ -65,7 +66,7 @@ describe('observed state', () => {
       passed: fc.constantFrom(SEEN_MS, FORGET_MS / 2),
     });
     const property = fc.property(fc.array(step), (steps) => {
-      const { list, times, family, observed } = start();
+      const { list, times, reducer, observed } = start();
       const model = new Map<string, [first: number, last: number, stale: number | undefined]>();
       let at = 0;
       for (const { names, isComplete, passed } of steps) {
@@ -82,9 +83,9 @@ describe('observed state', () => {
           assert.deepEqual(observed.find(observationKey('lab', VMS, 'vm', each.id))?.resource, each);
         }
       }
-      const copy = restored(family.snapshot());
+      const copy = restored(reducer.snapshot());
       assert.deepEqual(copy.observed.sources, observed.sources);
-      assert.equal(JSON.stringify([...copy.snapshot()]), JSON.stringify([...family.snapshot()]));
+      assert.equal(JSON.stringify([...copy.snapshot()]), JSON.stringify([...reducer.snapshot()]));
     });
     fc.assert(property);
   });
@@ -97,14 +98,14 @@ describe('observed state', () => {
   });
 
   it('continues a listing from a snapshot, and misses only what no page had', () => {
-    const { list, source, apply, family, observed } = start();
+    const { list, source, apply, reducer, observed } = start();
     list(1, [vm('a'), vm('b'), vm('c')]);
     observed.apply(syncOf(2, 'running'));
     const first = new Reading(source, VMS);
     apply(first.add([vm('a')], 2));
     first.checkpoint = 'behind a';
     apply(first.advance(2));
-    const second = new Reading(restored(family.snapshot()).observed.sources.get('lab') ?? assert.fail(), VMS);
+    const second = new Reading(restored(reducer.snapshot()).observed.sources.get('lab') ?? assert.fail(), VMS);
     assert.equal(second.checkpoint, 'behind a');
     assert.deepEqual(
       [...second.add([vm('c')], 3), ...second.complete(3)].map(({ event }) => event),
@@ -115,19 +116,19 @@ describe('observed state', () => {
   });
 
   it('has a snapshot of the moment of the call', () => {
-    const { list, family } = start();
+    const { list, reducer } = start();
     list(1, [vm('a')]);
-    const [expected, snapshot] = [[...family.snapshot()], family.snapshot()];
+    const [expected, snapshot] = [[...reducer.snapshot()], reducer.snapshot()];
     list(2, [vm('b')]);
     assert.deepEqual([...snapshot], expected);
   });
 
   it('loses the observations of a provider with it', () => {
-    const { list, observed, family } = start();
+    const { list, observed, reducer } = start();
     list(1, [vm('a')]);
     const { version } = observed;
     observed.apply({ type: 'provider_removed', ...ORIGIN });
-    assert.deepEqual([[...observed.all()], family.offline.isEmpty(), observed.version > version], [[], true, true]);
+    assert.deepEqual([[...observed.all()], reducer.offline.isEmpty(), observed.version > version], [[], true, true]);
   });
 
   it('keeps the last 20 syncs and the last success, and counts its schedule from the last one', () => {

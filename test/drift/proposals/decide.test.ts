@@ -7,7 +7,7 @@ import {
   decideDrop,
   resolveProposal,
 } from '../../../src/drift/proposals/decide-review.ts';
-import { decideUpkeep } from '../../../src/drift/proposals/decide-upkeep.ts';
+import { decideCleanup } from '../../../src/drift/proposals/decide-upkeep.ts';
 import type { Action, Ending } from '../../../src/drift/proposals/events.ts';
 import { ProposalTable } from '../../../src/drift/proposals/table.ts';
 import { PoolError } from '../../../src/errors.ts';
@@ -75,7 +75,7 @@ describe('a proposal that has begun', () => {
     const proposal = resolveProposal(table, 'p');
     assert.throws(() => decideApprove(proposal, 'bea', originAt(1)), { code: 'proposal_conflict' });
     assert.throws(() => decideDrop(proposal, 'withdrawn', undefined, originAt(1)), { code: 'proposal_conflict' });
-    assert.deepEqual(decideUpkeep(table, originAt(400 * DAY_MS)), []);
+    assert.deepEqual(decideCleanup(table, originAt(400 * DAY_MS)), []);
   });
 });
 
@@ -86,7 +86,7 @@ describe('the state of proposals', () => {
     table.apply({ type: 'proposal_ended', proposal, status, ...originAt(at) });
   };
   const tidy = (table: ProposalTable, at: number) => {
-    while (commit(table, decideUpkeep(table, originAt(at))).length > 0);
+    while (commit(table, decideCleanup(table, originAt(at))).length > 0);
   };
 
   it('has at most 1,000 open ones, which all expire', () => {

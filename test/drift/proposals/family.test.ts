@@ -8,9 +8,9 @@ import {
   decideDrop,
   resolveProposal,
 } from '../../../src/drift/proposals/decide-review.ts';
-import { decideUpkeep } from '../../../src/drift/proposals/decide-upkeep.ts';
+import { decideCleanup } from '../../../src/drift/proposals/decide-upkeep.ts';
 import type { ProposalEvent } from '../../../src/drift/proposals/events.ts';
-import { ProposalFamily } from '../../../src/drift/proposals/family.ts';
+import { ProposalReducer } from '../../../src/drift/proposals/family.ts';
 import { APPROVALS } from '../../../src/drift/proposals/policy-events.ts';
 import type { ProposalTable } from '../../../src/drift/proposals/table.ts';
 import { PoolError } from '../../../src/errors.ts';
@@ -29,7 +29,7 @@ function decideAny(table: ProposalTable, random: Random, step: number): Proposal
     () => decideApprove(some(), name, origin),
     () => decideComment(some(), name, origin),
     () => decideDrop(some(), 'rejected', name, origin),
-    () => decideUpkeep(table, origin),
+    () => decideCleanup(table, origin),
   ]);
   try {
     return decide();
@@ -41,19 +41,19 @@ function decideAny(table: ProposalTable, random: Random, step: number): Proposal
 
 it(`the event family of proposals continues from a snapshot as from its history, seed ${SEED}`, () => {
   const random = new Random(SEED);
-  const family = new ProposalFamily();
-  const stateOf = ({ table }: ProposalFamily) => [table.policies, [...table.all], [...table.open.keys()]];
+  const reducer = new ProposalReducer();
+  const stateOf = ({ table }: ProposalReducer) => [table.policies, [...table.all], [...table.open.keys()]];
   const types = new Set<string>();
-  let restored = family.offline.empty();
+  let restored = reducer.offline.empty();
   for (let step = 0; step < 3000; step++) {
-    for (const event of decideAny(family.table, random, step)) {
+    for (const event of decideAny(reducer.table, random, step)) {
       types.add(event.type);
-      for (const each of [family, restored]) each.apply(event);
+      for (const each of [reducer, restored]) each.apply(event);
     }
-    assert.deepEqual(stateOf(restored), stateOf(family), `step ${step}`);
+    assert.deepEqual(stateOf(restored), stateOf(reducer), `step ${step}`);
     if (step % 7 > 0) continue;
-    restored = family.offline.empty();
-    for (const event of family.snapshot()) restored.apply(JSON.parse(JSON.stringify(event)) as ProposalEvent);
+    restored = reducer.offline.empty();
+    for (const event of reducer.snapshot()) restored.apply(JSON.parse(JSON.stringify(event)) as ProposalEvent);
   }
   assert.equal(types.size, 8, [...types].join());
 });

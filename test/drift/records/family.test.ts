@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DriftEvent } from '../../../src/drift/records/events.ts';
-import { DriftFamily } from '../../../src/drift/records/family.ts';
+import { DriftReducer } from '../../../src/drift/records/family.ts';
 import { Random, SEED } from '../../faults/random.ts';
 
 const NAMES = ['a', 'b', 'c'] as const;
@@ -33,31 +33,31 @@ function eventsAt(random: Random, at: number): DriftEvent[] {
 describe('the event family of drift', () => {
   it(`continues from a snapshot as from its history, also if clocks differ, seed ${SEED}`, () => {
     const random = new Random(SEED);
-    const family = new DriftFamily();
+    const reducer = new DriftReducer();
     assert.deepEqual(
       eventsAt(random, 0).map(({ type }) => type),
-      family.types,
+      reducer.types,
     );
-    const stateOf = ({ records }: DriftFamily) => [
+    const stateOf = ({ records }: DriftReducer) => [
       records.snapshot(),
       records.linkCount,
       NAMES.map((key) => records.linksOf(key)),
     ];
-    let restored = family.offline.empty();
+    let restored = reducer.offline.empty();
     for (let step = 0; step < 3000; step++) {
       const event = random.pick(eventsAt(random, step + random.below(10)));
-      for (const each of [family, restored]) each.apply(event);
-      assert.deepEqual(stateOf(restored), stateOf(family), `step ${step}`);
+      for (const each of [reducer, restored]) each.apply(event);
+      assert.deepEqual(stateOf(restored), stateOf(reducer), `step ${step}`);
       if (step % 7 > 0) continue;
-      restored = family.offline.empty();
-      for (const each of family.snapshot()) restored.apply(each);
+      restored = reducer.offline.empty();
+      for (const each of reducer.snapshot()) restored.apply(each);
     }
   });
 
   it('forgets what is no longer ignored when something else is', () => {
-    const family = new DriftFamily();
+    const reducer = new DriftReducer();
     for (const at of [0, 10])
-      family.apply({
+      reducer.apply({
         type: 'drift_ignored',
         drift: `d${at}`,
         reason: 'x',
@@ -66,12 +66,12 @@ describe('the event family of drift', () => {
         actor: 'a',
         request_id: 'r',
       });
-    assert.equal([...family.snapshot()].length, 1);
+    assert.equal([...reducer.snapshot()].length, 1);
   });
 
   it('lets decisions compete with each other, and not with announcements', () => {
-    const family = new DriftFamily();
-    const aspects = eventsAt(new Random(1), 0).map((event) => family.requirementsOf([event]).claims.join());
+    const reducer = new DriftReducer();
+    const aspects = eventsAt(new Random(1), 0).map((event) => reducer.requirementsOf([event]).claims.join());
     assert.deepEqual(aspects, [
       ...Array<string>(10).fill('same,drift'),
       ...Array<string>(2).fill('same,drift_announcements'),

@@ -153,7 +153,7 @@ describe('a token', () => {
   });
 
   it('never appears again: neither in a list, nor in the audit log, nor in an event', async () => {
-    const { send, root, families } = await start();
+    const { send, root, reducers } = await start();
     const pages = await Promise.all(
       ['tokens', 'audit?details=object', 'audit', 'export'].map((page) => send('get', `/api/v1/${page}`, root)),
     );
@@ -162,7 +162,7 @@ describe('a token', () => {
       assert.ok(!text.includes(root));
     }
     assert.match(pages[1]?.text ?? '', /token_added/);
-    assert.ok(!JSON.stringify([...families.snapshot().events]).includes(root));
+    assert.ok(!JSON.stringify([...reducers.snapshot().events]).includes(root));
   });
 
   it('ends with its expiry, its revocation, and its rotation', async () => {

@@ -3,21 +3,21 @@ import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { anonymous } from '../../../src/http/access.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { Place } from '../../store/journal/place.ts';
 import { MemoryEngine } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { startSite } from '../../support/site.ts';
 
-type Families = ReturnType<typeof familiesOf>;
+type Families = ReturnType<typeof reducersOf>;
 
 /** Each with some parts of the history that have ended, and a newest one. */
-const STORES: Readonly<Record<string, (t: TestContext, families: Families) => Promise<Store>>> = {
-  'a journal': async (t, families) =>
-    (await Place.make(t)).journal({ families, compactBytes: 100_000, compactRatio: 0 }),
-  'a shared log': (t, families) => Promise.resolve(logStore(t, new MemoryEngine(), { families, segmentBytes: 5000 })),
+const STORES: Readonly<Record<string, (t: TestContext, reducers: Families) => Promise<Store>>> = {
+  'a journal': async (t, reducers) =>
+    (await Place.make(t)).journal({ reducers, compactBytes: 100_000, compactRatio: 0 }),
+  'a shared log': (t, reducers) => Promise.resolve(logStore(t, new MemoryEngine(), { reducers, segmentBytes: 5000 })),
 };
 
 /** How many characters are parsed meanwhile: records, and what says which of them have to be. */
@@ -39,12 +39,12 @@ async function parsedBy(work: () => Promise<unknown>): Promise<number> {
 for (const [name, place] of Object.entries(STORES)) {
   describe(`a tenant and a token for a network, on ${name}`, () => {
     it('have no more of the history read because others change much', async (t) => {
-      const [pool, tokens] = [new Pool(), new TokenTable()];
+      const [pool, tokens] = [new AddressSpace(), new TokenTable()];
       const site = await startSite({
         pool,
         tokens,
         cidr: '10.0.0.0/16',
-        store: await place(t, familiesOf(pool, tokens)),
+        store: await place(t, reducersOf(pool, tokens)),
       });
       const send = async (secret: string, path: string, body?: object) => {
         const call = body ? site.api.post(`/api/v1${path}`).send(body) : site.api.get(`/api/v1${path}`);
@@ -99,12 +99,12 @@ for (const [name, place] of Object.entries(STORES)) {
 }
 
 it('counts the use of a network for its token without reading what others have changed', async (t) => {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   let limit = {};
   const site = await startSite({
     pool,
     cidr: '10.0.0.0/16',
-    store: (await Place.make(t)).journal({ families: familiesOf(pool) }),
+    store: (await Place.make(t)).journal({ reducers: reducersOf(pool) }),
     identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
   });
   const { id } = await site.add('10.1.0.0/24');

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
-import { People } from '../../../src/oidc/people.ts';
+import { Authenticator } from '../../../src/oidc/people.ts';
 import { Provider } from '../../../src/oidc/provider.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { NOW } from '../../support/app.ts';
@@ -22,7 +22,7 @@ async function start(t: TestContext, options: Parameters<typeof startSite>[0] = 
   for (let n = 0; n < 5_000; n++) {
     const ip = `10.1.${n >> 8}.${n & 255}`;
     const event = { type: 'ip_allocated', network: 'default', ip, vm_id: `vm-${n}`, nic: '', at: NOW, actor: 'a' };
-    site.families.apply({ ...event, request_id: 'r', description: 'x'.repeat(4000) } as PoolEvent);
+    site.reducers.apply({ ...event, request_id: 'r', description: 'x'.repeat(4000) } as PoolEvent);
   }
   const { url } = await serve(t, site.handler);
   const open = (path: string, headers: Record<string, string> = {}) => fetch(url + path, { headers });
@@ -85,8 +85,8 @@ describe('a long response under way', () => {
     const known = new Provider({ issuer: provider.issuer, clientId: provider.clientId }, { log, elapsed: () => 0 });
     const tokens = new TokenTable();
     const names = { role: 'roles', roles: undefined };
-    const people = new People(known, provider, names, () => now, tokens.signOuts);
-    const { open } = await start(t, { identify: byToken({ tokens, now: () => now, people }) });
+    const authenticator = new Authenticator(known, provider, names, () => now, tokens.signOuts);
+    const { open } = await start(t, { identify: byToken({ tokens, now: () => now, authenticator }) });
     const session = await provider.sign({ aud: provider.clientId, roles: 'viewer' });
     const headers = { Cookie: `__Host-ippool=${session}` };
     const [complete, interrupted] = [await open('/api/v1/export', headers), await open('/api/v1/export', headers)];

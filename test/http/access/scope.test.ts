@@ -36,7 +36,7 @@ async function start(hasHidden: boolean, limit: Partial<Scope> = { networks: VIS
     identify: (request, id) => ({ ...anonymous(request, id), ...limit }),
     cluster: new Cluster({ membership, node: 'node-1', name: undefined, ownsMembers: false, ...UNPROBED }),
   });
-  site.families.apply({ ...ACME, type: 'tenant_set' });
+  site.reducers.apply({ ...ACME, type: 'tenant_set' });
   const targets = await fill(site, hasHidden);
   random = seededRandom(2); // ids of new objects are the same in both sites
   const send = async ({ method }: Endpoint, { at, body, headers = {} }: ScopedRequest) => {
@@ -67,12 +67,12 @@ function methodsOf(useCase: object): string[] {
 /** Dry runs have the code of `allocations`. */
 function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
   const { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports } = cases;
-  const { backups, tokens, addressCounts, events, webhooks, containers, carving, finding, accounts } = cases;
-  const { selection, usage, waiting, deleted, plans, reshaping, summaries, filling } = cases;
+  const { backups, tokens, addressCounts, events, webhooks, containers, carving, search, accounts } = cases;
+  const { networkPicker, usage, waitQueue, deleted, plans, reshaping, summaries, forecasts } = cases;
   const { checks, verification, reports, jobs, recommendations, renumberings, providers, discovery, interventions } =
     cases;
   const of = { allocations, bulk, vms, networks, reservations, listing, history, reclaim, imports, exports };
-  const more = { containers, carving, finding, accounts, selection, usage, waiting, deleted, plans, reshaping };
+  const more = { containers, carving, search, accounts, networkPicker, usage, waitQueue, deleted, plans, reshaping };
   const health = {
     checks,
     verification,
@@ -95,7 +95,7 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
     events,
     webhooks,
     summaries,
-    filling,
+    forecasts,
     ...more,
     ...health,
     deletions: cases.deletions,
@@ -210,9 +210,9 @@ describe('a scope that is limited to one network', () => {
   });
 
   it('does not learn from an import which address has an id', async () => {
-    const { api, imports, families } = await start(true, { tenant: 'green' });
+    const { api, imports, reducers } = await start(true, { tenant: 'green' });
     const green = { ...ACME, name: 'green', vrfs: [['green', 0]], networks: [] };
-    families.apply({ ...green, type: 'tenant_set' });
+    reducers.apply({ ...green, type: 'tenant_set' });
     const settings = { excluded: [], strategy: 'lowest' } as const;
     const hidden = { id: 'net_spare', vrf: 'default', cidr: '10.6.0.0/24', gateway: undefined, ...settings };
     const taken = { network: 'net_spare', ip: '10.6.0.7', id: 'stored-1', vm_id: 'spy-6', nic: '', allocated_at: 1 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { startSite } from '../../support/site.ts';
 
@@ -67,7 +67,7 @@ describe('who has created a network', () => {
     }
     await send('red', 'patch', own, { created_by: 'x', description: 'a' });
     assert.equal(await seen('root', own), 'red');
-    const copy = new Pool();
+    const copy = new AddressSpace();
     for (const event of snapshotOf(pool)) copy.apply(event);
     assert.deepEqual(
       [...copy.networks, ...copy.tree.containers].map((each) => each.created_by),

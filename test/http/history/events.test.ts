@@ -98,10 +98,10 @@ describe('GET /api/v1/events', () => {
   });
 
   it('filters by type, network, VRF, and tenant, in the list and in the stream', async (t) => {
-    const { give, add, families, list, next } = await start(t);
+    const { give, add, reducers, list, next } = await start(t);
     const { id: network } = await add('10.1.0.0/24', { vrf: 'blue', name: 'vms' });
     const setup = { at: 0, actor: 'setup', request_id: 's' };
-    families.apply({ ...setup, type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [] } as never);
+    reducers.apply({ ...setup, type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [] } as never);
     await give({ network, vm_id: 'vm-1' });
     await give({ network: 'default', vm_id: 'vm-2' });
     const ofBlue = ['network_added', 'ip_allocated'];
@@ -163,10 +163,10 @@ describe('GET /api/v1/events', () => {
       ...anonymous(request, id),
       ...(request.headers['x-actor'] === 'acme' && { tenant: 'acme' }),
     });
-    const { give, add, families, url, next } = await start(t, { identify });
+    const { give, add, reducers, url, next } = await start(t, { identify });
     const blue = await add('10.1.0.0/24', { vrf: 'blue' });
     const setup = { at: 0, actor: 'setup', request_id: 's' };
-    families.apply({ ...setup, type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [] } as never);
+    reducers.apply({ ...setup, type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [] } as never);
     const acme = new Client({ server: url, actor: 'acme' });
     const seen: Event[] = [];
     const live = (async () => {

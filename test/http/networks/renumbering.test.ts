@@ -138,14 +138,14 @@ describe('a renumbering', () => {
   });
 
   it('survives the deletion of its new network, and ends with its old one', async () => {
-    const { post, remove, work, families } = await start();
+    const { post, remove, work, reducers } = await start();
     await post(PATH, { to: 'new' });
     await remove('/networks/new');
     const { to_cidr, problem } = await work();
     assert.ok(to_cidr === null && problem !== null);
     await remove('/networks/default?force=true');
     await work();
-    assert.ok(!families.snapshot().families.includes('plan'));
+    assert.ok(!reducers.snapshot().families.includes('plan'));
   });
 
   it('stays within a tenant, and is hidden from those who do not see both networks', async () => {

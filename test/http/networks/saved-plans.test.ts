@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { AuditEntry } from '../../../src/api/schemas/history.ts';
 import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { SavedPlan, ListedPlan } from '../../../src/api/schemas/plans.ts';
-import { MOST_PLANS } from '../../../src/plan/plan-table.ts';
+import { MAX_PLANS } from '../../../src/plan/plan-table.ts';
 import { anonymous } from '../../../src/http/access.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
@@ -149,7 +149,7 @@ describe('a plan that is kept', () => {
     assert.equal((await post(`/plans/${id}/rebase`)).status, 200);
     scope = { tenant: 'acme' };
     assert.deepEqual((await get('/plans')).body, []);
-    for (let count = 0; count < MOST_PLANS; count++) await keep([{ min_hosts: 5 }], inGreen);
+    for (let count = 0; count < MAX_PLANS; count++) await keep([{ min_hosts: 5 }], inGreen);
     assertError(
       await post('/plans?save=true', { ...inGreen, requirements: [{ min_hosts: 5 }] }),
       409,

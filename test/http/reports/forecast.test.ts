@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkForecast } from '../../../src/api/schemas/forecast.ts';
-import { FullDates } from '../../../src/service/reports/full-dates.ts';
+import { ExhaustionDates } from '../../../src/service/reports/full-dates.ts';
 import { startSite } from '../../support/site.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -31,7 +31,7 @@ describe('GET /api/v1/networks/{network}/forecast', () => {
       ],
     );
     assert.deepEqual([expected[0]?.date, expected[0]?.allocated], [dayIn(30), 180]);
-    const dates = new FullDates(usage, () => clock.now);
+    const dates = new ExhaustionDates(usage, () => clock.now);
     await dates.refresh();
     assert.deepEqual(
       dates.current.map(({ network, at }) => [network.id, at]),

@@ -7,7 +7,7 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('GET /api/v1/summary/forecast', () => {
   it('ranks growing networks by the day on which they are full, and shows a limited caller only its own', async () => {
-    const { post, get, pass, filling } = await startSite({ cidr: '10.0.0.0/24' });
+    const { post, get, pass, forecasts } = await startSite({ cidr: '10.0.0.0/24' });
     await post('/networks', { cidr: '10.1.0.0/26', account: 'aws:1' });
     await post('/networks', { cidr: '10.2.0.0/29' });
     const ranking = async (query = '') =>
@@ -21,8 +21,8 @@ describe('GET /api/v1/summary/forecast', () => {
     assert.deepEqual(await ranking('?account=aws:1'), ['10.1.0.0/26']);
     const scope = { actor: 'test', requestId: 'r' };
     const [all, own] = await Promise.all([
-      filling.growth(scope, {}),
-      filling.growth({ ...scope, networks: new Set(['default']) }, {}),
+      forecasts.growth(scope, {}),
+      forecasts.growth({ ...scope, networks: new Set(['default']) }, {}),
     ]);
     assert.deepEqual([all.networks.length, own.networks.length], [2, 1]);
     const { days } = (await get<SummaryForecast>('/summary/forecast?account=aws:1')).body;

@@ -6,7 +6,7 @@ import { startSite } from '../../support/site.ts';
 
 /** Expands to 256 MB: 30 times what any route accepts. */
 const BOMB = gzipSync(Buffer.alloc(256e6, ' '));
-const MOST_MB = 100;
+const MAX_MB = 100;
 
 describe('a body that grows', () => {
   it('by decompression is refused at the limit of the route, and never held in memory', async () => {
@@ -22,7 +22,7 @@ describe('a body that grows', () => {
       );
     }
     const grown = (process.memoryUsage().arrayBuffers - before) / 1e6;
-    assert.ok(grown < MOST_MB, `${grown} MB`);
+    assert.ok(grown < MAX_MB, `${grown} MB`);
   });
 
   it('by nesting is refused before it is parsed, which would take seconds', async () => {

@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
-import { MOST_PIPELINED } from '../../../src/http/server/pipelining.ts';
+import { MAX_PIPELINED } from '../../../src/http/server/pipelining.ts';
 import { sendRaw } from '../../support/raw.ts';
 import { serve } from '../serve-handler.ts';
 
@@ -31,7 +31,7 @@ describe('pipelined requests', () => {
     const { url } = await serve(t, (_, response) => setImmediate(() => response.end()));
     const served = async (count: number) =>
       (await sendRaw(url, GET.repeat(count - 1) + LAST)).text.split('200 OK').length - 1;
-    assert.equal(await served(MOST_PIPELINED), MOST_PIPELINED);
-    assert.ok((await served(2 * MOST_PIPELINED)) < MOST_PIPELINED);
+    assert.equal(await served(MAX_PIPELINED), MAX_PIPELINED);
+    assert.ok((await served(2 * MAX_PIPELINED)) < MAX_PIPELINED);
   });
 });

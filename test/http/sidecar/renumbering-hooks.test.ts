@@ -90,11 +90,11 @@ describe('a hook that names a renumbered network', () => {
   });
 
   it('stays within the quota of a new network that its selector does not match', async () => {
-    const { patch, begin, confirm, selection, ips } = await start({ max_addresses: 3 });
+    const { patch, begin, confirm, networkPicker, ips } = await start({ max_addresses: 3 });
     await patch('/networks/default', { site: 'ams1' });
     await begin();
     await confirm('vm-1', 'vm-2');
-    await Promise.allSettled(['a', 'b'].map((vm) => selection.allocate(SCOPE, { site: 'ams1' }, requestOf(vm))));
+    await Promise.allSettled(['a', 'b'].map((vm) => networkPicker.allocate(SCOPE, { site: 'ams1' }, requestOf(vm))));
     assert.equal((await ips('?network=new')).length, 3);
   });
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { startBlue, startOvn } from './clusters.ts';
 
 const VM = { owner: 'vm/shop/db' };
-const countOf = ({ networks }: Pool) => [...networks].reduce((sum, { count }) => sum + count, 0);
+const countOf = ({ networks }: AddressSpace) => [...networks].reduce((sum, { count }) => sum + count, 0);
 
 describe('a workload of OVN-Kubernetes', () => {
   it('gets an address of each family, and the same again', async () => {
@@ -101,8 +101,8 @@ describe('a workload of OVN-Kubernetes', () => {
 
   it('loses no reference, and gets no third, when two nodes change them at once', async (t) => {
     const shelf = new Shelf();
-    const open = (node: string, pool = new Pool()) => {
-      const store = logStore(t, new MemoryEngine(shelf), { node, families: familiesOf(pool) });
+    const open = (node: string, pool = new AddressSpace()) => {
+      const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
       return startBlue({ store, pool, timeoutMs: 60_000 });
     };
     const [a, b] = [await open('n1'), await open('n2')];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { contradictionOf } from '../../../src/pool/rules/invariants.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { origin, added, of } from '../two-vms.ts';
 
 describe('contradictionOf a batch that adds and removes networks', () => {
@@ -16,7 +16,7 @@ describe('contradictionOf a batch that adds and removes networks', () => {
   ];
   for (const [what, events, isSound] of cases) {
     it(`${isSound ? 'permits' : 'finds'} ${what}`, () => {
-      const pool = new Pool();
+      const pool = new AddressSpace();
       pool.apply(added);
       assert.equal(contradictionOf(pool, events) === undefined, isSound);
     });

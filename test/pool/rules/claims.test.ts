@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolFamily } from '../../../src/pool/family.ts';
+import { PoolReducer } from '../../../src/pool/family.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';
@@ -19,21 +19,21 @@ describe(`claims, seed ${SEED}`, () => {
       const late: Unit[] = [];
       for (let step = 0; step < 120; step++) {
         const origin = { at: EPOCH + step * 400, actor: 'test', request_id: `q${step}` };
-        log.family.pool.advance(origin.at);
-        const unit = log.unit(attempt(() => decideAny(log.family.pool, random, origin)));
+        log.reducer.pool.advance(origin.at);
+        const unit = log.unit(attempt(() => decideAny(log.reducer.pool, random, origin)));
         if (unit.events.length > 0 && random.below(3) > 0) late.push(unit);
         else assert.ok(log.admit(unit), `${SEED + round}: ${JSON.stringify(unit)}`);
         if (late.length > 0 && random.below(2) === 0) {
           const [old] = late.splice(random.below(late.length), 1);
           counts[log.admit(old!) ? 'admitted' : 'refused']++;
         }
-        checkUnique(log.family.pool);
+        checkUnique(log.reducer.pool);
       }
       for (const type of log.seen) seen.add(type);
     }
     assert.deepEqual(
       [...seen].sort(),
-      new PoolFamily().types.filter((type) => type !== 'time_told' && type !== 'cursor_moved').sort(),
+      new PoolReducer().types.filter((type) => type !== 'time_told' && type !== 'cursor_moved').sort(),
     );
     assert.ok(counts.admitted > 500 && counts.refused > 500, JSON.stringify(counts));
   });

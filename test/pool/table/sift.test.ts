@@ -38,7 +38,7 @@ for (const [name, last] of Object.entries({ pages: BigInt(SIZE - 1), chunks: 2n 
             return undefined;
           };
           const pending = [...meanwhile];
-          for (const step of table.sift(span, ({ facts }) => (facts & NAMED) !== 0)) {
+          for (const step of table.scan(span, ({ facts }) => (facts & NAMED) !== 0)) {
             if (typeof step === 'number') continue;
             assert.deepEqual(step, expected());
             previous = step;

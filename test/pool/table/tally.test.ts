@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 const IN = { network: 'default', nic: '', ...ORIGIN };
 
 it('counts the addresses of a host, of a token, and of missing VMs, also after a snapshot', () => {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const events: PoolEvent[] = [
     { type: 'network_added', network: 'default', cidr: '10.0.0.0/24', excluded: [], strategy: 'lowest', ...ORIGIN },
     { type: 'ip_allocated', ip: '10.0.0.2', vm_id: 'a', allocated_by: 'ci', ...IN },
@@ -17,14 +17,14 @@ it('counts the addresses of a host, of a token, and of missing VMs, also after a
     { type: 'ip_updated', ip: '10.0.0.8', vm_id: 'c', host: 'i', missing_since: 7, ...IN },
   ];
   for (const event of events) pool.apply(event);
-  const counts = (of: Pool) => [
+  const counts = (of: AddressSpace) => [
     of.amountOf('allocated_by', 'ci').addresses,
     of.amountOf('host', 'h').addresses,
     of.amountOf('host', 'i').addresses,
     of.missing,
   ];
   assert.deepEqual(counts(pool), [5n, 4n, 1n, 1n]);
-  const copy = new Pool();
+  const copy = new AddressSpace();
   for (const event of snapshotOf(pool)) copy.apply(event);
   assert.deepEqual(counts(copy), [5n, 4n, 1n, 1n]);
   copy.apply({ type: 'ip_released', ip: '10.0.0.4', end_ip: '10.0.0.7', vm_id: 'b', reason: 'released', ...IN });

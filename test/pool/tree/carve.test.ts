@@ -11,7 +11,7 @@ import { decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Random, SEED } from '../../faults/random.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
@@ -23,7 +23,7 @@ it(`carves where a list of all blocks says, seed ${SEED}`, () => {
   const seen = { carved: 0, full: 0, several: 0 };
   for (let round = 0; round < 30; round++) {
     const random = new Random(SEED + round);
-    const pool = new Pool();
+    const pool = new AddressSpace();
     const apply = (events: readonly PoolEvent[]) => {
       for (const event of events) {
         assert.equal(violation(pool, event), undefined);
@@ -86,7 +86,7 @@ it(`carves where a list of all blocks says, seed ${SEED}`, () => {
 });
 
 /** Compares the blocks of a container with its addresses. */
-function checkBlocks(pool: Pool, container: Container, random: Random): void {
+function checkBlocks(pool: AddressSpace, container: Container, random: Random): void {
   const { cidr: whole } = container;
   const bits = BITS[whole.family];
   const owners = Array.from({ length: Number(sizeOf(whole)) }, (_, nth) => {
@@ -119,7 +119,7 @@ function checkBlocks(pool: Pool, container: Container, random: Random): void {
 
 /** The blocks that a strategy chooses one after the other; undefined: they do not fit. Any that fit stand for `random`. */
 function carveNaively(
-  pool: Pool,
+  pool: AddressSpace,
   { id, vrf, cidr: whole }: Container,
   prefixLength: number,
   strategy: CarveStrategy,

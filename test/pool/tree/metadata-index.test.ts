@@ -4,7 +4,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import type { Metadata } from '../../../src/pool/metadata.ts';
 import type { MetadataFilter } from '../../../src/pool/tree/metadata-index.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { seededRandom } from '../../support/site.ts';
 
 const origin = { at: 1, actor: 'test', request_id: 'r' };
@@ -27,7 +27,7 @@ describe('pool.matching', () => {
       site: pick([undefined, 'ams1', 'vms']),
       labels: pick([undefined, { a: '1' }, { a: '2', b: '1' }, { a: '1', b: '1' }]),
     });
-    const pool = new Pool();
+    const pool = new AddressSpace();
     for (let step = 0; step < 2000; step++) {
       const id = `n${Math.floor(random() * 40)}`;
       const network = pool.find(id);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
 import { type Cidr, contains, formatCidr, overlaps } from '../../../src/net/cidr.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 /** Few addresses and sizes, so that many CIDRs meet. */
@@ -23,7 +23,7 @@ const change = fc.oneof(
 
 it('finds networks by address and by overlap as a list does', () => {
   const property = fc.property(fc.array(change, { maxLength: 40 }), vrf, cidr, (changes, where, probe) => {
-    const pool = new Pool();
+    const pool = new AddressSpace();
     const known: { readonly network: string; readonly vrf: string; cidr: Cidr }[] = [];
     for (const [number, step] of changes.entries()) {
       const one = step.kind === 'add' ? undefined : known[step.which % known.length];

@@ -7,7 +7,7 @@ import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/dec
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { type Block, placeAfter } from '../../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../../faults/random.ts';
@@ -21,7 +21,7 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
   const seen = { containers: 0, networks: 0, both: 0 };
   for (let round = 0; round < 150; round++) {
     const random = new Random(SEED + round);
-    const pool = new Pool();
+    const pool = new AddressSpace();
     let finding: Generator<number>[] = [];
     for (let step = 0; step < 40; step++) {
       for (const event of attempt(() => change(pool, random, step))) {
@@ -33,7 +33,7 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
       for (const steps of finding) steps.next();
     }
     check(pool);
-    const copy = new Pool();
+    const copy = new AddressSpace();
     for (const event of snapshotOf(pool)) copy.apply(event);
     assert.deepEqual([...copy.tree.containers].map(facts), [...pool.tree.containers].map(facts));
     check(copy);
@@ -51,7 +51,7 @@ it(`finds what lies in what as a list does, seed ${SEED}`, () => {
   );
 });
 
-function change(pool: Pool, random: Random, step: number): PoolEvent[] {
+function change(pool: AddressSpace, random: Random, step: number): PoolEvent[] {
   const family = random.pick([4, 6] as const);
   const length = random.below(5);
   const size = 64n >> BigInt(length);
@@ -68,7 +68,7 @@ function change(pool: Pool, random: Random, step: number): PoolEvent[] {
 }
 
 /** Compares the tree with every pair of blocks. */
-function check(pool: Pool): void {
+function check(pool: AddressSpace): void {
   const blocks: Block[] = [...pool.tree.containers, ...pool.networks];
   const isIn = (inner: Block, outer: Block) => {
     if (inner === outer || outer.kind === 'network' || inner.vrf !== outer.vrf) return false;

@@ -4,12 +4,12 @@ import fc from 'fast-check';
 import type { Allocation } from '../../../src/pool/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import type { IpAllocated } from '../../../src/pool/events.ts';
-import { Glance } from '../../../src/pool/table/glance.ts';
+import { RecordCursor } from '../../../src/pool/table/glance.ts';
 import { hasMetadata } from '../../../src/pool/metadata.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { isSameHost, isSameVm } from '../../../src/pool/spelling.ts';
 import { mentions } from '../../../src/service/core/mentions.ts';
-import { sieveOf } from '../../../src/service/allocations/list-sieve.ts';
+import { predicateOf } from '../../../src/service/allocations/list-sieve.ts';
 import type { ListFilter } from '../../../src/service/allocations/listing.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
@@ -36,7 +36,7 @@ async function startSite(count: number, more: Partial<IpAllocated> = {}) {
 
 /** What a filter without a match takes, in glances. */
 function workOf(network: Network, filter: ListFilter): number {
-  return [...network.sift(sieveOf(SCOPE, filter, NOW))].reduce<number>((sum, step) => sum + Number(step), 0);
+  return [...network.scan(predicateOf(SCOPE, filter, NOW))].reduce<number>((sum, step) => sum + Number(step), 0);
 }
 
 /** The obvious way. */
@@ -129,9 +129,9 @@ describe('a filtered list of allocations', () => {
     const { add, release, network } = await startSite(3000);
     add(3001, { description: 'long enough for a block with larger slots', tags: ['gold'] });
     release(2000); // the next allocation of this size gets its slot
-    const nearby = t.mock.getter(Glance.prototype, 'factsNearby');
+    const nearby = t.mock.getter(RecordCursor.prototype, 'factsNearby');
     const found = [];
-    for (const step of network.sift(sieveOf(SCOPE, { tag: 'gold' }, NOW))) {
+    for (const step of network.scan(predicateOf(SCOPE, { tag: 'gold' }, NOW))) {
       if (typeof step === 'number' || found.push(step.vm_id) > 1) continue;
       assert.ok(nearby.mock.callCount() < 10, `${nearby.mock.callCount()} of 1,500 allocations were looked at`);
       add(5001, { vm_id: 'v', tags: ['gold'] });
@@ -168,11 +168,11 @@ describe('a filtered list of allocations', () => {
   it('skips what the filters of the first search exclude, but not for a limited caller: they cover others', async (t) => {
     const { list } = await startSite(3000);
     for (const text of ['needle', 'needle']) await list({ text });
-    const contains = t.mock.method(Glance.prototype, 'contains');
+    const contains = t.mock.method(RecordCursor.prototype, 'contains');
     for (const text of ['needle', 'zq']) await list({ text });
     await list({ role: '=' });
     assert.equal(contains.mock.callCount(), 0);
-    const nearby = t.mock.getter(Glance.prototype, 'factsNearby');
+    const nearby = t.mock.getter(RecordCursor.prototype, 'factsNearby');
     await list({ text: 'needle' }, LIMITED);
     await list({ tag: 'gold' }, LIMITED);
     assert.deepEqual([contains.mock.callCount(), nearby.mock.callCount()], [3000, 0]);

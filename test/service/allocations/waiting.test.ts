@@ -9,13 +9,13 @@ import { rejects, requestOf } from '../../support/service.ts';
 const full = () => Promise.reject(new PoolError('pool_exhausted', 'full'));
 
 async function start() {
-  const { waiting, feed } = await createTestApp();
+  const { waitQueue, feed } = await createTestApp();
   const { signal } = new AbortController();
   const beginnings = new EventEmitter();
   let count = 0;
   const wait: Wait = { signal, isGone: () => false, begins: () => beginnings.emit(String(++count)) };
   const request = <T>(actor: string, allocate: () => Promise<T>, more: Partial<Wait> = {}) =>
-    waiting.allocate(
+    waitQueue.allocate(
       { actor, requestId: 'r-1', role: 'admin' },
       [requestOf('a')],
       undefined,

@@ -5,12 +5,12 @@ import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { parseRange } from '../../../src/net/range.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolFamily } from '../../../src/pool/family.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { PoolReducer } from '../../../src/pool/family.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { useCases } from '../../../src/service/use-cases.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { ipOf, rejects, requestOf, SCOPE } from '../../support/service.ts';
 import { feedOf } from '../../support/feed.ts';
 
@@ -25,7 +25,7 @@ const TODAY = Date.parse('2026-01-02T03:04:05.678Z');
  * @param earlier the events of a folder from before
  */
 async function boot(earlier: readonly PoolEvent[] = []) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const [store, events] = [new MemoryStore(), [...earlier]];
   for (const event of earlier) pool.apply(event);
   await store.open((delivered) => {
@@ -41,7 +41,7 @@ async function boot(earlier: readonly PoolEvent[] = []) {
   const cases = useCases({
     pool,
     tokens: new TokenTable(),
-    families: familiesOf(pool),
+    reducers: reducersOf(pool),
     position: () => '',
     store,
     feed: feedOf(store),
@@ -195,10 +195,10 @@ describe('a clock that is set after the start', () => {
 
 /** The reservations of a replay that checks every event, as a start does. */
 function replayed(events: readonly PoolEvent[]) {
-  const family = new PoolFamily();
+  const reducer = new PoolReducer();
   for (const event of events) {
-    assert.equal(family.violation(event), undefined);
-    family.apply(event);
+    assert.equal(reducer.violation(event), undefined);
+    reducer.apply(event);
   }
-  return [...family.pool.network('default').reservations.values()];
+  return [...reducer.pool.network('default').reservations.values()];
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { IpAllocated, PoolEvent } from '../../../src/pool/events.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };
@@ -13,7 +13,7 @@ function allocated(ip: string, more: Partial<IpAllocated> = {}): IpAllocated {
 
 /** A network whose search has reached 10.0.0.100; the next origin is 10.0.128.0. */
 function site() {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const network: PoolEvent = {
     type: 'network_added',
     network: 'n',

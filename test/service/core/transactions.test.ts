@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService, requestOf } from '../../support/service.ts';
@@ -12,7 +12,7 @@ const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 
 /** The contradictions in a history, as the next start would report them. */
 function contradictions(events: readonly PoolEvent[]): string[] {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   return events.flatMap((event) => {
     const contradiction = violation(pool, event);
     pool.apply(event);

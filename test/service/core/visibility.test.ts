@@ -4,7 +4,7 @@ import { TenantTable } from '../../../src/access/tenant-table.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 
@@ -12,7 +12,7 @@ const ALL: Scope = { actor: 'anna', requestId: 'r-1' };
 const only = (...networks: string[]): Scope => ({ ...ALL, networks: new Set(networks) });
 
 function start() {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const add = (id: string, text: string, more: object = {}) => {
     const cidr = parseCidr(text) ?? assert.fail(text);
     const origin = { at: 1, actor: 'anna', request_id: 'r-1' };
@@ -55,7 +55,7 @@ describe('Visibility', () => {
 
   it('says where the events of a tenant and a token are, also once the tenant gets another network', () => {
     const tenants = new TenantTable();
-    const visibility = new Visibility(new Pool(), tenants);
+    const visibility = new Visibility(new AddressSpace(), tenants);
     const set = (networks: Record<string, number>) => {
       const more = { vrfs: [['blue', 5]] as const, networks: Object.entries(networks) };
       tenants.apply({ type: 'tenant_set', name: 'acme', at: 9, actor: 'anna', request_id: 'r-1', ...more });

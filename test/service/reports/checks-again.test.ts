@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type Finding, MOST_SUBJECTS } from '../../../src/plan/check/finding.ts';
+import { type Finding, MAX_SUBJECTS } from '../../../src/plan/check/finding.ts';
 import { nameOf, NameHashes } from '../../../src/plan/check/name-hashes.ts';
 import { type Part, Surveys } from '../../../src/plan/check/survey.ts';
 import type { Allocation } from '../../../src/pool/allocation.ts';
-import { Glance } from '../../../src/pool/table/glance.ts';
+import { RecordCursor } from '../../../src/pool/table/glance.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
@@ -18,8 +18,7 @@ const isEndless = ({ attributes }: Allocation) => attributes.expires_at === unde
 function summaryOf(findings: readonly Finding[]): string[] {
   const lines = findings.flatMap(({ id, rule, problem, objects }) => {
     const addresses = objects.map(({ at }) => at);
-    if (rule === 'duplicate_name')
-      return `${id} ${addresses.length < MOST_SUBJECTS ? addresses.sort().join() : 'many'}`;
+    if (rule === 'duplicate_name') return `${id} ${addresses.length < MAX_SUBJECTS ? addresses.sort().join() : 'many'}`;
     return rule === 'no_owner' || rule === 'no_lease'
       ? `${id} ${/has (\d+)/.exec(problem)?.[1]} ${addresses.join()}`
       : [];
@@ -34,7 +33,7 @@ function scan(networks: readonly Network[]): string[] {
   for (const network of networks) {
     const all = [...network.allocations()];
     const note = (rule: string, some: readonly Allocation[]) => {
-      const addresses = some.slice(0, MOST_SUBJECTS).map(({ offset }) => network.ipAt(offset));
+      const addresses = some.slice(0, MAX_SUBJECTS).map(({ offset }) => network.ipAt(offset));
       if (some.length > 0) lines.push(`${rule}:${network.id} ${some.length} ${addresses.join()}`);
     };
     note('no_owner', all.filter(isUnowned));
@@ -48,7 +47,7 @@ function scan(networks: readonly Network[]): string[] {
   for (const [key, all] of names) {
     if (new Set(all.map(({ vm_id }) => vm_id)).size < 2) continue;
     const addresses = all.map(({ ip }) => ip).sort();
-    lines.push(`duplicate_name:${key} ${all.length < MOST_SUBJECTS ? addresses.join() : 'many'}`);
+    lines.push(`duplicate_name:${key} ${all.length < MAX_SUBJECTS ? addresses.join() : 'many'}`);
   }
   return lines.sort();
 }
@@ -119,7 +118,7 @@ describe('a check after another one', () => {
     rename(1, 'host-1');
     rename(10_000, 'host-15000');
     const expected = scan([...pool.networks]);
-    const glances = t.mock.getter(Glance.prototype, 'hasVm');
+    const glances = t.mock.getter(RecordCursor.prototype, 'hasVm');
     assert.deepEqual(await found(), expected);
     assert.ok(glances.mock.callCount() < 2000, `${glances.mock.callCount()} of 40,000 allocations were looked at`);
   });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RepeatedHashes } from '../../../src/collections/repeated-hashes.ts';
-import type { Pool } from '../../../src/pool/pool.ts';
+import type { AddressSpace } from '../../../src/pool/pool.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
 
 const SETTINGS = { excluded: [], strategy: 'round-robin', at: NOW } as const;
 
 /** Adds networks of one part each. */
-function addNetworks(pool: Pool, networks: number, allocations: number): void {
+function addNetworks(pool: AddressSpace, networks: number, allocations: number): void {
   for (let index = 0; index < networks; index++) {
     const [network, prefix] = [`n${index}`, `10.${index >> 8}.${index & 255}`];
     pool.apply({ type: 'network_added', ...ELSEWHERE, ...SETTINGS, network, cidr: `${prefix}.0/24` });

@@ -4,7 +4,7 @@ import { scheduleOf } from '../../../src/config/schedule.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { DEFAULT_SCHEDULES, JOB_NAMES, Jobs, type JobsOptions } from '../../../src/service/reports/jobs.ts';
 import type { JobEvent } from '../../../src/site/events.ts';
-import { SiteFamily } from '../../../src/site/family.ts';
+import { SystemReducer } from '../../../src/site/family.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { createTestApp } from '../../support/app.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
@@ -32,7 +32,7 @@ describe('jobs', () => {
 
   it('run when they are due, each on one of the nodes', async () => {
     const app = await createTestApp();
-    const family = new SiteFamily();
+    const reducer = new SystemReducer();
     const clock = { now: MIDNIGHT };
     const written: JobEvent[] = [];
     const origin = () => ({ at: clock.now, actor: 'ippool', request_id: 'job' });
@@ -40,7 +40,7 @@ describe('jobs', () => {
     const changes = {
       run: (_: unknown, decide: (at: ReturnType<typeof origin>) => JobEvent[]) => {
         const events = decide(origin());
-        for (const event of events) family.apply(event);
+        for (const event of events) reducer.apply(event);
         written.push(...events);
         return Promise.resolve(events);
       },
@@ -48,7 +48,7 @@ describe('jobs', () => {
     const node = () =>
       new Jobs({
         ...app,
-        site: family.site,
+        system: reducer.system,
         changes: changes as unknown as JobsOptions['changes'],
         transactions: { now: () => clock.now } as unknown as JobsOptions['transactions'],
         visibility: { networks: () => [] } as unknown as JobsOptions['visibility'],
@@ -74,10 +74,10 @@ describe('jobs', () => {
     const [begun] = written;
     assert.ok(begun);
     // In a real log, the nodes decide at the same time, and these claims let the first one win.
-    assert.deepEqual(family.requirementsOf([begun]), { claims: [['same', 'jobs']], changes: ['jobs'] });
-    const restored = new SiteFamily();
-    for (const event of family.snapshot()) restored.apply(event);
-    assert.deepEqual([...restored.site.jobs], [...family.site.jobs]);
+    assert.deepEqual(reducer.requirementsOf([begun]), { claims: [['same', 'jobs']], changes: ['jobs'] });
+    const restored = new SystemReducer();
+    for (const event of reducer.snapshot()) restored.apply(event);
+    assert.deepEqual([...restored.system.jobs], [...reducer.system.jobs]);
   });
 
   it('count all conflicts, including those that are not listed', async () => {
@@ -98,10 +98,10 @@ describe('jobs', () => {
   });
 
   it('record an unexpected error, and pass it on to be logged', async (t) => {
-    const { jobs, reports, site } = await createTestApp();
+    const { jobs, reports, system } = await createTestApp();
     t.mock.method(reports, 'utilization', () => Promise.reject(new TypeError('a bug')));
     await assert.rejects(jobs.run(SCOPE, 'utilization_report', true), TypeError);
-    assert.equal(site.jobs.get('utilization_report')?.finished?.reason, 'internal error');
+    assert.equal(system.jobs.get('utilization_report')?.finished?.reason, 'internal error');
   });
 
   it('change nothing in a dry run, and say what they came to', async () => {

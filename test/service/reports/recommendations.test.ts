@@ -46,11 +46,11 @@ describe('recommendations', () => {
   });
 
   it('are silent after a dismissal until their facts change', async () => {
-    const { recommendations, fill, list, site } = await start();
+    const { recommendations, fill, list, system } = await start();
     await recommendations.dismiss(SCOPE, 'resize:full', 'moves next month');
     assert.ok(!(await list()).includes('resize:full'));
     await rejects(recommendations.dismiss(SCOPE, 'resize:full', 'again'), 'recommendation_not_found');
-    assert.equal(site.dismissals.get('resize:full')?.reason, 'moves next month');
+    assert.equal(system.dismissals.get('resize:full')?.reason, 'moves next month');
     await fill(14); // now it has no address left
     assert.ok((await list()).includes('resize:full'));
   });

@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
@@ -14,11 +14,11 @@ const HOUR_MS = 3_600_000;
 
 /** An application on a journal that is compacted often, at some time. */
 async function open(dir: string, now: number) {
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const store = new Journal({
     dir,
     requireExisting: false,
-    families: familiesOf(pool),
+    reducers: reducersOf(pool),
     accept: () => undefined,
     fatal: (error) => assert.fail(error),
     log: () => undefined,

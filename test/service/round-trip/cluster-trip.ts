@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';
 import { createFolder } from '../../../src/store/journal/create.ts';
 import { load } from '../../../src/store/journal/offline.ts';
-import { familiesOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/families.ts';
 import type { Site } from '../../store/etcd/site.ts';
 import type { RandomState } from './random-state.ts';
 import { exportFrom, exportOf, restore, serviceOn, withoutExpired } from './round-trip.ts';
@@ -36,12 +36,12 @@ export async function checkClusterTrip(site: Site, { pool, now }: RandomState): 
   }
 }
 
-async function throughFolder(pool: Pool, now: number): Promise<string> {
+async function throughFolder(pool: AddressSpace, now: number): Promise<string> {
   const root = mkdtempSync(join(tmpdir(), 'ippool-round-trip-'));
   try {
     const dir = join(root, 'data');
-    await createFolder(dir, familiesOf(pool).snapshot(), new Date(now).toISOString());
-    const folder = await load(dir, familiesOf());
+    await createFolder(dir, reducersOf(pool).snapshot(), new Date(now).toISOString());
+    const folder = await load(dir, reducersOf());
     return [...exportText(folder.export({ now, includes: () => true }))].join('');
   } finally {
     rmSync(root, { recursive: true });
@@ -51,11 +51,11 @@ async function throughFolder(pool: Pool, now: number): Promise<string> {
 /** A node of the cluster at a prefix, with its own copy of the state. */
 function nodeOf(site: Site, prefix: string, node: string) {
   const closing: (() => unknown)[] = [];
-  const pool = new Pool();
+  const pool = new AddressSpace();
   const store = site.store({ after: (close: () => unknown) => closing.push(close) } as never, {
     prefix,
     node,
-    families: familiesOf(pool),
+    reducers: reducersOf(pool),
   });
   return { pool, store, close: () => Promise.all(closing.map((close) => close())) };
 }

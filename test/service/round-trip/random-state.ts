@@ -19,13 +19,13 @@ import type { Origin, PoolEvent } from '../../../src/pool/events.ts';
 import { admit } from '../../../src/pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../src/pool/metadata.ts';
 import type { Network } from '../../../src/pool/network.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { STRATEGY_NAMES, strategyNamed } from '../../../src/pool/space/strategy.ts';
 import { Dice } from './dice.ts';
 
 /** A state that a service may be in, and its time. */
 export interface RandomState {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   /** Milliseconds since 1970. */
   readonly now: number;
 }
@@ -72,7 +72,7 @@ export function randomState(seed: number): RandomState {
 }
 
 class World implements RandomState {
-  readonly pool = new Pool();
+  readonly pool = new AddressSpace();
   now = 1_700_000_000_000;
   readonly #dice: Dice;
   #count = 0;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Export } from '../../../src/api/schemas/exports.ts';
 import { PoolError } from '../../../src/errors.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { SEED } from '../../faults/random.ts';
 import { randomState } from './random-state.ts';
@@ -52,7 +52,7 @@ describe('export and import of random states in two VRFs', () => {
       if (left-- !== 0) return commit(events);
       return Promise.reject(new PoolError('store_unavailable', 'No quorum'));
     };
-    const service = await serviceOn(store, new Pool(), state.now, 5);
+    const service = await serviceOn(store, new AddressSpace(), state.now, 5);
     await assert.rejects(restore(service, expected), {
       code: 'store_unavailable',
       message: /^\d+ of \d+ rows are imported/,

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { restoreRowsOf } from '../../../src/http/requests/restore-rows.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';
 import type { ImportSummary } from '../../../src/service/transfer/imports.ts';
 import { type UseCases, useCases } from '../../../src/service/use-cases.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { familiesOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/families.ts';
 import type { RandomState } from './random-state.ts';
 import { feedOf } from '../../support/feed.ts';
 
@@ -16,11 +16,11 @@ const SCOPE = { actor: 'test', requestId: 'r' };
 
 /** The export of a state, without a service. */
 export function exportOf({ pool, now }: RandomState): string {
-  return [...exportText(familiesOf(pool).export({ now, includes: () => true }))].join('');
+  return [...exportText(reducersOf(pool).export({ now, includes: () => true }))].join('');
 }
 
 /** A service whose clock stands still. */
-export async function serviceOn(store: Store, pool: Pool, now: number, atOnce?: number): Promise<UseCases> {
+export async function serviceOn(store: Store, pool: AddressSpace, now: number, atOnce?: number): Promise<UseCases> {
   await store.open(({ events }) => poolEvents(events).forEach((event) => pool.apply(event)));
   const clock = new Clock(
     () => now,
@@ -29,7 +29,7 @@ export async function serviceOn(store: Store, pool: Pool, now: number, atOnce?: 
   return useCases({
     pool,
     tokens: new TokenTable(),
-    families: familiesOf(pool),
+    reducers: reducersOf(pool),
     position: () => '',
     store,
     feed: feedOf(store),
@@ -51,7 +51,7 @@ export async function exportFrom({ exports }: UseCases): Promise<string> {
 export async function checkRoundTrip(state: RandomState, store: Store = new MemoryStore(), atOnce?: number) {
   const text = exportOf(state);
   const expected = withoutExpired(text, state.now);
-  const service = await serviceOn(store, new Pool(), state.now, atOnce);
+  const service = await serviceOn(store, new AddressSpace(), state.now, atOnce);
   const { refused, leftOut } = await restore(service, text);
   assert.deepEqual(refused, []);
   assert.equal(leftOut.length, linesOf(text) - linesOf(expected), 'what has expired is named');

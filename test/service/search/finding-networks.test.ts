@@ -10,7 +10,7 @@ const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 describe('a search among many networks', () => {
   for (const [name, step] of Object.entries({ 'in the order of the networks': 1, 'against it': NETWORKS - 1 })) {
     it(`finds each allocation once, and does not try all networks for each, with records ${name}`, async (t) => {
-      const { pool, finding } = await createTestApp({ cidr: '10.0.0.0/24' });
+      const { pool, search } = await createTestApp({ cidr: '10.0.0.0/24' });
       for (let n = 0; n < NETWORKS; n++) {
         const settings = { cidr: `10.1.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;
         pool.apply({ type: 'network_added', network: `n${n}`, ...settings, ...ORIGIN });
@@ -23,7 +23,7 @@ describe('a search among many networks', () => {
         if (n % 3 === 0) expected.push(`n${n} ${vm_id}`);
       }
       const { mock } = t.mock.method(Network.prototype, 'byRecord');
-      const { allocations } = await finding.search(SCOPE, 'web-', 100);
+      const { allocations } = await search.search(SCOPE, 'web-', 100);
       const found = allocations.map(({ network, allocation }) => `${network.id} ${allocation.vm_id}`);
       assert.deepEqual(found.sort(), expected.sort());
       assert.ok(mock.callCount() < 4 * NETWORKS, `${mock.callCount()} networks were tried`);

@@ -16,7 +16,7 @@ const MANY = 60_000;
 async function start(filled: 'default' | 'net_other', count = MANY): Promise<TestApp> {
   const app = await createTestApp({ cidr: '10.0.0.0/16' });
   const origin = { at: NOW, actor: 'setup', request_id: 's-1' };
-  app.families.apply({ ...ACME, type: 'tenant_set' });
+  app.reducers.apply({ ...ACME, type: 'tenant_set' });
   const other = { network: 'net_other', cidr: '10.1.0.0/16', excluded: [], strategy: 'lowest' } as const;
   app.pool.apply({ type: 'network_added', ...other, ...origin });
   for (let n = 0; n < count; n++) {
@@ -39,67 +39,67 @@ async function turnsOf(work: () => Promise<unknown>): Promise<number> {
   return turns;
 }
 
-describe('finding.search', () => {
+describe('search', () => {
   it('takes a tenant no longer because of what others have', async () => {
     const [full, bare] = [await start('net_other'), await start('net_other', 0)];
     for (const text of ['nobody', 'vm-', 'hv-robot', '10.1.0.9']) {
-      const [among, alone] = [full, bare].map(({ finding }) => turnsOf(() => finding.search(TENANT, text, 9)));
+      const [among, alone] = [full, bare].map(({ search }) => turnsOf(() => search.search(TENANT, text, 9)));
       assert.equal(await among, await alone, text);
     }
-    assert.ok((await turnsOf(() => full.finding.search(ADMIN, 'hv-robot', 9))) > 20, 'the records take turns');
+    assert.ok((await turnsOf(() => full.search.search(ADMIN, 'hv-robot', 9))) > 20, 'the records take turns');
   });
 
   it('lets others work between its steps, however many searches there are', async () => {
-    const { finding } = await start('default');
+    const { search } = await start('default');
     for (const scope of [ADMIN, TENANT]) {
-      const one = await turnsOf(() => finding.search(scope, 'hv-robot', 9));
+      const one = await turnsOf(() => search.search(scope, 'hv-robot', 9));
       assert.ok(one > 14, String(one));
       const ten = await turnsOf(() =>
-        Promise.all(Array.from({ length: 10 }, () => finding.search(scope, 'hv-robot', 9))),
+        Promise.all(Array.from({ length: 10 }, () => search.search(scope, 'hv-robot', 9))),
       );
       assert.ok(ten >= 9 * one, `${ten} turns for ten searches, and ${one} for one`);
     }
   });
 
   it('finds nothing by what no response contains', async () => {
-    const { finding, pool } = await start('default', 9);
+    const { search, pool } = await start('default', 9);
     const lost = { vm_id: '', nic: '', key: 'key-secret', allocated_by: 'hv-robot', expires_at: NOW + 1e6 };
     const origin = { at: NOW, actor: 'setup', request_id: 's-2' };
     pool.apply({ type: 'ip_allocated', network: 'default', ip: '10.0.9.9', ...lost, ...origin });
     for (const scope of [ADMIN, TENANT]) {
       for (const text of ['hv-robot', 'key-secret', String(lost.expires_at), 'setup'])
-        assert.deepEqual((await finding.search(scope, text, 9)).allocations, [], text);
-      assert.equal((await finding.search(scope, 'VM-', 100)).allocations.length, 9);
+        assert.deepEqual((await search.search(scope, text, 9)).allocations, [], text);
+      assert.equal((await search.search(scope, 'VM-', 100)).allocations.length, 9);
     }
   });
 
   it('survives that what it is about to read is released', async () => {
-    const { finding, pool } = await start('default', 3000);
+    const { search, pool } = await start('default', 3000);
     for (let n = 0; n < 100; n++) {
       const cidr = `10.2.${n}.0/24`;
       const settings = { cidr, excluded: [], strategy: 'lowest', at: NOW, actor: 'setup', request_id: 's-3' } as const;
       pool.apply({ type: 'network_added', network: `net_${n}`, ...settings });
     }
     for (const scope of [ADMIN, TENANT]) {
-      const search = finding.search(scope, 'vm-', 100);
+      const pending = search.search(scope, 'vm-', 100);
       for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
       for (const { offset, vm_id } of [...(pool.find('default')?.allocations() ?? [])]) {
         const [ip, origin] = [`10.0.${offset >> 8n}.${offset & 255n}`, { at: NOW, actor: 'x', request_id: 's-4' }];
         pool.apply({ type: 'ip_released', network: 'default', ip, vm_id, nic: '', allocated_at: NOW, ...origin });
       }
-      assert.ok((await search).allocations.length <= 100);
+      assert.ok((await pending).allocations.length <= 100);
     }
   });
 
   it('stops when the client disconnects', async () => {
-    const { finding, handler } = await start('default');
-    const search = finding.search.bind(finding);
+    const { search, handler } = await start('default');
+    const original = search.search.bind(search);
     const server = createServer((request, response) => void handler(request, response)).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
     const result = await new Promise<{ readonly of: Promise<unknown> }>((resolve) => {
-      finding.search = (...args) => {
-        const of = search(...args);
+      search.search = (...args) => {
+        const of = original(...args);
         resolve({ of });
         client.destroy();
         return of;

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { summaryOf } from '../../../src/migration/checksum.ts';
 import { readBackup } from '../../../src/store/backup/read.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { FIXTURE, FIXTURE_SUMMARY } from './fixture.ts';
 
 describe('a backup of version 1', () => {
   it('has the same state and the same history forever', async () => {
-    const families = familiesOf();
+    const reducers = reducersOf();
     const types = new Set<string>();
     const { head, counts } = await readBackup(FIXTURE, {
-      head: ({ families: names }) => families.requireKnown(names),
-      state: (events) => events.forEach((event) => assert.equal(families.admit(event), undefined)),
+      head: ({ families: names }) => reducers.requireKnown(names),
+      state: (events) => events.forEach((event) => assert.equal(reducers.admit(event), undefined)),
       history: (commits) => commits.forEach(([, events]) => events.forEach(({ type }) => types.add(type))),
     });
     assert.deepEqual(head, {
@@ -21,7 +21,7 @@ describe('a backup of version 1', () => {
       families: ['pool', 'access'],
     });
     assert.deepEqual(counts, { state: 21, history: 19 });
-    assert.deepEqual(summaryOf(families), FIXTURE_SUMMARY);
+    assert.deepEqual(summaryOf(reducers), FIXTURE_SUMMARY);
     const expected = ['network_added', 'ip_allocated', 'reservation_added', 'ip_released', 'token_added', 'tenant_set'];
     assert.deepEqual(types, new Set(expected));
   });

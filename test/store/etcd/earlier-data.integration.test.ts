@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { Site } from './site.ts';
 
 /** The keys that the last build without a log left: a network, an allocation, a released one, and a node that has stopped. */
@@ -37,7 +37,7 @@ describe('etcd with data of the time before the log', { skip: missingEtcd() }, (
       const engine = site.engine(prefix);
       t.after(() => engine.close());
       const cluster = new ClusterState(engine, prefix, 'word');
-      await assert.rejects(cluster.read(familiesOf()), refusal);
+      await assert.rejects(cluster.read(reducersOf()), refusal);
       await assert.rejects(cluster.write([]), refusal);
       assert.deepEqual((await gateway.range(prefix)).entries, expected.entries);
     });

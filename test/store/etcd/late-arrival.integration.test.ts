@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { summaryOf } from '../../../src/migration/checksum.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp } from '../../support/app.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -10,7 +10,7 @@ import { ipOf, rejects, SCOPE, requestOf } from '../../support/service.ts';
 import { added } from '../replicated/events.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 
 /** A request that was told 503, and is on its way to etcd all the same. */
 interface Late {
@@ -32,10 +32,10 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
   async function nodes(t: TestContext) {
     const proxy = await Proxy.start(t, site.etcd.endpoints[0]!);
     const prefix = site.prefix();
-    const pools = [new Pool(), new Pool()] as const;
-    const [ofOwn, ofOther] = [familiesOf(pools[0]), familiesOf(pools[1])];
-    const own = site.store(t, { prefix, node: 'own', endpoints: [proxy.url], families: ofOwn });
-    const other = site.store(t, { prefix, node: 'other', families: ofOther });
+    const pools = [new AddressSpace(), new AddressSpace()] as const;
+    const [ofOwn, ofOther] = [reducersOf(pools[0]), reducersOf(pools[1])];
+    const own = site.store(t, { prefix, node: 'own', endpoints: [proxy.url], reducers: ofOwn });
+    const other = site.store(t, { prefix, node: 'other', reducers: ofOther });
     const seed = site.store(t, { prefix, node: 'seed' });
     await seed.open(() => undefined);
     await seed.commit([added('default', '10.0.0.0/28')]); // the lowest address first: both nodes give the same next
@@ -81,9 +81,9 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     /** Both nodes hold the same, and so does one that starts now. */
     const agree = async () => {
       await Promise.all([own.barrier(), other.barrier()]);
-      const families = familiesOf();
-      await new ClusterState(site.engine(prefix), prefix, 'word').read(families);
-      for (const pool of [here.pool, there.pool]) assert.deepEqual(summaryOf(familiesOf(pool)), summaryOf(families));
+      const reducers = reducersOf();
+      await new ClusterState(site.engine(prefix), prefix, 'word').read(reducers);
+      for (const pool of [here.pool, there.pool]) assert.deepEqual(summaryOf(reducersOf(pool)), summaryOf(reducers));
     };
     const heldThere = (vm_id: string) => there.listing.get(SCOPE, { network: 'default', owner: { vm_id, nic: '' } });
     return { late, again, agree, heldThere, give: (vm_id: string) => ask(there, vm_id) };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KnownPlaces } from '../../../src/store/history-index/known-places.ts';
-import { Places, type StoredPlaces } from '../../../src/store/history-index/places.ts';
+import { BlockIndexCache } from '../../../src/store/history-index/known-places.ts';
+import { BlockIndex, type StoredPlaces } from '../../../src/store/history-index/places.ts';
 
 const within = (networks: Record<string, number>, vrfs: Record<string, number> = {}) => ({
   within: { networks: new Map(Object.entries(networks)), vrfs: new Map(Object.entries(vrfs)) },
 });
 
 describe('Places', () => {
-  const places = new Places();
+  const places = new BlockIndex();
   places.add({ type: 'a', network: 'x' }, 0);
   places.add({ type: 'a', network: 'y', vrf: 'blue' }, 0, 2);
   places.add({ type: 'a', network: 'y', vrf: 'blue' }, 2);
@@ -17,7 +17,7 @@ describe('Places', () => {
   places.add({ type: 'a', network: 'x' }, 4);
 
   it('finds the blocks of networks and VRFs, each once, also after it was stored', () => {
-    const copy = new Places(JSON.parse(JSON.stringify(places.stored())) as StoredPlaces);
+    const copy = new BlockIndex(JSON.parse(JSON.stringify(places.stored())) as StoredPlaces);
     for (const each of [places, copy]) {
       assert.equal(each.find({}), undefined, 'all');
       assert.deepEqual(each.find({ network: 'x' }), [0, 4]);
@@ -35,8 +35,8 @@ describe('Places', () => {
   });
 
   it('are kept for the parts that were needed last, up to 8 MiB', () => {
-    const known = new KnownPlaces();
-    const large = () => new Places([['default', [['x', Array.from({ length: 400_000 }, (_, n) => n)]]]]);
+    const known = new BlockIndexCache();
+    const large = () => new BlockIndex([['default', [['x', Array.from({ length: 400_000 }, (_, n) => n)]]]]);
     for (const part of [1, 2]) known.add(part, { places: large() });
     assert.ok(known.get(1));
     known.add(3, { places: large() });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place, type Session } from './place.ts';
 import { JournalText } from './text.ts';
-import { acceptingFamilies } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/families.ts';
 
 /** Events of a snapshot that would take a second to write. */
 const ENDLESS = 300_000;
@@ -123,7 +123,7 @@ describe('journal: compaction', () => {
         yield added;
       }
     };
-    const session = await place.open({ compactBytes: 1, compactRatio: 0, families: acceptingFamilies(endless) });
+    const session = await place.open({ compactBytes: 1, compactRatio: 0, reducers: acceptingReducers(endless) });
     await session.commit(added, allocated(2));
     await session.commit(allocated(3)); // follows the rotation: the snapshot is being written now
     await session.close();

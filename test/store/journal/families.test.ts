@@ -1,33 +1,33 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { PoolFamily } from '../../../src/pool/family.ts';
-import { Families, type DomainEvent } from '../../../src/store/families.ts';
+import { PoolReducer } from '../../../src/pool/family.ts';
+import { Reducers, type DomainEvent } from '../../../src/store/families.ts';
 import { load } from '../../../src/store/journal/offline.ts';
 import { repairFolder } from '../../../src/store/journal/repair.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { familiesOf } from '../../support/families.ts';
-import { NoteFamily, noted } from '../note-family.ts';
+import { reducersOf } from '../../support/families.ts';
+import { NoteReducer, noted } from '../note-family.ts';
 import { added, allocated, released } from './history.ts';
 import { Place } from './place.ts';
 
 // A journal with two event families, the pool and notes.
 
-const empty = () => new Families([new PoolFamily(), new NoteFamily()]);
-const stateOf = (families: Families) => [...families.snapshot().events];
+const empty = () => new Reducers([new PoolReducer(), new NoteReducer()]);
+const stateOf = (reducers: Reducers) => [...reducers.snapshot().events];
 
 async function open(place: Place, options: { readonly compact?: boolean } = {}) {
-  const families = empty();
+  const reducers = empty();
   let finish: () => void;
   const compacted = new Promise<void>((resolve) => (finish = resolve));
   const log = (_level: string, _facts: unknown, message: string) => {
     if (message === 'journal compacted') finish();
   };
   const often = options.compact ? { compactBytes: 1, compactRatio: 0 } : {};
-  const journal = place.journal({ families, log, ...often });
+  const journal = place.journal({ reducers, log, ...often });
   await journal.open(({ events }) => {
-    for (const event of events) families.apply(event);
+    for (const event of events) reducers.apply(event);
   });
-  return { journal, families, compacted };
+  return { journal, reducers, compacted };
 }
 
 const FIRST: readonly DomainEvent[] = [added, allocated(2), noted('a', 'first', { vm_id: 'vm2', network: 'default' })];
@@ -43,7 +43,7 @@ async function written(t: TestContext) {
   const second = await open(place);
   await second.journal.commit(SECOND);
   await second.journal.close();
-  return { place, files: await place.files(), state: stateOf(second.families) };
+  return { place, files: await place.files(), state: stateOf(second.reducers) };
 }
 
 async function found(place: Place, query: object): Promise<string[]> {
@@ -68,8 +68,8 @@ describe('journal: two event families', () => {
   it('are read back from the journal, and from a snapshot that names both', async (t) => {
     const { place, files, state } = await written(t);
     assert.match(String(files.get('snapshot-3.json')), /^\{.*"families":\["pool","notes"\],"events"/);
-    const { journal, families } = await open(place, { compact: true });
-    assert.deepEqual(stateOf(families), state);
+    const { journal, reducers } = await open(place, { compact: true });
+    assert.deepEqual(stateOf(reducers), state);
     assert.deepEqual(
       state.flatMap((event) => ('key' in event ? [event.key] : [])),
       ['a', 'b'],
@@ -83,8 +83,8 @@ describe('journal: two event families', () => {
     const before = whole.toString().split('\n', 1)[0]!.length + 1;
     for (const cut of [before + 10, whole.length - 200, whole.length - 1]) {
       await place.restore(new Map([...files, ['journal-3.jsonl', whole.subarray(0, cut)]]));
-      const { journal, families } = await open(place);
-      const types = stateOf(families).map(({ type }) => type);
+      const { journal, reducers } = await open(place);
+      const types = stateOf(reducers).map(({ type }) => type);
       assert.deepEqual(types, ['network_added', 'ip_allocated', 'cursor_moved', 'time_told', 'note_added'], `${cut}`);
       await journal.close();
     }
@@ -134,8 +134,8 @@ describe('journal: two event families', () => {
     bytes.write('x', 200);
     await place.restore(new Map([...files, ['snapshot-3.json', bytes]]));
     assert.deepEqual((await repairFolder(place.dir, empty(), false, 'now')).lost, []);
-    const { journal, families } = await open(place);
-    assert.deepEqual(stateOf(families), state);
+    const { journal, reducers } = await open(place);
+    assert.deepEqual(stateOf(reducers), state);
     await journal.close();
   });
 
@@ -171,9 +171,9 @@ describe('journal: a folder with a family that this program does not know', () =
       await place.restore(kept);
       const mismatch = { code: 'data_mismatch' };
       await assert.rejects(place.open(), mismatch);
-      await assert.rejects(verifyFolder(place.dir, familiesOf()), mismatch);
-      await assert.rejects(load(place.dir, familiesOf()), mismatch);
-      await assert.rejects(repairFolder(place.dir, familiesOf(), true, 'now'), mismatch);
+      await assert.rejects(verifyFolder(place.dir, reducersOf()), mismatch);
+      await assert.rejects(load(place.dir, reducersOf()), mismatch);
+      await assert.rejects(repairFolder(place.dir, reducersOf(), true, 'now'), mismatch);
       assert.deepEqual(await place.files(), kept);
     });
   }

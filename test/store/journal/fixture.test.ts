@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
 import { Place } from './place.ts';
-import { familiesOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/families.ts';
 
 /*
  * fixture-v1/ was written by the server of the first release, format version 1, and is never written again:
@@ -89,7 +89,7 @@ describe('journal: a folder of format version 1', () => {
   });
 
   it('is sound', async (t) => {
-    const { findings, files, records, counts } = await verifyFolder((await fixture(t)).dir, familiesOf());
+    const { findings, files, records, counts } = await verifyFolder((await fixture(t)).dir, reducersOf());
     assert.deepEqual(
       { findings, files, records, allocations: counts.get('allocations') },
       { findings: [], files: 4, records: 13, allocations: 10 },

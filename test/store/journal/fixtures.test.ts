@@ -7,7 +7,7 @@ import type { DomainEvent } from '../../../src/store/families.ts';
 import type { History } from '../../../src/store/history.ts';
 import { FORMAT_VERSION } from '../../../src/store/journal/codec/format.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { Place, type Session } from './place.ts';
 
 /*
@@ -75,7 +75,7 @@ const canonical = (event: DomainEvent) => JSON.stringify(Object.entries(event).s
 const digest = (lines: readonly string[]) => createHash('sha256').update(lines.join('\n')).digest('hex');
 
 async function checksums({ pool, journal }: Session) {
-  const snapshot = [...familiesOf(pool).snapshot().events];
+  const snapshot = [...reducersOf(pool).snapshot().events];
   const state = Object.entries(TYPES).map(([section, wanted]) => {
     const lines = snapshot.filter(({ type }) => type === wanted).map((event) => canonical(withoutCreator(event)));
     return [section, digest(lines.sort())] as const;
@@ -111,7 +111,7 @@ describe('journal: folders of earlier releases', () => {
   for (const [name, expected] of Object.entries(EXPECTED)) {
     it(`have the same checksums before, during and after their conversion: ${name}`, async (t) => {
       const place = await copied(t, name);
-      const records = (await verifyFolder(place.dir, familiesOf())).records;
+      const records = (await verifyFolder(place.dir, reducersOf())).records;
       const first = await place.open();
       assert.deepEqual(await checksums(first), expected);
       if (isEarlier(name)) await first.compactions(1);
@@ -121,7 +121,7 @@ describe('journal: folders of earlier releases', () => {
       const second = await place.open();
       assert.deepEqual(await checksums(second), expected);
       await second.close();
-      const verified = await verifyFolder(place.dir, familiesOf());
+      const verified = await verifyFolder(place.dir, reducersOf());
       assert.deepEqual(verified.findings, []);
       assert.equal(verified.records, records, 'nothing is lost of the history');
     });

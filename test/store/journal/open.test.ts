@@ -6,7 +6,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { AppendFile } from '../../../src/store/journal/file.ts';
 import { added, allocated } from './history.ts';
 import { Place } from './place.ts';
-import { acceptingFamilies } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/families.ts';
 
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
@@ -20,7 +20,7 @@ describe('journal.open', () => {
       dir,
       compactBytes: 1,
       compactRatio: 0,
-      families: acceptingFamilies(() => [added]),
+      reducers: acceptingReducers(() => [added]),
     });
     await journal.open(() => undefined);
     for (let n = 1; n <= 3; n++) await journal.commit([allocated(n)]);

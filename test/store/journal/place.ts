@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { Journal, type JournalOptions } from '../../../src/store/journal/journal.ts';
 import type { Deliver } from '../../../src/store/delivered.ts';
-import { acceptingFamilies, familiesOf, poolEvents } from '../../support/families.ts';
+import { acceptingReducers, reducersOf, poolEvents } from '../../support/families.ts';
 
 /** In RAM if possible: these tests are about bytes, and open a journal a thousand times. */
 const ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
@@ -42,7 +42,7 @@ export class Place {
       requireExisting: false,
       auditRetentionMs: Number.POSITIVE_INFINITY, // the test events have times near 1970
       accept: () => undefined,
-      families: acceptingFamilies(),
+      reducers: acceptingReducers(),
       fatal: (error) => {
         throw error;
       },
@@ -59,7 +59,7 @@ export class Place {
   /** A journal whose snapshots have all delivered events, for tests with events that no pool would accept. */
   recording(options: Partial<JournalOptions>): Journal {
     const all: PoolEvent[] = [];
-    const journal = this.journal({ families: acceptingFamilies(() => [...all]), ...options });
+    const journal = this.journal({ reducers: acceptingReducers(() => [...all]), ...options });
     const open = journal.open.bind(journal);
     journal.open = (deliver: Deliver) =>
       open((batch) => {
@@ -70,11 +70,14 @@ export class Place {
   }
 
   /** Opens a journal that delivers to a pool, as compose.ts does. */
-  async open(options: Partial<JournalOptions> = {}, snapshot?: (pool: Pool) => Iterable<PoolEvent>): Promise<Session> {
+  async open(
+    options: Partial<JournalOptions> = {},
+    snapshot?: (pool: AddressSpace) => Iterable<PoolEvent>,
+  ): Promise<Session> {
     const session = new Session();
     const { pool } = session;
     session.journal = this.journal({
-      families: snapshot ? acceptingFamilies(() => snapshot(pool)) : familiesOf(pool),
+      reducers: snapshot ? acceptingReducers(() => snapshot(pool)) : reducersOf(pool),
       fatal: (error) => session.fatal.push(error),
       log: (_level, _facts, message) => session.note(message),
       ...options,
@@ -122,7 +125,7 @@ export class Place {
 
 /** From the opening of a journal to its end. */
 export class Session {
-  readonly pool = new Pool();
+  readonly pool = new AddressSpace();
   readonly logs: string[] = [];
   readonly fatal: PoolError[] = [];
   journal!: Journal;
@@ -158,6 +161,6 @@ export class Session {
 }
 
 /** The state of a pool, as comparable lines. */
-export function stateOf(pool: Pool): string[] {
+export function stateOf(pool: AddressSpace): string[] {
   return Array.from(snapshotOf(pool), (event) => JSON.stringify(event));
 }

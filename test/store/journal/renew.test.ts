@@ -7,7 +7,7 @@ import { verifyFolder } from '../../../src/store/journal/verify.ts';
 import { added, allocated, allocatedAll } from './history.ts';
 import { type Files, Place } from './place.ts';
 import { headOf } from './versions.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 
 // A journal of an earlier format version is read and never appended to: a program that knows only that version refuses the
 // folder from the first moment on at which there may be events in it that it would read wrongly.
@@ -79,7 +79,7 @@ async function goesOn(place: Place, state: readonly string[]): Promise<void> {
   const again = await place.open();
   assert.deepEqual(again.state(), session.state());
   await again.close();
-  assert.deepEqual((await verifyFolder(place.dir, familiesOf())).findings, []);
+  assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
 }
 
 describe('journal: a folder of an earlier format version', () => {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { AllocationIds, findById } from '../../../src/pool/allocation-id.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import type { Families } from '../../../src/store/families.ts';
+import type { Reducers } from '../../../src/store/families.ts';
 import { later, load, setTime } from '../../../src/store/journal/offline.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { Place } from './place.ts';
 import { read } from './text.ts';
 
@@ -54,13 +54,13 @@ async function written(t: TestContext) {
   return place;
 }
 
-const stateIn = (families: Families) => Array.from(families.snapshot().events, (event) => JSON.stringify(event));
+const stateIn = (reducers: Reducers) => Array.from(reducers.snapshot().events, (event) => JSON.stringify(event));
 
 describe('journal: setTime', () => {
   it('shows what is later, and changes nothing', async (t) => {
     const place = await written(t);
     const files = await place.files();
-    const { counts, isAny } = await later(place.dir, familiesOf(), RIGHT);
+    const { counts, isAny } = await later(place.dir, reducersOf(), RIGHT);
     assert.deepEqual([Object.fromEntries(counts), isAny], [{ reservations: 1, allocations: 2, remembered: 1 }, true]);
     assert.deepEqual([...(await place.files()).keys()], [...files.keys()]);
   });
@@ -68,7 +68,7 @@ describe('journal: setTime', () => {
   it('lets what began in the future begin now, and leaves the rest as it is', async (t) => {
     const place = await written(t);
     const { pool: before } = await place.open().then(async (session) => (await session.close(), session));
-    await setTime(place.dir, familiesOf(), RIGHT);
+    await setTime(place.dir, reducersOf(), RIGHT);
     const session = await place.open();
     const { pool } = session;
     const network = pool.network('default');
@@ -96,22 +96,22 @@ describe('journal: setTime', () => {
   it('leaves a sound folder with its history, and a backup that is a data folder of its own', async (t) => {
     const place = await written(t);
     const { state } = await read(place);
-    const { backup = '' } = await setTime(place.dir, familiesOf(), RIGHT);
-    assert.deepEqual((await verifyFolder(place.dir, familiesOf())).findings, []);
-    assert.deepEqual((await verifyFolder(backup, familiesOf())).findings, []);
+    const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);
+    assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
+    assert.deepEqual((await verifyFolder(backup, reducersOf())).findings, []);
     const session = await place.open();
     const recorded: string[] = [];
     for await (const { event } of session.journal.history.search({ vm_id: 'vm-4' })) recorded.push(event.type);
     assert.deepEqual(recorded, ['ip_allocated']);
     await session.commit(vm(RIGHT + 1, 6));
     await session.close();
-    assert.deepEqual(stateIn(await load(backup, familiesOf())), state);
+    assert.deepEqual(stateIn(await load(backup, reducersOf())), state);
   });
 
   it('changes nothing in a folder whose times are right', async (t) => {
     const place = await written(t);
     const files = await place.files();
-    assert.deepEqual(await setTime(place.dir, familiesOf(), AHEAD + 1), {
+    assert.deepEqual(await setTime(place.dir, reducersOf(), AHEAD + 1), {
       counts: new Map(),
       isAny: false,
       backup: undefined,
@@ -122,12 +122,12 @@ describe('journal: setTime', () => {
   it('also replaces a snapshot after which nothing was recorded', async (t) => {
     const place = await Place.make(t);
     await place.compact(...BEFORE, ...WHILE_AHEAD);
-    const { backup = '' } = await setTime(place.dir, familiesOf(), RIGHT);
+    const { backup = '' } = await setTime(place.dir, reducersOf(), RIGHT);
     const session = await place.open();
     assert.equal(session.pool.time, RIGHT);
     await session.commit(vm(RIGHT + 1, 6));
     await session.close();
-    assert.deepEqual((await verifyFolder(place.dir, familiesOf())).findings, []);
-    assert.deepEqual((await verifyFolder(backup, familiesOf())).findings, []);
+    assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
+    assert.deepEqual((await verifyFolder(backup, reducersOf())).findings, []);
   });
 });

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { recover } from '../../../src/store/journal/recover.ts';
 import { type Place, stateOf } from './place.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 
 /** A record as written in a journal. */
 export interface Written {
@@ -61,7 +61,7 @@ export class JournalText {
     const end = this.soundEnd(length);
     let state = this.#states.get(end);
     if (!state) {
-      const pool = new Pool();
+      const pool = new AddressSpace();
       for (const record of this.records) if (record.end <= end) pool.apply(record.event);
       state = stateOf(pool);
       this.#states.set(end, state);
@@ -72,7 +72,7 @@ export class JournalText {
 
 /** What a start would read, without a lock and without changing anything: a hundred times faster than a start. */
 export async function read(place: Place) {
-  const pool = new Pool();
-  const { last } = await recover(place.dir, familiesOf(pool));
+  const pool = new AddressSpace();
+  const { last } = await recover(place.dir, reducersOf(pool));
   return { state: stateOf(pool), torn: last !== undefined && last.length > last.end, end: last?.end };
 }

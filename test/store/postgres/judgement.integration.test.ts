@@ -99,7 +99,7 @@ describe('the judgement of PostgreSQL', { skip: missingPostgres() }, () => {
       const rows = await site.postgres.sql(
         `SELECT network, host(ip) AS ip, host(end_ip) AS end_ip, vm_id FROM "${schema}".allocation ORDER BY network, ip`,
       );
-      const there = [...reader.family.pool.networks].flatMap((network) =>
+      const there = [...reader.reducer.pool.networks].flatMap((network) =>
         [...network.allocations()].map(({ offset, last, vm_id }) => {
           return { network: network.id, ip: network.ipAt(offset), end_ip: network.ipAt(last), vm_id };
         }),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { Servers } from '../../../src/store/postgres/connection.ts';
 import { migrate } from '../../../src/store/postgres/migration.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -30,10 +30,10 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
   after(() => site.stop());
 
   it('keeps its networks and addresses, and accepts more', async (t) => {
-    const families = familiesOf(new Pool());
-    const store = site.store(t, { schema: 'ippool', families });
+    const reducers = reducersOf(new AddressSpace());
+    const store = site.store(t, { schema: 'ippool', reducers });
     await store.open(({ events }) => {
-      for (const event of events) families.apply(event);
+      for (const event of events) reducers.apply(event);
     });
     const event = {
       type: 'ip_allocated',

@@ -4,9 +4,9 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
 import { decideRestoreDeleted } from '../../../src/pool/decide/restore-deleted.ts';
-import { Pool } from '../../../src/pool/pool.ts';
-import type { SiteEvent } from '../../../src/site/events.ts';
-import { familiesOf } from '../../support/families.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
+import type { SystemEvent } from '../../../src/site/events.ts';
+import { reducersOf } from '../../support/families.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -45,16 +45,16 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
   /** A network with an address, a range, and a node. */
   async function started(t: TestContext) {
     const schema = site.schema();
-    const pool = new Pool();
-    const families = familiesOf(pool);
+    const pool = new AddressSpace();
+    const reducers = reducersOf(pool);
     const ends: PoolError[] = [];
     const store = site.store(t, {
       schema,
-      families,
+      reducers,
       fatal: (error) => ends.push(error),
     });
     await store.open(({ events }) => {
-      for (const event of events) families.apply(event);
+      for (const event of events) reducers.apply(event);
     });
     await store.commit([NETWORK]);
     await store.commit([allocated('10.0.0.1', 'vm1')]);
@@ -91,7 +91,7 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     const meta = { account: 'aws:1', labels: { team: 'web' }, vlan: 7 };
     await store.commit([{ ...NETWORK, type: 'network_updated', meta, actor: 'anna' } as PoolEvent]);
     await store.commit([{ ...allocated('10.0.0.2', 'vm3'), meta: { role: 'vip' } } as PoolEvent]);
-    const account: SiteEvent = {
+    const account: SystemEvent = {
       type: 'account_set',
       account: 'aws:1',
       name: 'shop',
@@ -116,12 +116,12 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(await sql('SELECT metadata, created_by FROM v_network_usage'), [
       { metadata: meta, created_by: 'test' },
     ]);
-    const changed: SiteEvent = { ...account, regions: ['eu'], created_at: 1, at: 2000 };
+    const changed: SystemEvent = { ...account, regions: ['eu'], created_at: 1, at: 2000 };
     await store.commit([changed]);
     assert.deepEqual(await sql('SELECT name, regions, created_at < updated_at AS changed FROM account'), [
       { name: 'shop', regions: ['eu'], changed: true },
     ]);
-    const removed: SiteEvent = { type: 'account_removed', account: 'aws:1', ...ORIGIN };
+    const removed: SystemEvent = { type: 'account_removed', account: 'aws:1', ...ORIGIN };
     await store.commit([removed]);
     assert.deepEqual(await sql('SELECT FROM account'), []);
   });

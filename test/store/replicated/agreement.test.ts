@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
-import { Pool } from '../../../src/pool/pool.ts';
-import { familiesOf } from '../../support/families.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
+import { reducersOf } from '../../support/families.ts';
 import { until } from '../../support/programs/own-members.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
@@ -12,19 +12,19 @@ import { logStore } from './node.ts';
 async function nodes(t: TestContext, names: readonly string[]) {
   const shelf = new Shelf();
   const open = async (node: string) => {
-    const families = familiesOf(new Pool());
+    const reducers = reducersOf(new AddressSpace());
     const errors: PoolError[] = [];
     const fatal = (error: PoolError) => errors.push(error);
-    const store = logStore(t, new MemoryEngine(shelf), { node, families, fatal, segmentBytes: 1 });
-    await store.open(({ events }) => events.forEach((event) => families.apply(event)));
+    const store = logStore(t, new MemoryEngine(shelf), { node, reducers, fatal, segmentBytes: 1 });
+    await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
     store.register(() => ({}));
-    return { store, families, errors };
+    return { store, reducers, errors };
   };
   const [first, wrong, ...others] = await Promise.all(names.map(open));
   assert.ok(first && wrong);
   await first.store.commit([added('default', '10.0.0.0/24')]);
   for (const { store } of [wrong, ...others]) await store.barrier();
-  wrong.families.apply(allocated('ghost', '10.0.0.9'));
+  wrong.reducers.apply(allocated('ghost', '10.0.0.9'));
   await until('the address is allocated', () =>
     first.store.commit([allocated('vm', '10.0.0.9')]).then(
       () => true,

@@ -3,14 +3,14 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import { summaryOf } from '../../../src/migration/checksum.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import type { NetworkAdded } from '../../../src/pool/events.ts';
 import { SCOPE } from '../../support/service.ts';
 import { added } from './events.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
@@ -39,13 +39,13 @@ describe('cooling and sticky addresses in a shared log', () => {
     await made.commit([{ ...added('default', '10.0.0.0/28'), ...cooling, at: NOW }]);
     await made.commit([{ ...added('plain', '10.0.1.0/29'), sticky_seconds: 50, at: NOW } as NetworkAdded]);
     await made.close();
-    const pool = new Pool();
-    const store = logStore(t, new MemoryEngine(shelf), { node: 'second', families: familiesOf(pool), ...SMALL });
+    const pool = new AddressSpace();
+    const store = logStore(t, new MemoryEngine(shelf), { node: 'second', reducers: reducersOf(pool), ...SMALL });
     const app = await createTestApp({ store, pool });
     /** The state of a node that starts now. */
     const afresh = async () => {
-      const loaded = new Pool();
-      await new ClusterState(new MemoryEngine(shelf), 'here', 'word').read(familiesOf(loaded));
+      const loaded = new AddressSpace();
+      await new ClusterState(new MemoryEngine(shelf), 'here', 'word').read(reducersOf(loaded));
       return loaded;
     };
     const take = async ({ op, owner, count, at, seconds, network }: Step) => {
@@ -72,7 +72,7 @@ describe('cooling and sticky addresses in a shared log', () => {
       const loaded = await afresh();
       // The service's clock goes on a little faster while two changes fall into one millisecond.
       for (const each of [pool, loaded]) each.advance(app.clock.now + 1000);
-      assert.deepEqual(summaryOf(familiesOf(loaded)), summaryOf(familiesOf(pool)), cooldownsOf(loaded, pool));
+      assert.deepEqual(summaryOf(reducersOf(loaded)), summaryOf(reducersOf(pool)), cooldownsOf(loaded, pool));
     };
     return { pool, take, compare, allocations: app.allocations };
   }
@@ -136,7 +136,7 @@ describe('cooling and sticky addresses in a shared log', () => {
   });
 });
 
-function cooldownsOf(loaded: Pool, pool: Pool): string {
-  const cooldowns = (of: Pool) => [...snapshotOf(of)].filter(({ type }) => type === 'ip_remembered');
+function cooldownsOf(loaded: AddressSpace, pool: AddressSpace): string {
+  const cooldowns = (of: AddressSpace) => [...snapshotOf(of)].filter(({ type }) => type === 'ip_remembered');
   return JSON.stringify({ loaded: cooldowns(loaded), pool: cooldowns(pool) }, undefined, 1);
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { scheduleOf } from '../../../src/config/schedule.ts';
-import { Pool } from '../../../src/pool/pool.ts';
-import { Site } from '../../../src/site/site.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
+import { SystemState } from '../../../src/site/site.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -13,9 +13,9 @@ it('a job runs once when two nodes begin it at the same time', async (t) => {
   const shelf = new Shelf();
   const schedules = new Map([['ip_conflicts', scheduleOf('0 * * * *')]]);
   const start = async (node: string) => {
-    const [pool, site, engine] = [new Pool(), new Site(), new MemoryEngine(shelf)];
-    const store = logStore(t, engine, { node, families: familiesOf(pool, undefined, site) });
-    const app = await createTestApp({ store, pool, site, schedules, timeoutMs: 60_000 });
+    const [pool, system, engine] = [new AddressSpace(), new SystemState(), new MemoryEngine(shelf)];
+    const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, system) });
+    const app = await createTestApp({ store, pool, system, schedules, timeoutMs: 60_000 });
     await app.jobs.runDue(); // learns the next time
     app.pass(3_600_000);
     return { jobs: app.jobs, engine, runs: t.mock.method(app.jobs, 'run').mock };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { formatAddress } from '../../../src/net/address.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { SCOPE } from '../../support/service.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
@@ -17,8 +17,8 @@ const SLICE = 4000;
 
 // About 3 s.
 it('a network is removed with 100,000 allocations at once, more than one commit can have', async (t) => {
-  const pool = new Pool();
-  const store = logStore(t, new MemoryEngine(new Shelf()), { families: familiesOf(pool) });
+  const pool = new AddressSpace();
+  const store = logStore(t, new MemoryEngine(new Shelf()), { reducers: reducersOf(pool) });
   const { networks } = await createTestApp({ store, pool, atOnce: 250 });
   await store.commit([added('large', '10.0.0.0/8')]);
   for (let n = 0; n < COUNT; n += SLICE) {

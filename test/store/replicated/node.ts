@@ -5,7 +5,7 @@ import { thisProcess } from '../../../src/host/process-identity.ts';
 import type { Engine } from '../../../src/store/replicated/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
-import { acceptingFamilies } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/families.ts';
 
 /** A store on an engine; it is closed with the test. */
 export function logStore(t: TestContext, engine: Engine, options: Partial<LogStoreOptions> = {}): LogStore {
@@ -13,7 +13,7 @@ export function logStore(t: TestContext, engine: Engine, options: Partial<LogSto
     engine,
     node: 'n1',
     self: thisProcess(),
-    families: acceptingFamilies(),
+    reducers: acceptingReducers(),
     overtaken: () => undefined,
     fatal: (error: PoolError) => {
       throw error;

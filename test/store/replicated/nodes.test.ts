@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import type { Delivered } from '../../../src/store/delivered.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
-import { familiesOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/families.ts';
 import { added, adopted, allocated, released, reserved } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
 /** A node with a state of its own. */
 async function nodeOn(t: TestContext, shelf: Shelf, options: Partial<LogStoreOptions>) {
-  const families = familiesOf(new Pool());
-  const store = logStore(t, new MemoryEngine(shelf), { families, ...options });
+  const reducers = reducersOf(new AddressSpace());
+  const store = logStore(t, new MemoryEngine(shelf), { reducers, ...options });
   const delivered: Delivered[] = [];
   await store.open((batch) => {
     delivered.push(batch);
-    for (const event of batch.events) families.apply(event);
+    for (const event of batch.events) reducers.apply(event);
   });
-  return { store, families, delivered, events: () => delivered.flatMap(({ events }) => poolEvents(events)) };
+  return { store, reducers, delivered, events: () => delivered.flatMap(({ events }) => poolEvents(events)) };
 }
 
 // Two nodes that decide on the same state and do not know of each other: one of them is first.
@@ -37,7 +37,7 @@ describe('two nodes with one log', () => {
       return ends.map((end) => (end.status === 'fulfilled' ? 'ok' : (end.reason as { code: string }).code)).sort();
     };
     /** What leads to the state of a node that starts now. */
-    const open = async () => [...(await nodeOn(t, shelf, { node: 'c' })).families.snapshot().events];
+    const open = async () => [...(await nodeOn(t, shelf, { node: 'c' })).reducers.snapshot().events];
     return { a: a.store, b: b.store, eventsOf: { a: a.events, b: b.events }, race, open };
   }
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { eventsOf } from '../../../src/drift/proposals/proposal.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { deletionOf } from '../../drift/proposals/drafts.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
@@ -20,8 +20,8 @@ const propose = async ({ proposals }: Node, subnet: string) =>
 async function start(t: TestContext) {
   const shelf = new Shelf();
   const startNode = async (node: string, seed: number) => {
-    const [pool, engine] = [new Pool(), new MemoryEngine(shelf)];
-    const store = logStore(t, engine, { node, families: familiesOf(pool) });
+    const [pool, engine] = [new AddressSpace(), new MemoryEngine(shelf)];
+    const store = logStore(t, engine, { node, reducers: reducersOf(pool) });
     return { ...(await createTestApp({ store, pool, random: seededRandom(seed), timeoutMs: 60_000 })), engine };
   };
   const [a, b] = [await startNode('n1', 1), await startNode('n2', 2)];
@@ -87,7 +87,7 @@ describe('when two nodes decide at the same time', () => {
     const { a, b, id, race } = await start(t);
     await b.reviews.get(SCOPE, id);
     for (const node of [a, b]) node.pass(7 * 86_400_000);
-    const run = ({ proposalUpkeep }: Node) => proposalUpkeep.run();
+    const run = ({ proposalCleanup }: Node) => proposalCleanup.run();
     await race(run, run);
     assert.equal(eventsOf(await a.reviews.get(SCOPE, id), 'proposal_ended').length, 1);
   });

@@ -4,7 +4,7 @@ import type { TokenTable } from '../../../src/access/token-table.ts';
 import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/site/decide.ts';
-import type { Site } from '../../../src/site/site.ts';
+import type { SystemState } from '../../../src/site/site.ts';
 import type { DomainEvent } from '../../../src/store/families.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { segmentText } from '../../../src/store/replicated/format.ts';
@@ -55,10 +55,10 @@ export class RandomLog {
     const at = EPOCH + ++this.#steps * 300;
     try {
       if (this.#format > 1 && this.#random.below(4) === 0) return this.#decideAccess(node.access.tokens, at);
-      if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.site, at);
+      if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.system, at);
       if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
-      node.family.pool.advance(at);
-      return decideAny(node.family.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
+      node.reducer.pool.advance(at);
+      return decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
     } catch (error) {
       if (error instanceof PoolError) return [];
       throw error;
@@ -78,19 +78,20 @@ export class RandomLog {
     return decideAddToken(tokens, `token-${this.#steps}`, { name, digest, role: 'admin' }, origin);
   }
 
-  #decideSite(site: Site, at: number): DomainEvent[] {
+  #decideSite(system: SystemState, at: number): DomainEvent[] {
     const random = this.#random;
     const origin = { at, actor: 'test', request_id: `q${this.#steps}` };
     const url = random.pick(['https://a.example/', 'https://b.example/']);
-    const [first] = site.webhooks.keys();
+    const [first] = system.webhooks.keys();
     const choice = random.below(5);
-    if (choice === 0) return decideRemoveWebhook(site, url, origin);
+    if (choice === 0) return decideRemoveWebhook(system, url, origin);
     if (choice === 1 && first !== undefined)
       return [{ type: 'webhook_advanced', at, webhook: first, after: String(at) } as DomainEvent];
-    if (choice < 4) return decideAddWebhook(site, `hook-${this.#steps}`, { url, secret: 'whsec_' }, undefined, origin);
+    if (choice < 4)
+      return decideAddWebhook(system, `hook-${this.#steps}`, { url, secret: 'whsec_' }, undefined, origin);
     const nodes = ['a', 'b', 'c'].filter(() => random.below(2) === 0);
     const members = nodes.map((node) => ({ id: `m-${node}`, node, address: `${node}:1` }));
-    return decideSeen(site, { nodes, members, leader: nodes[0] }, origin);
+    return decideSeen(system, { nodes, members, leader: nodes[0] }, origin);
   }
 
   #decideProvider(at: number): ProviderEvent[] {

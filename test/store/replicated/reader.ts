@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { AccessFamily } from '../../../src/access/family.ts';
-import { ProviderFamily } from '../../../src/drift/observed/family.ts';
-import { PoolFamily } from '../../../src/pool/family.ts';
-import { SiteFamily } from '../../../src/site/family.ts';
-import { Families, type DomainEvent } from '../../../src/store/families.ts';
+import { AccessReducer } from '../../../src/access/family.ts';
+import { ProviderReducer } from '../../../src/drift/observed/family.ts';
+import { PoolReducer } from '../../../src/pool/family.ts';
+import { SystemReducer } from '../../../src/site/family.ts';
+import { Reducers, type DomainEvent } from '../../../src/store/families.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
@@ -21,10 +21,10 @@ export interface State {
 
 /** A replica with a state of its own, which checks every event that it applies. */
 export class Reader {
-  readonly family = new PoolFamily();
-  readonly access = new AccessFamily();
-  readonly site = new SiteFamily();
-  readonly families = new Families([this.family, this.access, this.site, new ProviderFamily()]);
+  readonly reducer = new PoolReducer();
+  readonly access = new AccessReducer();
+  readonly site = new SystemReducer();
+  readonly reducers = new Reducers([this.reducer, this.access, this.site, new ProviderReducer()]);
   readonly replica: Replica;
   /** Positions of the units that took effect. */
   readonly admitted: number[] = [];
@@ -34,18 +34,18 @@ export class Reader {
 
   constructor(state?: State) {
     this.replica = new Replica({
-      families: this.families,
+      reducers: this.reducers,
       format: FORMAT,
       own: () => undefined,
       overtaken: () => undefined,
       ended: (ending) => this.endings.push(ending),
       deliver: ({ events }) => {
         this.admitted.push(this.replica.position);
-        for (const event of events) assert.equal(this.families.admit(event), undefined, JSON.stringify(event));
+        for (const event of events) assert.equal(this.reducers.admit(event), undefined, JSON.stringify(event));
       },
     });
     if (!state) return;
-    for (const event of state.events) assert.equal(this.families.admit(event), undefined);
+    for (const event of state.events) assert.equal(this.reducers.admit(event), undefined);
     this.replica.restore(state.segment, state.position, state.digest);
   }
 
@@ -58,7 +58,7 @@ export class Reader {
 
   /** What a change on the current state would propose. */
   unit(events: readonly DomainEvent[]): Unit {
-    return { on: this.replica.position, events, ...this.families.requirementsOf(events) };
+    return { on: this.replica.position, events, ...this.reducers.requirementsOf(events) };
   }
 
   /** The places of a record's units that took effect. */
@@ -69,6 +69,6 @@ export class Reader {
   /** The state now, when a segment has just begun: that at the end of the one before it. */
   get state(): State {
     const { segment, digest } = this.endings.at(-1)!;
-    return { segment, digest, position: this.replica.position, events: [...this.families.snapshot().events] };
+    return { segment, digest, position: this.replica.position, events: [...this.reducers.snapshot().events] };
   }
 }

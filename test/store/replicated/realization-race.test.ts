@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { writableFake } from '../../provider/fake/writable.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { rejects, SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
@@ -19,8 +19,8 @@ async function start(t: TestContext) {
   const { type, fake, place } = writableFake(() => NOW);
   const providerAccess = { types: { fake: () => Promise.resolve(type) } };
   const open = async (node: number) => {
-    const [pool, engine] = [new Pool(), new MemoryEngine(shelf)];
-    const store = logStore(t, engine, { node: `n${node}`, families: familiesOf(pool) });
+    const [pool, engine] = [new AddressSpace(), new MemoryEngine(shelf)];
+    const store = logStore(t, engine, { node: `n${node}`, reducers: reducersOf(pool) });
     const app = await createTestApp({ store, pool, providerAccess, random: seededRandom(node), timeoutMs: 60_000 });
     /** Lets something happen between this node's next decision and its commit. */
     const overtake = (change: () => Promise<unknown>) => {
@@ -34,7 +34,7 @@ async function start(t: TestContext) {
     const realize = () => app.realizations.realize(SCOPE, WEB, {}, { provider: 'lab' }, APPLY);
     const execute = async () => {
       await store.barrier();
-      app.executor.look();
+      app.executor.poll();
       await app.executor.idle();
       await app.syncs.idle();
     };

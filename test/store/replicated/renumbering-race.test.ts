@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { PlanTable } from '../../../src/plan/plan-table.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { rejects, requestOf, SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -16,8 +16,8 @@ const VM = { owner: { vm_id: 'vm-0', nic: '' } };
 async function start(t: TestContext, count = 2) {
   const shelf = new Shelf();
   const open = async (node: string) => {
-    const [pool, plans, engine] = [new Pool(), new PlanTable(), new MemoryEngine(shelf)];
-    const store = logStore(t, engine, { node, families: familiesOf(pool, undefined, undefined, plans) });
+    const [pool, plans, engine] = [new AddressSpace(), new PlanTable(), new MemoryEngine(shelf)];
+    const store = logStore(t, engine, { node, reducers: reducersOf(pool, undefined, undefined, plans) });
     const app = await createTestApp({ store, pool, plans, timeoutMs: 60_000 });
     /** Lets something happen between this node's next decision and its commit. */
     const overtake = (change: () => Promise<unknown>) => {

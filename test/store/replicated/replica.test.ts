@@ -23,7 +23,7 @@ describe(`replica, seed ${SEED}`, () => {
         log.grow();
         for (const document of log.documents.slice(whole.read)) {
           whole.see(document);
-          checkUnique(whole.family.pool);
+          checkUnique(whole.reducer.pool);
           const ended = whole.replica.segments.at(-2);
           if (!document.name.startsWith(SEGMENT) || !ended) continue;
           states.push(whole.state);
@@ -51,7 +51,7 @@ describe(`replica, seed ${SEED}`, () => {
         for (const document of log.documents.slice(begins)) reader.see(document);
         reader.see({ ...last, position: last.position + 1 });
         assert.deepEqual(reader.endings.at(-1), whole.endings.at(-1), `${SEED + round}`);
-        assert.deepEqual(stateOf(reader.family), stateOf(whole.family), `${SEED + round}`);
+        assert.deepEqual(stateOf(reader.reducer), stateOf(whole.reducer), `${SEED + round}`);
       }
       refused += log.documents.length - new Set(whole.admitted.map((each) => Math.floor(each / 1024))).size;
     }

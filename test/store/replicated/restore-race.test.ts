@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -13,8 +13,8 @@ const [WHOLE, HALF] = [parseCidr('10.0.0.0/24')!, parseCidr('10.0.0.128/25')!];
 it('of a restore on one node and an addition on another, one takes effect', async (t) => {
   const shelf = new Shelf();
   const start = async (node: string) => {
-    const pool = new Pool();
-    const store = logStore(t, new MemoryEngine(shelf), { node, families: familiesOf(pool) });
+    const pool = new AddressSpace();
+    const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
     const app = await createTestApp({ store, pool, timeoutMs: 10_000, keepDeletedMs: 1e9 });
     return { ...app, pool, store };
   };

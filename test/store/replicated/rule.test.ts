@@ -22,14 +22,14 @@ const UUID = '6f9619ff-8b86-d011-b42d-00c04fc964ff';
 /** 10.0.0.0/28 with vm-a at .5 and a range of vm-r from .8 to .11. */
 describe('rule', () => {
   let log: UnitLog;
-  const network = () => log.family.pool.network('n');
+  const network = () => log.reducer.pool.network('n');
   const at = (ip: string) => network().byOffset(network().offsetOf(ip)!)!;
   const place = (ip: string) => Number(parseAddress(ip)!.value);
   const admit = (events: readonly PoolEvent[]) => log.admit(log.unit(events));
   const allocate = (vm_id: string, ip?: string, count?: number) =>
     log.unit(
       decideAllocate(
-        log.family.pool,
+        log.reducer.pool,
         network(),
         { owner: { vm_id, nic: '' }, attributes: {}, ip, count },
         lowest,
@@ -39,12 +39,12 @@ describe('rule', () => {
   const release = (ip: string) => log.unit(decideRelease(network(), at(ip), 'released', origin));
   const update = (ip: string, hostname: string) => log.unit(decideUpdate(network(), at(ip), { hostname }, origin));
   const holds = (claim: Claim, on = log.position) =>
-    isAdmissible({ on, claims: [claim], changes: [], events: [] }, log.family.claimed, log.changes);
+    isAdmissible({ on, claims: [claim], changes: [], events: [] }, log.reducer.claimed, log.changes);
   const allAdmitted = (...units: Unit[]) => units.map((unit) => log.admit(unit));
 
   beforeEach(() => {
     log = new UnitLog();
-    admit(decideAddNetwork(log.family.pool, 'n', { cidr: parseCidr('10.0.0.0/28')! }, origin));
+    admit(decideAddNetwork(log.reducer.pool, 'n', { cidr: parseCidr('10.0.0.0/28')! }, origin));
     assert.deepEqual(allAdmitted(allocate('vm-a', '10.0.0.5'), allocate('vm-r', '10.0.0.8', 4)), [true, true]);
   });
 
@@ -98,7 +98,7 @@ describe('rule', () => {
       ['hold', 'n', place('10.0.0.8'), place('10.0.0.11')],
     ];
     const isClear = (claims: Claim[]) =>
-      isAdmissible({ on: log.position, claims, changes: [], events: [] }, log.family.claimed, log.changes);
+      isAdmissible({ on: log.position, claims, changes: [], events: [] }, log.reducer.claimed, log.changes);
     assert.ok(isClear([...both, clear]));
     assert.ok(!isClear([both[0]!, clear]));
     assert.ok(isClear([['clear', 'n', place('10.0.0.1'), place('10.0.0.4')]]));
@@ -109,7 +109,7 @@ describe('rule', () => {
     const before = log.position;
     assert.ok(holds(['same', 'shape/n'], before));
     const busy = allocate('vm-b');
-    admit(decideUpdateNetwork(log.family.pool, network(), { description: 'x' }, origin));
+    admit(decideUpdateNetwork(log.reducer.pool, network(), { description: 'x' }, origin));
     assert.ok(!holds(['same', 'shape/n'], before));
     assert.ok(!log.admit(busy), 'an allocation that was decided with the previous settings');
     assert.ok(log.admit(allocate('vm-b')));
@@ -126,7 +126,7 @@ describe('rule', () => {
   });
 
   it('refuses what was decided in an earlier segment, and stops at a claim of a later version', () => {
-    const state = log.family.claimed;
+    const state = log.reducer.claimed;
     assert.ok(!isAdmissible({ on: 6, claims: [], changes: [], events: [] }, state, new Changes(7)));
     assert.ok(isAdmissible({ on: 7, claims: [], changes: [], events: [] }, state, new Changes(7)));
     const claims = [['near', 'n', 1] as unknown as Claim];
@@ -178,7 +178,7 @@ describe('rule', () => {
   });
 
   it('admits one address for an owner whose network is chosen, on whichever node', () => {
-    const { pool } = log.family;
+    const { pool } = log.reducer;
     admit(decideAddNetwork(pool, 'm', { cidr: parseCidr('10.0.1.0/28')! }, origin));
     const selected = (id: string, vm_id: string) => {
       const spec = { owner: { vm_id, nic: '' }, attributes: {} };
@@ -190,7 +190,7 @@ describe('rule', () => {
 
   it('admits no more addresses than the quota of a pool, and any number outside', () => {
     const pools = [{ name: 'vip', range: parseRange('10.0.0.1-10.0.0.3')!, max_addresses: 1 }];
-    admit(decideUpdateNetwork(log.family.pool, network(), { pools }, origin));
+    admit(decideUpdateNetwork(log.reducer.pool, network(), { pools }, origin));
     const units = [
       allocate('x', '10.0.0.1'),
       allocate('y', '10.0.0.2'),

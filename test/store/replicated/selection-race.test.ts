@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { createTestApp } from '../../support/app.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { ipOf, requestOf, SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf, type Weather } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -11,8 +11,8 @@ import { logStore } from './node.ts';
 it('a VM gets one address of two nodes that select another network for it', async (t) => {
   const shelf = new Shelf();
   const start = async (node: string, weather?: Weather) => {
-    const pool = new Pool();
-    const store = logStore(t, new MemoryEngine(shelf, weather), { node, families: familiesOf(pool) });
+    const pool = new AddressSpace();
+    const store = logStore(t, new MemoryEngine(shelf, weather), { node, reducers: reducersOf(pool) });
     return { ...(await createTestApp({ store, pool, timeoutMs: 10_000 })), store };
   };
   /** While it is there, the second node hears of nothing. It ends with the next request of that node, which has decided by then. */
@@ -35,8 +35,8 @@ it('a VM gets one address of two nodes that select another network for it', asyn
     const over = new Promise<void>((resolve) => (end = resolve));
     silence = { end, over };
     await first.allocations.release(SCOPE, { network: 'small', owner: { vm_id: other, nic: '' } });
-    const given = [await first.selection.allocate(SCOPE, select, requestOf(vm))];
-    given.push(await second.selection.allocate(SCOPE, select, requestOf(vm)));
+    const given = [await first.networkPicker.allocate(SCOPE, select, requestOf(vm))];
+    given.push(await second.networkPicker.allocate(SCOPE, select, requestOf(vm)));
     assert.deepEqual(given.map(ipOf), ['10.1.0.0', '10.1.0.0']);
     await first.allocations.release(SCOPE, { network: 'small', owner: { vm_id: vm, nic: '' } });
   }

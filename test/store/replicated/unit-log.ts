@@ -1,30 +1,30 @@
 import assert from 'node:assert/strict';
 import { ownerKey } from '../../../src/pool/allocation.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolFamily } from '../../../src/pool/family.ts';
-import type { Pool } from '../../../src/pool/pool.ts';
+import { PoolReducer } from '../../../src/pool/family.ts';
+import type { AddressSpace } from '../../../src/pool/pool.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
 
 /** A state that admits units one after the other, as a replica does. */
 export class UnitLog {
-  readonly family = new PoolFamily();
+  readonly reducer = new PoolReducer();
   readonly changes = new Changes(0);
   position = 0;
   readonly seen = new Set<string>();
 
   /** A change that was decided now. */
   unit(events: readonly PoolEvent[]): Unit {
-    return { on: this.position, events, ...this.family.requirementsOf(events) };
+    return { on: this.position, events, ...this.reducer.requirementsOf(events) };
   }
 
   /** Applies a unit if its claims hold, and then checks that it agrees with the state. */
   admit(unit: Unit): boolean {
-    if (!isAdmissible(unit, this.family.claimed, this.changes)) return false;
+    if (!isAdmissible(unit, this.reducer.claimed, this.changes)) return false;
     this.changes.add(unit, ++this.position);
     for (const event of unit.events as readonly PoolEvent[]) {
-      assert.equal(this.family.violation(event), undefined, JSON.stringify(unit));
-      this.family.apply(event);
+      assert.equal(this.reducer.violation(event), undefined, JSON.stringify(unit));
+      this.reducer.apply(event);
       this.seen.add(event.type);
     }
     return true;
@@ -32,7 +32,7 @@ export class UnitLog {
 }
 
 /** No address has two owners, and no owner two addresses in a network. */
-export function checkUnique(pool: Pool): void {
+export function checkUnique(pool: AddressSpace): void {
   for (const network of pool.networks) {
     const owners = new Set<string>();
     let next = network.assignable.space.first;

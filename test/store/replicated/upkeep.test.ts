@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import { thisProcess } from '../../../src/host/process-identity.ts';
-import { Pool } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/pool.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { NODE } from '../../../src/store/replicated/names.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import type { LogStore } from '../../../src/store/replicated/store.ts';
 import { until } from '../../support/programs/own-members.ts';
-import { familiesOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/families.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
@@ -19,9 +19,9 @@ const NOON = Date.parse('2026-07-01T12:00:00Z');
 const SMALL = { segmentBytes: 1, snapshotBytes: 1 };
 
 async function nodeOn(t: TestContext, shelf: Shelf, options: Partial<LogStoreOptions> = {}): Promise<LogStore> {
-  const { families = familiesOf(new Pool()) } = options;
-  const store = logStore(t, new MemoryEngine(shelf), { ...SMALL, ...options, families });
-  await store.open(({ events }) => events.forEach((event) => families.apply(event)));
+  const { reducers = reducersOf(new AddressSpace()) } = options;
+  const store = logStore(t, new MemoryEngine(shelf), { ...SMALL, ...options, reducers });
+  await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
   return store;
 }
 
@@ -69,12 +69,12 @@ describe('upkeep of a shared log', () => {
     const { shelf, one } = await aged(t, 30 * DAY);
     assert.deepEqual(await ownersIn(one), ['old', ...NEW]);
     await one.close();
-    const pool = new Pool();
+    const pool = new AddressSpace();
     const next = await nodeOn(t, shelf, {
       node: 'next',
       now: () => NOON,
       retentionMs: DAY,
-      families: familiesOf(pool),
+      reducers: reducersOf(pool),
     });
     // A process was killed while it wrote the first snapshot of all.
     const left = 'state/0000000001/0000000000';

@@ -1,4 +1,4 @@
-import { unguarded } from '../../../api/csv-cell.ts';
+import { unescapeFormula } from '../../../api/csv-cell.ts';
 import type { Account, AccountRequest } from '../../../client/client.ts';
 import { PoolError } from '../../../errors.ts';
 import type { Command } from '../../command.ts';
@@ -85,7 +85,7 @@ export const accountImport: Command = {
       throw new PoolError('import_refused', `${file} has no column key: nothing was changed`, { field: 'FILE' });
     const { accounts } = await client();
     for (const { cells } of rows) {
-      const texts = ['key', ...TEXTS].map((name) => [name, unguarded(cells[name] ?? '') || undefined] as const);
+      const texts = ['key', ...TEXTS].map((name) => [name, unescapeFormula(cells[name] ?? '') || undefined] as const);
       // CloudPAM separates them by |.
       const regions = cells.regions?.split(/[|;,]/).map((region) => region.trim());
       await accounts.set(defined({ ...Object.fromEntries(texts), regions }) as AccountRequest);

@@ -8,7 +8,7 @@ import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 /** The first and the longest wait between two looks at a sync; milliseconds. */
-const [FIRST_LOOK_MS, LOOK_MS] = [50, 1000] as const;
+const [FIRST_POLL_MS, POLL_INTERVAL_MS] = [50, 1000] as const;
 
 const SYNCS: Listed<Sync> = {
   none: 'There was no sync yet.',
@@ -64,7 +64,7 @@ async function endOf(providers: Client['providers'], begun: Sync): Promise<Sync>
   let [sync, shown] = [begun, 0];
   let progress: Progress | undefined;
   try {
-    for (let ms: number = FIRST_LOOK_MS; sync.status === 'running'; ms = Math.min(2 * ms, LOOK_MS)) {
+    for (let ms: number = FIRST_POLL_MS; sync.status === 'running'; ms = Math.min(2 * ms, POLL_INTERVAL_MS)) {
       const { listings, listed } = sync.counts;
       if (listings > 0) progress ??= await startProgress(process.stderr, listings, 'Reading');
       progress?.advance(listed - shown);

@@ -1,7 +1,7 @@
 import { PoolError } from '../../../errors.ts';
 import type { ClusterState } from '../../../migration/cluster-state.ts';
 import type { Command } from '../../command.ts';
-import { configOf, DATABASE_FLAGS, nameOf, type Place, placesOf } from '../../database.ts';
+import { configOf, DATABASE_FLAGS, nameOf, type DataLocation, locationsOf } from '../../database.ts';
 import type { Input } from '../../parse/input.ts';
 import { factsOf } from '../../output/summary.ts';
 
@@ -27,12 +27,12 @@ export const migrate: Command = {
   run: async ({ input, out }) => {
     const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
     if (from?.kind === to?.kind || !from || !to) throw usage();
-    const [{ emptyFamilies, withClusterState }, { toCluster, fromCluster, betweenClusters }] = await Promise.all([
+    const [{ emptyReducers, withClusterState }, { toCluster, fromCluster, betweenClusters }] = await Promise.all([
       import('../../../compose/offline.ts'),
       import('../../../migration/migrate.ts'),
     ]);
-    const registry = emptyFamilies();
-    const clusterAt = async <T>(place: Place, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
+    const registry = emptyReducers();
+    const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
       withClusterState(await configOf(input, place), work);
     const summary = await (from.kind === 'folder'
       ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
@@ -72,9 +72,9 @@ export const migrateStatus: Command = {
 };
 
 /** The place that `--from…` or `--to…` names; undefined: none, or several. */
-function placeOf(input: Input, direction: 'from' | 'to'): Place | undefined {
+function placeOf(input: Input, direction: 'from' | 'to'): DataLocation | undefined {
   const names = { folder: direction, etcd: `${direction}-etcd`, postgres: `${direction}-postgres` };
-  const [place, other] = placesOf(input, names);
+  const [place, other] = locationsOf(input, names);
   return other ? undefined : place;
 }
 

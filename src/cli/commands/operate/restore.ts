@@ -1,7 +1,7 @@
 import { PoolError } from '../../../errors.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
-import { configOf, NODE_FLAGS, nameOf, type Place, placesOf } from '../../database.ts';
+import { configOf, NODE_FLAGS, nameOf, type DataLocation, locationsOf } from '../../database.ts';
 import { factsOf } from '../../output/summary.ts';
 
 export const restore: Command = {
@@ -34,14 +34,14 @@ export const restore: Command = {
   run: async ({ input, out }) => {
     const { operand: named = '' } = input;
     const isDry = input.on('dry-run');
-    const [place, other] = placesOf(input, { folder: 'db', node: 'node-data', ...DATABASES });
+    const [place, other] = locationsOf(input, { folder: 'db', node: 'node-data', ...DATABASES });
     if (other || (!place && !isDry)) {
       const text =
         'restore needs one of --db DIR, --etcd URLS, --postgres URL, and --node-data DIR; or --dry-run, which only checks the backup';
       throw new PoolError('usage', text, { field: '--db' });
     }
     const [
-      { emptyFamilies, withClusterState, withNewMember },
+      { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
       { withFile },
     ] = await Promise.all([
@@ -54,13 +54,13 @@ export const restore: Command = {
       throw new PoolError('usage', text, { field: '--replace' });
     }
     return withFile(named, async (file, path) => {
-      const loaded = await loadBackup(path, emptyFamilies(), file);
+      const loaded = await loadBackup(path, emptyReducers(), file);
       const { head, counts, summary } = loaded;
       const now = Date.now();
       const keepIn = input.on('replace')
         ? `before-restore-${new Date(now).toISOString().replaceAll(':', '-')}`
         : undefined;
-      const restoreTo = async (target: Place): Promise<void> => {
+      const restoreTo = async (target: DataLocation): Promise<void> => {
         if (target.kind === 'folder') return restoreFolder(loaded, target.value, now, keepIn);
         const config = await configOf(input, target);
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));

@@ -49,9 +49,9 @@ const SLICE = 500;
 /** The same for sorting, which takes less for each. */
 const SORT_SLICE = 4000;
 /** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
-const MOST_PUSHED = 250_000;
+const MAX_PUSHED = 250_000;
 /** The same for its listings, which stay even if they are empty, and each of which may add an account. */
-const MOST_LISTINGS = 5000;
+const MAX_LISTINGS = 5000;
 
 /** The use cases of what providers report. Each throws PoolError `forbidden` for a limited scope. */
 export class Discovery {
@@ -122,8 +122,8 @@ export class Discovery {
         count += listing.resources.filter(({ id }) => !known?.has(id)).length;
       }
       const added = listings.filter((listing) => !source.listings.has(listingKey(listing))).length;
-      if (count <= MOST_PUSHED && source.listings.size + added <= MOST_LISTINGS) return decideBeginSync(source, origin);
-      const most = count > MOST_PUSHED ? `${MOST_PUSHED} resources` : `${MOST_LISTINGS} listings`;
+      if (count <= MAX_PUSHED && source.listings.size + added <= MAX_LISTINGS) return decideBeginSync(source, origin);
+      const most = count > MAX_PUSHED ? `${MAX_PUSHED} resources` : `${MAX_LISTINGS} listings`;
       const text = `${provider} would have more than ${most}: push them under several names, or remove it first`;
       throw new PoolError('provider_conflict', text, { provider });
     });

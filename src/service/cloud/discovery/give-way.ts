@@ -9,7 +9,7 @@ const [PAGE_REST_MS, RESOURCE_REST_MS] = [8, 1.2] as const;
 const STEP_MS = 50;
 
 /** Lets all syncs of a process give way to allocations. A single allocation delays them by one step at most. */
-export class GiveWay {
+export class SyncThrottle {
   readonly #activity: () => number;
   #seen: number;
   #rested = Promise.resolve();

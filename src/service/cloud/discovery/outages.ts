@@ -2,7 +2,7 @@ import type { Location } from '../../../drift/resource.ts';
 import type { ProviderError } from '../../../provider/error.ts';
 
 /** Listings in a row, each of which has had all its attempts. */
-const MOST_FAILURES = 16;
+const MAX_FAILURES = 16;
 
 /** Tells which accounts and regions are away, so that their thousands of listings do not hold up the others for hours. */
 export class Outages {
@@ -12,7 +12,7 @@ export class Outages {
   /** Why a location is not worth a call; undefined: it is. */
   find(location: Location): ProviderError | undefined {
     return keysOf(location)
-      .map((key) => this.#failures.get(key)?.[MOST_FAILURES - 1])
+      .map((key) => this.#failures.get(key)?.[MAX_FAILURES - 1])
       .find((error) => error !== undefined);
   }
 

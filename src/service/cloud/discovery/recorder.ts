@@ -9,19 +9,19 @@ import type {
 } from '../../../drift/observed/events.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
 import { blocksOf, partsOf } from '../../../drift/observed/parts.ts';
-import type { Finding } from '../../../drift/observed/reading.ts';
+import type { SyncChange } from '../../../drift/observed/reading.ts';
 import { runningSync, type Source } from '../../../drift/observed/source.ts';
 import { PoolError } from '../../../errors.ts';
 import type { ProviderAccount } from '../../../provider/provider.ts';
 import { decideSetAccount } from '../../../site/decide-account.ts';
-import type { Site } from '../../../site/site.ts';
+import type { SystemState } from '../../../site/site.ts';
 import type { Scope } from '../../core/scope.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { VmReclaim } from './vm-reclaim.ts';
 
 export interface RecorderOptions {
   readonly observed: Observed;
-  readonly site: Site;
+  readonly system: SystemState;
   readonly changes: SerialChanges;
   readonly vmReclaim: VmReclaim;
   /** Milliseconds since 1970. */
@@ -31,10 +31,10 @@ export interface RecorderOptions {
 /** Progress is recorded so often, and at most that much of a sync is read again after a crash; milliseconds. */
 export const PROGRESS_MS = 5000;
 /** Resources that wait for a commit. With more, one would delay other requests for over a millisecond. */
-const MOST_WAITING = 200;
+const MAX_WAITING = 200;
 /** Characters of JSON in the findings of a commit. */
 const COMMIT_LENGTH = 64 * 1024;
-const MOST_PROBLEMS = 20;
+const MAX_PROBLEMS = 20;
 const MAX_MESSAGE_LENGTH = 500;
 
 /** Commits what one sync finds, in batches of bounded size, each with the counts so far, and only while that sync is running. */
@@ -48,7 +48,7 @@ export class Recorder {
   #flushed = Promise.resolve();
   readonly #problems: SyncProblem[] = [];
   #listings: readonly ListingId[] = [];
-  #findings: Finding[] = [];
+  #findings: SyncChange[] = [];
   #completed: ListingId[] = [];
   #waiting = 0;
   #flushedAt: number;
@@ -69,16 +69,16 @@ export class Recorder {
 
   /** Notes what the sync is to read, and adds the accounts that are not known yet. What is known of one is never replaced. */
   async begin(accounts: readonly ProviderAccount[], listings: readonly ListingId[]): Promise<void> {
-    const { changes, site } = this.#options;
+    const { changes, system } = this.#options;
     this.#listings = listings;
-    for (const some of partsOf(accounts.filter(({ key }) => !site.accounts.has(key)).flatMap(toAccountSpec))) {
+    for (const some of partsOf(accounts.filter(({ key }) => !system.accounts.has(key)).flatMap(toAccountSpec))) {
       await changes.run(this.#scope, (origin) =>
-        some.flatMap((spec) => (site.accounts.has(spec.key) ? [] : decideSetAccount(site, spec, origin))),
+        some.flatMap((spec) => (system.accounts.has(spec.key) ? [] : decideSetAccount(system, spec, origin))),
       );
     }
   }
 
-  add(findings: Iterable<Finding>): void {
+  add(findings: Iterable<SyncChange>): void {
     for (const finding of findings) {
       this.#findings.push(finding);
       const { event } = finding;
@@ -92,13 +92,13 @@ export class Recorder {
   }
 
   report(problem: SyncProblem): void {
-    if (this.#problems.length >= MOST_PROBLEMS) return;
+    if (this.#problems.length >= MAX_PROBLEMS) return;
     this.#problems.push({ ...problem, message: problem.message.slice(0, MAX_MESSAGE_LENGTH) });
   }
 
   /** Commits if much is waiting, or has been for long. @throws as {@link flush} */
   async keepUp(): Promise<void> {
-    if (this.#waiting >= MOST_WAITING || this.#options.now() - this.#flushedAt >= PROGRESS_MS) await this.flush();
+    if (this.#waiting >= MAX_WAITING || this.#options.now() - this.#flushedAt >= PROGRESS_MS) await this.flush();
   }
 
   /**
@@ -109,7 +109,7 @@ export class Recorder {
    */
   flush(): Promise<void> {
     const { sync, began_at: listed_at, provider, at } = this.sync;
-    const completed = [...blocksOf(this.#completed)].map((block): Finding => {
+    const completed = [...blocksOf(this.#completed)].map((block): SyncChange => {
       return { event: { type: 'listings_completed', at, provider, sync, listed_at, ...block } };
     });
     const findings = [...this.#findings, ...completed];
@@ -146,7 +146,7 @@ export class Recorder {
     );
   }
 
-  async #commit(findings: readonly Finding[], conclude: (running: SyncEvent) => SyncEvent): Promise<SyncEvent> {
+  async #commit(findings: readonly SyncChange[], conclude: (running: SyncEvent) => SyncEvent): Promise<SyncEvent> {
     const events = await this.#options.changes.run(this.#scope, ({ at }) => {
       const running = this.isRunning ? runningSync(this.source) : undefined;
       if (!running) {
@@ -160,7 +160,7 @@ export class Recorder {
   }
 }
 
-function counted({ ...counts }: { -readonly [Name in keyof SyncCounts]: number }, findings: readonly Finding[]) {
+function counted({ ...counts }: { -readonly [Name in keyof SyncCounts]: number }, findings: readonly SyncChange[]) {
   for (const { event, created = 0, updated = 0, stale = 0 } of findings) {
     if (event.type === 'listings_completed')
       counts.listed += event.accounts.length * event.regions.length * event.kinds.length;

@@ -7,13 +7,13 @@ import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
 import type { Connections } from './connections.ts';
-import type { GiveWay } from './give-way.ts';
+import type { SyncThrottle } from './give-way.ts';
 import { Outages } from './outages.ts';
 import { PROGRESS_MS, type Recorder } from './recorder.ts';
 
 export interface SyncRunOptions {
   readonly connections: Connections;
-  readonly giveWay: GiveWay;
+  readonly throttle: SyncThrottle;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -150,7 +150,7 @@ export class SyncRun {
 
   /** @returns whether the listing is a sample */
   async #readPages(provider: Provider, reading: Reading): Promise<boolean> {
-    const { now, giveWay } = this.#options;
+    const { now, throttle } = this.#options;
     const { signal } = this.#controller;
     const { kind, account, region } = reading.listing;
     let advancedAt = now();
@@ -159,7 +159,7 @@ export class SyncRun {
     for await (const page of listPages(provider, kind, { account, region, checkpoint: reading.checkpoint, signal })) {
       for (let at = 0; at === 0 || at < page.resources.length; at += SLICE) {
         const resources = page.resources.slice(at, at + SLICE);
-        await giveWay.before(resources.length, signal);
+        await throttle.before(resources.length, signal);
         signal.throwIfAborted();
         this.#recorder.add(reading.add(resources, now()));
         await this.#recorder.keepUp();

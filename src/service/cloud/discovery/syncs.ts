@@ -9,7 +9,7 @@ import { SyncRun, type SyncRunOptions } from './sync-run.ts';
 /** Where syncs run. */
 export interface SyncPlace {
   /** Whether this node is the one that runs them now. */
-  readonly isTurn: () => boolean;
+  readonly isLeader: () => boolean;
   readonly log: { warn(facts: object, message: string): void };
 }
 
@@ -22,13 +22,13 @@ interface Watch {
 
 const SELF: Scope = { actor: 'ippool', requestId: 'sync' };
 /** Providers that are synced at the same time; the others wait. */
-const MOST_RUNS = 8;
+const MAX_RUNS = 8;
 /** After a failure of the store, or of the wait for notices; milliseconds. */
 const RETRY_MS = 10_000;
 /** From the end of a sync to one that notices cause, so that a burst of them causes few; milliseconds. */
 const NOTICE_GAP_MS = 10_000;
 /** With notices about more accounts, all are synced. */
-const MOST_NOTICED = 100;
+const MAX_NOTICED = 100;
 /** A push that has recorded nothing for so long has lost its process; milliseconds. */
 const PUSH_MS = 300_000;
 
@@ -43,7 +43,7 @@ export class Syncs {
   /** Milliseconds since 1970. */
   readonly #retryAt = new WeakMap<Source, number>();
   #place: SyncPlace | undefined;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
 
   constructor(options: RecorderOptions & SyncRunOptions) {
     this.#options = options;
@@ -55,31 +55,31 @@ export class Syncs {
   }
 
   /** Begins the syncs that are due. Call it every second. It never rejects, and does not wait for a sync. */
-  look(): Promise<void> {
-    this.#looking ??= this.#beginAll()
+  poll(): Promise<void> {
+    this.#polling ??= this.#beginAll()
       .catch((err: unknown) => this.#place?.log.warn({ err }, 'a sync could not begin'))
       .finally(() => {
-        this.#looking = undefined;
+        this.#polling = undefined;
         this.follow();
       });
-    return this.#looking;
+    return this.#polling;
   }
 
   /** Makes the work of this node agree with the state: stops what has ended, and takes up what is running. */
   follow(): void {
     const { observed, now } = this.#options;
-    const isTurn = this.#place?.isTurn() ?? false;
-    for (const { run } of this.#runs.values()) if (!isTurn || !run.isRunning) run.stop();
+    const isLeader = this.#place?.isLeader() ?? false;
+    for (const { run } of this.#runs.values()) if (!isLeader || !run.isRunning) run.stop();
     for (const [spec, { controller }] of this.#watches) {
-      if (isTurn && observed.sources.get(spec.provider)?.spec === spec) continue;
+      if (isLeader && observed.sources.get(spec.provider)?.spec === spec) continue;
       controller.abort();
       this.#watches.delete(spec);
     }
-    for (const source of isTurn ? observed.sources.values() : []) {
+    for (const source of isLeader ? observed.sources.values() : []) {
       const { spec } = source;
       if (spec.provider_type === PUSH) continue;
       if (spec.interval_seconds !== undefined && !this.#watches.has(spec)) void this.#watch(spec);
-      const isFree = this.#runs.size < MOST_RUNS && !this.#runs.has(source);
+      const isFree = this.#runs.size < MAX_RUNS && !this.#runs.has(source);
       if (isFree && now() >= (this.#retryAt.get(source) ?? 0)) this.#takeUp(source);
     }
   }
@@ -97,9 +97,9 @@ export class Syncs {
 
   /** Call it while the store is open: it records how far each sync has got. */
   async close(): Promise<void> {
-    this.#place &&= { ...this.#place, isTurn: () => false };
+    this.#place &&= { ...this.#place, isLeader: () => false };
     this.follow();
-    await Promise.all([this.#looking, this.idle()]);
+    await Promise.all([this.#polling, this.idle()]);
   }
 
   async #beginAll(): Promise<void> {
@@ -107,7 +107,7 @@ export class Syncs {
     for (const source of [...observed.sources.values()]) {
       const decide = (at: number) =>
         observed.sources.get(source.spec.provider) === source ? this.#decide(source, at) : [];
-      if (!this.#place?.isTurn() || decide(now()).length === 0) continue;
+      if (!this.#place?.isLeader() || decide(now()).length === 0) continue;
       const noticed = this.#watches.get(source.spec)?.accounts;
       const begun = (await changes.run(SELF, ({ at }) => decide(at))).at(-1);
       // The sync reads nothing before it is durable, and so sees the changes of all notices until now.
@@ -125,7 +125,7 @@ export class Syncs {
     if (at >= (nextSyncAt(source) ?? Infinity)) return decideBeginSync(source, origin);
     const noticed = [...(this.#watches.get(source.spec)?.accounts ?? [])].sort();
     if (noticed.length === 0 || at - (source.syncs.at(-1)?.at ?? 0) < NOTICE_GAP_MS) return [];
-    return decideBeginSync(source, origin, noticed.length > MOST_NOTICED ? undefined : noticed);
+    return decideBeginSync(source, origin, noticed.length > MAX_NOTICED ? undefined : noticed);
   }
 
   #takeUp(source: Source): void {
@@ -155,7 +155,7 @@ export class Syncs {
     while (provider?.waitForChanges && !signal.aborted) {
       try {
         const accounts = await provider.waitForChanges(signal);
-        for (const account of accounts) if (watch.accounts.size <= MOST_NOTICED) watch.accounts.add(account);
+        for (const account of accounts) if (watch.accounts.size <= MAX_NOTICED) watch.accounts.add(account);
         isFailing = false;
         if (accounts.length === 0) await sleep(1000, signal); // in case it does not wait by itself
       } catch (err) {

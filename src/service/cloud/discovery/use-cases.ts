@@ -1,11 +1,11 @@
 import { Connections, type ProviderAccess } from './connections.ts';
 import { Discovery } from './discovery.ts';
-import { GiveWay } from './give-way.ts';
+import { SyncThrottle } from './give-way.ts';
 import { Providers } from './providers.ts';
 import type { RecorderOptions } from './recorder.ts';
 import { Syncs } from './syncs.ts';
 import { VmReclaim } from './vm-reclaim.ts';
-import type { Outcomes } from '../../allocations/outcomes.ts';
+import type { AllocationCounters } from '../../allocations/outcomes.ts';
 import type { Reclaim } from '../../allocations/reclaim.ts';
 import type { Transactions } from '../../core/transactions.ts';
 
@@ -17,26 +17,26 @@ export interface DiscoveryUseCases {
   readonly discovery: Discovery;
 }
 
-export interface DiscoveryUpkeep {
+export interface DiscoveryTasks {
   readonly syncs: Syncs;
   readonly connections: Connections;
 }
 
-interface DiscoveryOptions extends Pick<RecorderOptions, 'observed' | 'site' | 'changes'> {
+interface DiscoveryOptions extends Pick<RecorderOptions, 'observed' | 'system' | 'changes'> {
   readonly transactions: Transactions;
   readonly reclaim: Reclaim;
-  readonly outcomes: Outcomes;
+  readonly counters: AllocationCounters;
   readonly random: () => number;
   readonly access: ProviderAccess | undefined;
 }
 
 /** Wires the use cases of providers and discovery, and the syncs behind them. */
-export function discoveryCases({ reclaim, outcomes, random, access = {}, ...options }: DiscoveryOptions) {
+export function discoveryCases({ reclaim, counters, random, access = {}, ...options }: DiscoveryOptions) {
   const now = () => options.transactions.now();
   const connections = new Connections(access, now, random);
   const recording = { ...options, now, vmReclaim: new VmReclaim(options.observed, reclaim) };
-  const giveWay = new GiveWay(() => outcomes.created + outcomes.existing);
-  const syncs = new Syncs({ ...recording, connections, giveWay });
+  const throttle = new SyncThrottle(() => counters.created + counters.existing);
+  const syncs = new Syncs({ ...recording, connections, throttle });
   return {
     providers: new Providers({ ...options, connections, syncs }),
     discovery: new Discovery(recording),

@@ -9,7 +9,7 @@ const SELF: Scope = { actor: 'ippool', requestId: 'drift' };
 /** Events of one commit, which fit into a record of a cluster. */
 const BATCH = 100;
 /** Announcements after one sync: the first sync of a large site must not flood a webhook. The next sync continues. */
-const MOST_FOUND = 1000;
+const MAX_FOUND = 1000;
 /** For how long a round waits for a moment without a sync; milliseconds. */
 const LONGEST_WAIT_MS = 300_000;
 
@@ -35,11 +35,11 @@ export class DriftAnnouncer {
    * Call it every few seconds. It compares when the observed state has changed, and has then stayed the same from one call to the
    * next: halfway through a sync, a subnet may lack its network.
    *
-   * @param isTurn whether this node announces; the others only compare, for their metrics
+   * @param isLeader whether this node announces; the others only compare, for their metrics
    * @throws PoolError when the store refuses; the next call tries again
    */
-  run(isTurn: () => boolean): Promise<void> {
-    return (this.#running ??= this.#run(isTurn).finally(() => (this.#running = undefined)));
+  run(isLeader: () => boolean): Promise<void> {
+    return (this.#running ??= this.#run(isLeader).finally(() => (this.#running = undefined)));
   }
 
   /** Stops after the current commit. It does not wait for a diff. */
@@ -47,18 +47,18 @@ export class DriftAnnouncer {
     this.#isClosed = true;
   }
 
-  async #run(isTurn: () => boolean): Promise<void> {
+  async #run(isLeader: () => boolean): Promise<void> {
     const { observed, reports, transactions } = this.#options;
     const { version } = observed;
     const isSettled = version === this.#seen;
     this.#seen = version;
-    if (version === (isTurn() ? this.#announced : this.#compared)) return;
+    if (version === (isLeader() ? this.#announced : this.#compared)) return;
     this.#deadline ??= transactions.now() + LONGEST_WAIT_MS;
     if (!isSettled && transactions.now() < this.#deadline) return;
     const { drifts } = await reports.inBackground();
     this.#compared = version;
     this.#deadline = undefined;
-    if (!isTurn()) return;
+    if (!isLeader()) return;
     await this.#announce(drifts);
     this.#announced = version;
   }
@@ -74,7 +74,7 @@ export class DriftAnnouncer {
         found[drift.severity].push(drift);
       }
     }
-    const all = [...gone, ...found.critical.concat(found.warning).slice(0, MOST_FOUND)];
+    const all = [...gone, ...found.critical.concat(found.warning).slice(0, MAX_FOUND)];
     for (let first = 0; first < all.length && !this.#isClosed; first += BATCH) {
       // Another node may have been first.
       await changes.run(SELF, (origin) =>

@@ -15,7 +15,7 @@ import type { Network } from '../../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../../pool/spelling.ts';
 import { strategyNamed } from '../../../pool/space/strategy.ts';
 import type { Affected } from '../../core/decision.ts';
-import { ownerSubject } from '../../core/inflight.ts';
+import { ownerLockKey } from '../../core/inflight.ts';
 import { type Change, exclusionsOf, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
@@ -60,7 +60,7 @@ export class AddressRemedy {
     const network = this.#network;
     const offset = this.#address.value - network.origin;
     const owners = [this.#allocation ?? NOBODY, this.#user, { ...this.#user, nic: '' }];
-    const subjects = owners.flatMap((owner) => ownerSubject(network, owner, offset) ?? []);
+    const subjects = owners.flatMap((owner) => ownerLockKey(network, owner, offset) ?? []);
     return { networks: [network], owners: [...new Set(subjects)] };
   }
 

@@ -1,5 +1,5 @@
 import { blockKindOf, type Drift, type Prefix } from '../../../drift/diff/drift.ts';
-import { labelsOf, MOST_LABELS, namesOf } from '../../../drift/diff/naming.ts';
+import { labelsOf, MAX_LABELS, namesOf } from '../../../drift/diff/naming.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
@@ -10,7 +10,7 @@ import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../.
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../pool/metadata.ts';
-import { Pool } from '../../../pool/pool.ts';
+import { AddressSpace } from '../../../pool/pool.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 import { newId } from '../../core/id.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
@@ -128,8 +128,8 @@ export class BlockRemedies {
           ([name]) => !link?.tag_names?.includes(name),
         );
         const labels = Object.fromEntries([...own, ...labelsOf(observation.resource)]);
-        if (Object.keys(labels).length > MOST_LABELS) {
-          const text = `The tags and the labels of ${nameOf(block)} are more than ${MOST_LABELS}: remove some labels`;
+        if (Object.keys(labels).length > MAX_LABELS) {
+          const text = `The tags and the labels of ${nameOf(block)} are more than ${MAX_LABELS}: remove some labels`;
           throw new PoolError('invalid_request', text, { field: 'labels', network: block.id });
         }
         const events = this.#update(block, { meta: { labels } });
@@ -193,7 +193,7 @@ export class BlockRemedies {
 
 /** Each addition was decided on the plan alone, and a provider may report subnets that overlap each other. */
 function refuseClash(events: readonly PoolEvent[]): void {
-  const added = new Pool();
+  const added = new AddressSpace();
   for (const event of events) {
     if (event.type !== 'network_added' && event.type !== 'container_added') continue;
     if (violation(added, event) !== undefined) {

@@ -4,14 +4,14 @@ import type { Cidr } from '../../../net/cidr.ts';
 import { parseRange } from '../../../net/range.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
-import type { Pool } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/pool.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 
 /** The pool as the desired state of a diff. It copies nothing, and knows no scope. */
 export class DesiredPool implements DesiredState {
-  readonly #pool: Pool;
+  readonly #pool: AddressSpace;
 
-  constructor(pool: Pool) {
+  constructor(pool: AddressSpace) {
     this.#pool = pool;
   }
 

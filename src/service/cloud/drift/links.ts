@@ -47,7 +47,7 @@ export class Links {
       blockKindOf(this.#resolve(key)) === 'network'
         ? visibility.resolveNetwork(scope, text, vrf)
         : visibility.resolveContainer(scope, text, vrf);
-    const block = await transactions.commitAlone(
+    const block = await transactions.commitExclusive(
       scope,
       () => find().id,
       (origin) => {
@@ -75,7 +75,7 @@ export class Links {
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
     const idOf = () => visibility.resolveBlock(scope, text, vrf).id;
-    await transactions.commitAlone(scope, idOf, (origin) => {
+    await transactions.commitExclusive(scope, idOf, (origin) => {
       const links = (records.links.get(idOf()) ?? []).filter(({ observation }) => observation === (key ?? observation));
       return { events: [], also: unlink(links, origin), result: undefined };
     });

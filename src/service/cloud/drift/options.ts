@@ -1,6 +1,6 @@
 import type { DriftRecords } from '../../../drift/records/records.ts';
 import type { ObservedState } from '../../../drift/resource.ts';
-import type { Pool } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/pool.ts';
 import type { Destructions } from '../../core/destructions.ts';
 import type { Quotas } from '../../core/quotas.ts';
 import type { RealizationGuard } from '../realization/guard.ts';
@@ -12,7 +12,7 @@ import type { DriftReports } from './reports.ts';
 
 /** What the use cases of drift share. */
 export interface DriftOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly desired: DesiredPool;
   readonly observed: ObservedState;
   readonly records: DriftRecords;

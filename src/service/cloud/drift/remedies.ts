@@ -6,7 +6,7 @@ import { type ErrorCode, PoolError } from '../../../errors.ts';
 import { formatAddress } from '../../../net/address.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
-import { Pool } from '../../../pool/pool.ts';
+import { AddressSpace } from '../../../pool/pool.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../core/destructions.ts';
 import type { Scope } from '../../core/scope.ts';
@@ -49,7 +49,7 @@ export class Remedies {
   /** Decides for each drift on its own, and changes nothing. @throws PoolError as {@link Drifts.list} */
   async preview(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
     const report = new RemedyReport(request.limit);
-    const added = new Pool();
+    const added = new AddressSpace();
     const drifts = await this.#select(scope, request, report);
     for (const [index, drift] of drifts.entries()) {
       report.add(this.#try(scope, request.remedy, drift, (events) => addNetworks(added, events)));
@@ -109,7 +109,7 @@ export class Remedies {
         // What is deleted makes room for what grows.
         if (drift.remedies.includes(remedy))
           phases[drift.kind === 'missing' ? 0 : isOfAddress(drift) ? 2 : 1].push(drift);
-        else if (ids) report.add(failure(drift, inapplicable(remedy, drift)));
+        else if (ids) report.add(failure(drift, inapplicableError(remedy, drift)));
       }
     }
     for (const id of unknown) report.add(unchanged({ id, subject: undefined }));
@@ -140,7 +140,7 @@ export class Remedies {
     const isAllocation = isOfAddress(drift) && remedy !== 'decline' && drift.kind !== 'declined';
     const committed = isAllocation
       ? transactions.commit(scope, () => AddressRemedy.of(this.#options, drift)?.affected ?? NOTHING, decide)
-      : transactions.commitAlone(scope, () => drift.block?.id ?? '', decide);
+      : transactions.commitExclusive(scope, () => drift.block?.id ?? '', decide);
     return committed.catch((error: unknown) => failure(drift, error));
   }
 
@@ -189,19 +189,19 @@ function failure({ id, subject }: Drift, error: unknown): RemedyResult {
   return { id, subject, outcome: 'failed', description: error.message, code: error.code };
 }
 
-function inapplicable(remedy: Remedy, { kind, remedies }: Drift): PoolError {
+function inapplicableError(remedy: Remedy, { kind, remedies }: Drift): PoolError {
   const instead = remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for what helps';
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
 }
 
 /** Two providers may report the same network, which is added once. */
-function addNetworks(pool: Pool, events: readonly PoolEvent[]): void {
+function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
   for (const event of events)
     if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
 }
 
 /** How many different addresses are free in the networks of a pool, of those that a filter selects. */
-async function countFree(pool: Pool, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
+async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
   const desired = new DesiredPool(pool);
   const free = new Set<string>();
   for await (const slice of slicesOf(addresses)) {

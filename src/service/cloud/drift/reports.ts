@@ -4,7 +4,7 @@ import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { Turns } from '../../core/pace.ts';
+import { Scheduler } from '../../core/pace.ts';
 import type { Transactions } from '../../core/transactions.ts';
 
 export interface DriftReportsOptions extends DiffInput {
@@ -40,7 +40,7 @@ const SLICE = 2000;
 export class DriftReports {
   readonly #options: DriftReportsOptions;
   readonly #mutex = new Mutex();
-  readonly #turns = new Turns();
+  readonly #scheduler = new Scheduler();
   #last: Report | undefined;
   #begun = 0;
   #waiting = 0;
@@ -103,14 +103,14 @@ export class DriftReports {
       const isBusy = before !== position();
       before = position();
       if (isBusy && this.#waiting === 0) await new Promise((resolve) => setTimeout(resolve, REST_MS));
-      else await this.#turns.next();
+      else await this.#scheduler.next();
     }
   }
 
   async #sort(drifts: readonly Drift[]): Promise<Listed[]> {
     const listed: Listed[] = [];
     for (const drift of drifts) {
-      if (listed.push({ drift, position: positionOf(drift) }) % (SLICE / 4) === 0) await this.#turns.next();
+      if (listed.push({ drift, position: positionOf(drift) }) % (SLICE / 4) === 0) await this.#scheduler.next();
     }
     const steps = sortStepwise(listed, (a, b) => (a.position < b.position ? -1 : 1));
     for (let entries = 0; ;) {
@@ -118,7 +118,7 @@ export class DriftReports {
       if (done) return value;
       if ((entries += value) < SLICE) continue;
       entries = 0;
-      await this.#turns.next();
+      await this.#scheduler.next();
     }
   }
 }

@@ -8,7 +8,7 @@ export interface RuleSpec extends Match, Effects {
 }
 
 /** Each drift is matched against all of them. */
-const MOST_RULES = 100;
+const MAX_RULES = 100;
 
 /** The rules for the VRFs of observed networks, for severities, and for how long an address may be unseen. */
 export class DriftRules {
@@ -32,8 +32,8 @@ export class DriftRules {
     const { changes, records } = this.#options;
     await changes.run(scope, (origin): DriftRule[] => {
       const known = records.rules.find(({ name }) => name === spec.name);
-      if (!known && records.rules.length >= MOST_RULES)
-        throw new PoolError('quota_exceeded', `There are ${MOST_RULES} rules: remove one first (ippool rule list)`);
+      if (!known && records.rules.length >= MAX_RULES)
+        throw new PoolError('quota_exceeded', `There are ${MAX_RULES} rules: remove one first (ippool rule list)`);
       return known && textOf(toSpec(known)) === textOf(spec) ? [] : [{ type: 'drift_rule_set', ...spec, ...origin }];
     });
   }

@@ -15,14 +15,14 @@ export interface DriftUseCases {
   readonly driftRules: DriftRules;
 }
 
-export interface DriftUpkeep {
+export interface DriftTasks {
   readonly announcer: DriftAnnouncer;
 }
 
 /** Wires them to one diff. */
 export function driftUseCases(
   parts: Omit<DriftOptions & DriftReportsOptions, 'desired' | 'reports'>,
-): DriftUseCases & DriftUpkeep & { readonly options: DriftOptions } {
+): DriftUseCases & DriftTasks & { readonly options: DriftOptions } {
   const desired = new DesiredPool(parts.pool);
   const options = { ...parts, desired, reports: new DriftReports({ ...parts, desired }) };
   const drifts = new Drifts(options);

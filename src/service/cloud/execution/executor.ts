@@ -27,7 +27,7 @@ export class Executor {
   readonly #reads = new AbortController();
   readonly #sends = new AbortController();
   readonly #fence: Fence = {
-    isTurn: () => !this.#reads.signal.aborted && (this.#place?.isTurn() ?? false),
+    isLeader: () => !this.#reads.signal.aborted && (this.#place?.isLeader() ?? false),
     reads: this.#reads.signal,
     sends: this.#sends.signal,
   };
@@ -45,10 +45,10 @@ export class Executor {
   }
 
   /** Takes up the proposals that can advance, and does not wait for them. Call it every second. */
-  look(): void {
+  poll(): void {
     const { table, clock } = this.#options;
     for (const id of this.#runs.keys()) if (!table.open.has(id)) this.#runs.delete(id);
-    if (table.open.size === 0 || !this.#fence.isTurn()) return;
+    if (table.open.size === 0 || !this.#fence.isLeader()) return;
     const holds = new Holds(table, clock.now());
     for (const proposal of table.atProviders) {
       const { provider } = proposal.made.action;
@@ -73,7 +73,7 @@ export class Executor {
     if (!this.#shown) queueMicrotask(() => (this.#shown = undefined));
     this.#shown ??= new Holds(table, clock.now());
     const last = attemptsOf(proposal).at(-1);
-    const known = this.#fence.isTurn() ? this.#runs.get(proposal.made.proposal)?.waitsFor : undefined;
+    const known = this.#fence.isLeader() ? this.#runs.get(proposal.made.proposal)?.waitsFor : undefined;
     return this.#shown.find(proposal) ?? known ?? (last && waitAfter(last));
   }
 
@@ -93,7 +93,7 @@ export class Executor {
   async #work(provider: string, first: ProviderProposal): Promise<void> {
     for (
       let next: ProviderProposal | undefined = first;
-      next && this.#fence.isTurn();
+      next && this.#fence.isLeader();
       next = this.#findReady(provider)
     ) {
       const run = this.#runOf(next);

@@ -13,7 +13,7 @@ import type { ExecutionOptions } from './options.ts';
 /** What stops a node. */
 export interface Fence {
   /** Whether this node is the one that acts now. */
-  readonly isTurn: () => boolean;
+  readonly isLeader: () => boolean;
   /** Aborted when the process begins to stop. */
   readonly reads: AbortSignal;
   /** Aborted a little later, so that a call that is under way can end. */
@@ -66,7 +66,7 @@ export class Sender {
     let token = '';
     const [begun] = await changes.run(scopeOf(this.#id), (origin): CallBegun[] => {
       const newest = table.findAtProvider(this.#id);
-      if (!newest || statusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isTurn()) return [];
+      if (!newest || statusOf(newest) === 'pending' || !isWanted(newest) || !this.#fence.isLeader()) return [];
       if (new Holds(table, origin.at).find(newest) !== undefined) return [];
       token = newUuid(numbersFrom(`${newest.made.token} ${operation} ${undoes ?? ''}`));
       const facts = { call: callsOf(newest).length + 1, provider, operation, ...present({ undoes }) };
@@ -103,7 +103,7 @@ export class Sender {
   #findFence(provider: string, validUntil: number): string | undefined {
     const { table, clock } = this.#options;
     if (clock.now() >= validUntil) return `Its intent was older than ${INTENT_MS / 1000} s`;
-    if (!this.#fence.isTurn()) return 'Its node has lost its turn';
+    if (!this.#fence.isLeader()) return 'Its node has lost its turn';
     if (!table.open.has(this.#id)) return 'Its proposal has ended';
     return table.controls.findFreeze(provider) && 'The provider was frozen';
   }

@@ -7,13 +7,11 @@ export interface ExecutionUseCases {
   readonly interventions: Interventions;
 }
 
-export interface ExecutionUpkeep {
+export interface ExecutionTasks {
   readonly executor: Executor;
 }
 
 /** Wires them to the proposals. */
-export function executionUseCases(
-  options: ExecutionOptions & InterventionOptions,
-): ExecutionUseCases & ExecutionUpkeep {
+export function executionUseCases(options: ExecutionOptions & InterventionOptions): ExecutionUseCases & ExecutionTasks {
   return { interventions: new Interventions(options), executor: new Executor(options) };
 }

@@ -1,14 +1,14 @@
 import type { Observed } from '../../../drift/observed/observed.ts';
 import type { Proposal } from '../../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../../drift/proposals/table.ts';
-import type { Pool } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/pool.ts';
 import type { Connections } from '../discovery/connections.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { Transactions } from '../../core/transactions.ts';
 
 /** What the use cases of proposals share. */
 export interface ProposalOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly table: ProposalTable;
   readonly observed: Observed;
   readonly connections: Connections;

@@ -1,4 +1,4 @@
-import { decideUpkeep } from '../../../drift/proposals/decide-upkeep.ts';
+import { decideCleanup } from '../../../drift/proposals/decide-upkeep.ts';
 import { PROPOSAL_STATUSES, type ProposalStatus, statusAt } from '../../../drift/proposals/proposal.ts';
 import type { Scope } from '../../core/scope.ts';
 import type { ProposalOptions } from './options.ts';
@@ -6,7 +6,7 @@ import type { ProposalOptions } from './options.ts';
 const SELF: Scope = { actor: 'ippool', requestId: 'proposals' };
 
 /** What the server does with proposals by itself, apart from carrying them out. */
-export class ProposalUpkeep {
+export class ProposalCleanup {
   readonly #options: ProposalOptions;
 
   constructor(options: ProposalOptions) {
@@ -20,8 +20,8 @@ export class ProposalUpkeep {
    */
   async run(): Promise<void> {
     const { table, changes, transactions } = this.#options;
-    while (decideUpkeep(table, { at: transactions.now(), actor: SELF.actor, request_id: SELF.requestId }).length > 0)
-      await changes.run(SELF, (origin) => decideUpkeep(table, origin));
+    while (decideCleanup(table, { at: transactions.now(), actor: SELF.actor, request_id: SELF.requestId }).length > 0)
+      await changes.run(SELF, (origin) => decideCleanup(table, origin));
   }
 
   /** How many proposals have each status, of those that are not forgotten. */

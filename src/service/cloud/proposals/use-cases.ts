@@ -2,7 +2,7 @@ import type { ProposalOptions } from './options.ts';
 import { Policies } from './policies.ts';
 import { Proposals } from './proposals.ts';
 import { Reviews } from './reviews.ts';
-import { ProposalUpkeep } from './upkeep.ts';
+import { ProposalCleanup } from './upkeep.ts';
 
 /** The use cases of proposals. */
 export interface ProposalUseCases {
@@ -11,16 +11,16 @@ export interface ProposalUseCases {
   readonly policies: Policies;
 }
 
-export interface ProposalJobs {
-  readonly proposalUpkeep: ProposalUpkeep;
+export interface ProposalTasks {
+  readonly proposalCleanup: ProposalCleanup;
 }
 
 /** Wires them to one table. */
-export function proposalUseCases(options: ProposalOptions): ProposalUseCases & ProposalJobs {
+export function proposalUseCases(options: ProposalOptions): ProposalUseCases & ProposalTasks {
   return {
     proposals: new Proposals(options),
     reviews: new Reviews(options),
     policies: new Policies(options),
-    proposalUpkeep: new ProposalUpkeep(options),
+    proposalCleanup: new ProposalCleanup(options),
   };
 }

@@ -16,7 +16,7 @@ export interface Placement {
 }
 
 /** Names in an error message. */
-const MOST_NAMED = 10;
+const MAX_NAMED = 10;
 
 /** Finds out where at one provider the subnet of a network belongs. */
 export class Destinations {
@@ -125,7 +125,7 @@ function hasRoom(domain: MappedDomain, { cidr }: Network): boolean {
 
 function named(values: readonly string[]): string {
   const all = [...new Set(values)].sort();
-  return all.length === 0 ? 'none' : `${all.slice(0, MOST_NAMED).join(', ')}${all.length > MOST_NAMED ? ' …' : ''}`;
+  return all.length === 0 ? 'none' : `${all.slice(0, MAX_NAMED).join(', ')}${all.length > MAX_NAMED ? ' …' : ''}`;
 }
 
 export function missing(field: string, text: string): PoolError {

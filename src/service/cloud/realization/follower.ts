@@ -16,7 +16,7 @@ import { type RealizationOptions, SELF } from './options.ts';
 /** How often it looks for marks to forget; milliseconds. */
 const FORGET_EVERY_MS = 86_400_000;
 /** Of those, in one commit. */
-const MOST_FORGOTTEN = 500;
+const MAX_FORGOTTEN = 500;
 
 /**
  * Lets networks follow the proposals that are done: they become active and linked, or are deleted. What is due is a part of the
@@ -48,7 +48,7 @@ export class RealizationFollower {
     const { due, marks } = table.realizations;
     for (const block of due) {
       if (this.#isClosed) return;
-      await transactions.commitAlone(
+      await transactions.commitExclusive(
         SELF,
         () => block,
         (origin) => ({ ...this.#decide(block, origin), result: undefined }),
@@ -117,7 +117,7 @@ export class RealizationFollower {
       // A snapshot would bring back the mark of a proposal that is still known.
       return listedAt > marked.at + FORGET_MS && !observed.find(key) && !table.all.has(marked.created_by);
     });
-    return gone.slice(0, MOST_FORGOTTEN).map(([, { provider, account, region, subnet }]) => {
+    return gone.slice(0, MAX_FORGOTTEN).map(([, { provider, account, region, subnet }]) => {
       return { type: 'mark_forgotten', provider, account, region, subnet, ...origin };
     });
   }

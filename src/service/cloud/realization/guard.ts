@@ -9,12 +9,12 @@ import { parseAddress } from '../../../net/address.ts';
 import { parseRange } from '../../../net/range.ts';
 import type { NetworkUpdated, PoolEvent } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
-import type { Pool } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/pool.ts';
 import type { Decision } from '../../core/decision.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 
 interface GuardOptions {
-  readonly pool: Pool;
+  readonly pool: AddressSpace;
   readonly table: ProposalTable;
   readonly observed: ObservedState;
   readonly records: DriftRecords;

@@ -1,5 +1,5 @@
 import type { RenumberingTable } from '../../../plan/renumbering/table.ts';
-import type { DecideAlone } from '../../core/decision.ts';
+import type { DecideExclusive } from '../../core/decision.ts';
 import { MirroredTransactions } from '../../core/mirrored-transactions.ts';
 import type { Scope } from '../../core/scope.ts';
 import type { TransactionsOptions } from '../../core/transactions.ts';
@@ -14,7 +14,7 @@ export class GuardedTransactions extends MirroredTransactions {
     this.#guard = guard;
   }
 
-  override commitAlone<T>(scope: Scope, id: () => string, decide: DecideAlone<T>): Promise<T> {
-    return super.commitAlone(scope, id, async (...all) => this.#guard.permit(scope, await decide(...all)));
+  override commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>): Promise<T> {
+    return super.commitExclusive(scope, id, async (...all) => this.#guard.permit(scope, await decide(...all)));
   }
 }

@@ -203,7 +203,7 @@ export class Realizations {
   ): Promise<Realized<T>> {
     const { changes, transactions, pool, guard } = this.#options;
     return changes.exclusively(() =>
-      transactions.commitAlone(scope, id, (origin) => {
+      transactions.commitExclusive(scope, id, (origin) => {
         const batch = new Batch(this.#options, providers, cause);
         const { events, also: own = [], result } = decide(batch, origin);
         const { also, proposing } = batch.decide(origin);

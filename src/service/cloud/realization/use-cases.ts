@@ -12,7 +12,7 @@ export interface RealizationUseCases {
   readonly driftProposals: DriftProposals;
 }
 
-export interface RealizationUpkeep {
+export interface RealizationTasks {
   readonly follower: RealizationFollower;
   readonly veto: (proposal: ProviderProposal) => string | undefined;
 }
@@ -21,7 +21,7 @@ export interface RealizationUpkeep {
 export function realizationUseCases(
   options: RealizationOptions,
   drifts: Drifts,
-): RealizationUseCases & RealizationUpkeep {
+): RealizationUseCases & RealizationTasks {
   const realizations = new Realizations(options);
   return {
     realizations,

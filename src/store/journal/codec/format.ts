@@ -124,7 +124,7 @@ export function isRecord(value: Record<string, unknown>): value is Record<string
 
 /** Whether a line has the form of a header that this program can read. @throws PoolError `data_mismatch` for a newer version */
 export function isHeader(value: Record<string, unknown>, file: string): value is Record<string, unknown> & Header {
-  if (typeof value.v === 'number' && value.v > FORMAT_VERSION) throw newerVersion(file, value.v);
+  if (typeof value.v === 'number' && value.v > FORMAT_VERSION) throw newerVersionError(file, value.v);
   const { v, journal, base, prev } = value;
   const chained = typeof prev === 'string' && /^[0-9a-f]{8}$/.test(prev);
   const isKnown = Number.isInteger(v) && Number(v) >= 1 && Number(v) <= FORMAT_VERSION;
@@ -132,7 +132,7 @@ export function isHeader(value: Record<string, unknown>, file: string): value is
 }
 
 /** A file of a later release: refused, and left as it is. */
-export function newerVersion(file: string, version: number): PoolError {
+export function newerVersionError(file: string, version: number): PoolError {
   return new PoolError(
     'data_mismatch',
     `${file} has format version ${version}, this program reads up to ${FORMAT_VERSION}: start it with the newer ippool that wrote it`,
@@ -141,7 +141,7 @@ export function newerVersion(file: string, version: number): PoolError {
 }
 
 /** Damage that a crash cannot explain. Nothing is changed; repair is a separate command. */
-export function corrupt(file: string, offset: number, rule: string, what: string): PoolError {
+export function corruptError(file: string, offset: number, rule: string, what: string): PoolError {
   return new PoolError(
     'data_corrupt',
     `${file} is damaged at byte ${offset}: ${what}. Nothing was changed. Copy the folder, then see what is left with: ippool journal verify DIR, and mend it with: ippool journal repair DIR`,

@@ -1,8 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
-import { positionGone } from '../../position.ts';
+import { positionGoneError } from '../../position.ts';
 import { offsetOf } from './file.ts';
-import type { Stretch } from './stretches.ts';
+import type { ByteRange } from './stretches.ts';
 
 const NEWLINE = 0x0a;
 const CHUNK = 1 << 16;
@@ -34,7 +34,7 @@ export async function* commitsAfter(handle: FileHandle, after: number, end: numb
  * @throws PoolError `position_gone` when a record in between cannot be read
  */
 export async function* commitsIn(
-  stretches: readonly Stretch[],
+  stretches: readonly ByteRange[],
   handle: FileHandle,
   after: number,
   size: number,
@@ -44,7 +44,7 @@ export async function* commitsIn(
     let commit: JournalRecord[] = [];
     let last: number | undefined;
     for await (const record of recordsForwards(handle, Math.max(from, start), Math.min(end, size))) {
-      if (last !== undefined && record.seq !== last + 1) throw positionGone();
+      if (last !== undefined && record.seq !== last + 1) throw positionGoneError();
       last = record.seq;
       if (record.seq > after) commit.push(record);
       if (record.more) continue;

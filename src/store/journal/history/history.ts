@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Delivery, type Delivered } from '../../delivered.ts';
-import { formatPosition, parsePosition, positionGone } from '../../position.ts';
+import { formatPosition, parsePosition, positionGoneError } from '../../position.ts';
 import {
   type History,
   type HistoryQuery,
@@ -18,17 +18,17 @@ import { offsetOf, recordsBackwards } from './file.ts';
 import { commitsAfter, commitsIn } from './forwards.ts';
 import type { SegmentIndex } from './index-file.ts';
 import { type Committed, Indexes, type ToRead } from './indexes.ts';
-import type { Stretch } from './stretches.ts';
+import type { ByteRange } from './stretches.ts';
 
 /** Bytes per read. A search for a rare text skips most lines; where many lines match, the first should come soon. */
 const CHUNK_TO_SEARCH = 1 << 20;
 const CHUNK_TO_READ = 1 << 16;
-const WHOLE: readonly Stretch[] = [{ from: 0, end: Infinity }];
+const WHOLE: readonly ByteRange[] = [{ from: 0, end: Infinity }];
 
 interface Opened {
   readonly handle: FileHandle;
   readonly size: number;
-  readonly stretches: readonly Stretch[];
+  readonly stretches: readonly ByteRange[];
 }
 
 /**
@@ -78,9 +78,9 @@ export class JournalHistory implements History {
     const bases = (await this.#bases(committed.base)).reverse();
     let seq = position === undefined ? (bases[0] ?? 0) : (parsePosition(position) ?? -1);
     const first = bases.findLastIndex((base) => base <= seq);
-    if (first < 0) throw positionGone();
+    if (first < 0) throw positionGoneError();
     for (const base of bases.slice(first)) {
-      if (base > seq) throw positionGone(); // one is missing before it
+      if (base > seq) throw positionGoneError(); // one is missing before it
       const { stretches, last_seq = seq } = await this.#indexes.toRead(base, where, committed);
       for await (const records of stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, stretches)) {
         seq = records.at(-1)?.seq ?? seq;
@@ -127,7 +127,7 @@ export class JournalHistory implements History {
 
   async *#readAfter(seq: number, base: number, committed: Committed, stretches: ToRead['stretches']) {
     const handle = await this.#open(base);
-    if (!handle) throw positionGone(); // deleted by retention
+    if (!handle) throw positionGoneError(); // deleted by retention
     try {
       const size = base === committed.base ? committed.bytes : (await handle.stat()).size;
       yield* stretches ? commitsIn(stretches, handle, seq, size) : commitsAfter(handle, seq, size);

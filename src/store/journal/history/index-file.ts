@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer } from '../../history-index/history-index.ts';
-import { Places, type StoredPlaces } from '../../history-index/places.ts';
+import { BlockIndex, type StoredPlaces } from '../../history-index/places.ts';
 import type { DomainEvent } from '../../families.ts';
 import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
@@ -39,7 +39,7 @@ export interface SegmentIndex extends CountedIndex {
   /** Number of the last record before the segment, and of the last one in it. */
   readonly base: number;
   readonly last_seq: number;
-  readonly places: Places;
+  readonly places: BlockIndex;
   readonly bytes: number;
 }
 
@@ -59,7 +59,7 @@ export async function readIndex(dir: string, { path, seq }: Numbered): Promise<S
     const value = sealed.value as unknown as Stored;
     const filter = Bloom.parse(value.bloom);
     if (value.v !== VERSION || value.base !== seq || !filter || size !== value.bytes) return undefined;
-    return { ...value, places: new Places(value.places), filter };
+    return { ...value, places: new BlockIndex(value.places), filter };
   } catch {
     return undefined;
   }
@@ -94,7 +94,7 @@ export async function writeIndex(dir: string, { filter, places, ...facts }: Segm
 export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Promise<SegmentIndex> {
   const decoder = new FastDecoder();
   const indexer = new Indexer();
-  const places = new Places();
+  const places = new BlockIndex();
   let commit: { readonly from: number; readonly events: DomainEvent[] } | undefined;
   let [last_seq, bytes, count, created] = [seq, 0, 0, 0];
   for await (const line of linesOf(path)) {

@@ -1,24 +1,24 @@
 import { join } from 'node:path';
 import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
-import { KnownPlaces } from '../../history-index/known-places.ts';
-import type { Places } from '../../history-index/places.ts';
+import { BlockIndexCache } from '../../history-index/known-places.ts';
+import type { BlockIndex } from '../../history-index/places.ts';
 import type { HistoryQuery } from '../../history.ts';
 import { journalName, listFolder, segmentName } from '../folder.ts';
 import { indexOf, readIndex, type SegmentIndex } from './index-file.ts';
-import { type Stretch, stretchesOf } from './stretches.ts';
+import { type ByteRange, byteRangesOf } from './stretches.ts';
 
 /** How much of the current journal is committed: the records after it are not acknowledged yet. */
 export interface Committed {
   readonly base: number;
   readonly bytes: number;
   /** Of this journal, and of the one before it, which may not have an index yet; by their bases. */
-  readonly places: ReadonlyMap<number, Places>;
+  readonly places: ReadonlyMap<number, BlockIndex>;
 }
 
 /** What a search reads of a file. */
 export interface ToRead {
   /** Undefined: all of it. */
-  readonly stretches?: readonly Stretch[];
+  readonly stretches?: readonly ByteRange[];
   /** Number of the last record in the file, if not all of it is read; undefined: none follows. */
   readonly last_seq?: number;
 }
@@ -26,7 +26,7 @@ export interface ToRead {
 /** Knows what the files of a data folder are about, so that a search reads little else than what it finds. */
 export class Indexes {
   readonly #dir: string;
-  readonly #known = new KnownPlaces<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places'>>();
+  readonly #known = new BlockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places'>>();
 
   constructor(dir: string) {
     this.#dir = dir;
@@ -60,7 +60,7 @@ export class Indexes {
       if (index && !mayHold(index, query)) return { stretches: [], last_seq: index.last_seq };
     }
     if (known && !mayBeOfTime(known, query)) return { stretches: [], last_seq: known.last_seq };
-    const stretches = stretchesOf(known?.places ?? places.get(base), query, known?.to);
+    const stretches = byteRangesOf(known?.places ?? places.get(base), query, known?.to);
     if (!stretches) return {};
     return { stretches, ...(base !== newest && { last_seq: known?.last_seq ?? newest }) };
   }

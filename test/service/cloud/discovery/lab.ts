@@ -75,7 +75,7 @@ export async function startLab(options: LabOptions = {}) {
   const last = () => site.observed.sources.get('lab')?.syncs.at(-1) ?? assert.fail('there was no sync');
   /** Resolves with the last sync when this process has nothing more to do. */
   const settled = async () => {
-    await site.syncs.look();
+    await site.syncs.poll();
     await site.syncs.idle();
     return last();
   };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { GiveWay } from '../../../../src/service/cloud/discovery/give-way.ts';
+import { SyncThrottle } from '../../../../src/service/cloud/discovery/give-way.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { FRA, startLab, subnet } from './lab.ts';
 
@@ -29,10 +29,10 @@ describe('the syncs of a node', () => {
 
   it('wait for its turn', async () => {
     const { syncs, sync, settled, fake } = await startLab();
-    let isTurn = false;
-    syncs.start({ isTurn: () => isTurn, log: console });
+    let isLeader = false;
+    syncs.start({ isLeader: () => isLeader, log: console });
     assert.deepEqual([(await sync()).status, fake.requests], ['running', 0]);
-    isTurn = true;
+    isLeader = true;
     assert.equal((await settled()).status, 'succeeded');
   });
 
@@ -84,12 +84,12 @@ describe('the syncs of a node', () => {
   it('rest for as long as addresses are allocated', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     let allocations = 0;
-    const giveWay = new GiveWay(() => allocations);
+    const throttle = new SyncThrottle(() => allocations);
     const { signal } = new AbortController();
-    await giveWay.before(1000, signal);
+    await throttle.before(1000, signal);
     const state = { hasRested: false };
     allocations++;
-    void giveWay.before(1000, signal).then(() => (state.hasRested = true));
+    void throttle.before(1000, signal).then(() => (state.hasRested = true));
     for (const more of [1, 1, 0]) {
       await turn();
       assert.equal(state.hasRested, false);

@@ -5,11 +5,11 @@ import { address, NORTH, startDriftSite, subnet } from './site.ts';
 
 async function start() {
   const site = await startDriftSite();
-  const look = (isTurn = true) => site.announcer.run(() => isTurn);
+  const poll = (isLeader = true) => site.announcer.run(() => isLeader);
   return {
     ...site,
-    look,
-    settle: () => look().then(() => look()),
+    poll,
+    settle: () => poll().then(() => poll()),
     announced: async () => {
       const { body } = await site.get<Event[]>('/events?type=drift_found,drift_resolved&limit=1000');
       return body.map(({ type, data }) => `${type} ${String(data.subject)}`);
@@ -21,11 +21,11 @@ describe('the announcement of drift', () => {
   it('is made once, when a sync has ended, and withdrawn once', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24'), subnet('note', '172.16.0.0/24')]);
-    await site.look();
+    await site.poll();
     await site.see([address('172.16.0.9')]);
-    await site.look();
+    await site.poll();
     assert.deepEqual(await site.announced(), []);
-    await site.look();
+    await site.poll();
     const found = ['drift_found 172.16.0.9', 'drift_found 10.0.1.0/24'];
     assert.deepEqual(await site.announced(), found);
     await site.apply('import', '?kind=unmanaged');
@@ -42,7 +42,7 @@ describe('the announcement of drift', () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
     assert.equal(await site.drifts.countLast(), undefined);
-    await site.look(false).then(() => site.look(false));
+    await site.poll(false).then(() => site.poll(false));
     assert.equal((await site.drifts.countLast())?.by_kind.unmanaged, 1);
     const [{ id } = assert.fail()] = await site.list();
     await site.post(`/drift/items/${id}/ignore`, { reason: 'known', until: '2027-01-01' });
@@ -53,7 +53,7 @@ describe('the announcement of drift', () => {
   it('is made up for by a node whose turn comes after the sync', async () => {
     const site = await start();
     await site.see([subnet('a', '10.0.1.0/24')]);
-    for (const isTurn of [false, false, true]) await site.look(isTurn);
+    for (const isLeader of [false, false, true]) await site.poll(isLeader);
     assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);
   });
 
@@ -61,7 +61,7 @@ describe('the announcement of drift', () => {
     const site = await start();
     for (let minutes = 0; minutes <= 5; minutes++) {
       await site.see([subnet('a', '10.0.1.0/24')], NORTH);
-      await site.look();
+      await site.poll();
       site.pass(60_000);
     }
     assert.deepEqual(await site.announced(), ['drift_found 10.0.1.0/24']);

@@ -10,7 +10,7 @@ const SPEC = { provider: 'test', provider_type: 'test', settings: {} };
 describe('the executor', () => {
   it('does nothing on a node whose turn it is not', async () => {
     const { life, creation, propose, workFor, fake } = await startLab();
-    life.isTurn = false;
+    life.isLeader = false;
     await propose(creation());
     await workFor(MINUTE);
     assert.equal(fake.requests, 0);
@@ -22,7 +22,7 @@ describe('the executor', () => {
     fake.control.faults.fate = ({ cidr }) => (cidr === '10.0.1.0/24' ? slow.pass() : undefined);
     life.at = (point) => point === 'after proposal_ended' && void ended.pass();
     const ids = [await propose(creation(1)), await propose(creation(2, { provider: 'other' }))];
-    executor.look();
+    executor.poll();
     await Promise.all([slow.reached, ended.reached]);
     assert.deepEqual(ids.map(status), ['running', 'done']);
     slow.open();
@@ -115,7 +115,7 @@ describe('the executor', () => {
     t.after(() => syncs.close());
     const sync = async () => {
       world.now += MINUTE;
-      await syncs.look();
+      await syncs.poll();
       await syncs.idle();
       return observed.sources.get('test')?.syncs.at(-1);
     };
@@ -131,7 +131,7 @@ describe('the executor', () => {
     const slow = gate();
     fake.control.faults.fate = slow.pass;
     const id = await propose(creation(1, { tags: { a: 'b' } }));
-    executor.look();
+    executor.poll();
     await slow.reached;
     const closed = executor.close();
     slow.open();

@@ -79,7 +79,7 @@ describe('a node that comes late', () => {
   const fences: Readonly<Record<string, (lab: Awaited<ReturnType<typeof pausedAt>>) => unknown>> = {
     'its intent is old': ({ world }) => (world.now += INTENT_MS),
     'its machine was suspended, which the monotonic clock does not count': ({ life }) => (life.aheadMs = INTENT_MS),
-    'it has lost its turn': ({ life }) => (life.isTurn = false),
+    'it has lost its turn': ({ life }) => (life.isLeader = false),
   };
   for (const [reason, fence] of Object.entries(fences)) {
     it(`does not send if ${reason}, and says so, so that nobody has to wait`, async () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { familiesWithStates } from '../../../../src/compose/families.ts';
+import { reducersWithStates } from '../../../../src/compose/families.ts';
 import type { ProviderAction } from '../../../../src/drift/action.ts';
 import { endOf, type Proposal } from '../../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../../src/errors.ts';
-import { Pool } from '../../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../../src/pool/pool.ts';
 import type { Provider } from '../../../../src/provider/provider.ts';
 import type { Call, Writer } from '../../../../src/provider/writer.ts';
 import { Clock } from '../../../../src/service/core/clock.ts';
@@ -67,15 +67,15 @@ export type Node = Awaited<ReturnType<typeof startNode>>;
 
 /** The use cases in this process, on the clock of a world, with the type `test` of providers. */
 export async function startNode(world: World, connect: (name: string) => Provider) {
-  const life = { isTurn: true, isKilled: false, at: undefined as AtPoint | undefined, aheadMs: 0 };
+  const life = { isLeader: true, isKilled: false, at: undefined as AtPoint | undefined, aheadMs: 0 };
   const at: AtPoint = async (point) => {
     if (!life.isKilled) await life.at?.(point);
     if (life.isKilled) throw new PoolError('store_unavailable', 'The process is killed');
   };
   const store = new NodeStore(world, at);
-  const pool = new Pool();
-  const { families, ...states } = familiesWithStates(pool);
-  await store.open(({ events }) => events.forEach((event) => families.apply(event)));
+  const pool = new AddressSpace();
+  const { reducers, ...states } = reducersWithStates(pool);
+  await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
   const create = (_: unknown, { name }: { readonly name: string }) =>
     tapped(connect(name), async ({ operation }, send) => {
       await at(`before ${operation}`);
@@ -88,7 +88,7 @@ export async function startNode(world: World, connect: (name: string) => Provide
   const type = { name: 'test', settings: { url: 'of its API' }, create };
   const calls: string[] = [];
   const cases = useCases({
-    ...{ pool, ...states, families, store, feed: feedOf(store), position: () => '', random: world.random },
+    ...{ pool, ...states, reducers, store, feed: feedOf(store), position: () => '', random: world.random },
     clock: new Clock(
       () => world.now + life.aheadMs,
       () => world.now,
@@ -99,14 +99,17 @@ export async function startNode(world: World, connect: (name: string) => Provide
     },
   });
   const warnings: object[] = [];
-  const place = { isTurn: () => life.isTurn && !life.isKilled, log: { warn: (facts: object) => warnings.push(facts) } };
+  const place = {
+    isLeader: () => life.isLeader && !life.isKilled,
+    log: { warn: (facts: object) => warnings.push(facts) },
+  };
   cases.executor.start(place);
   cases.syncs.start(place);
   const get = (id: string): Proposal => states.proposalTable.all.get(id) ?? assert.fail(`there is no proposal ${id}`);
   /** Takes all steps that need no time. */
   const work = async () => {
     await store.barrier();
-    cases.executor.look();
+    cases.executor.poll();
     await cases.executor.idle();
   };
   /** Works for so many milliseconds, or until it has nothing to do. */
@@ -119,7 +122,7 @@ export async function startNode(world: World, connect: (name: string) => Provide
     }
   };
   return {
-    ...{ ...cases, ...states, families, life, calls, warnings, get, work, workFor },
+    ...{ ...cases, ...states, reducers, life, calls, warnings, get, work, workFor },
     catchUp: () => store.barrier(),
     /** Resolves with its id. */
     propose: async (action: ProviderAction) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MOST_ATTEMPTS } from '../../../../src/drift/execution/step.ts';
+import { MAX_ATTEMPTS } from '../../../../src/drift/execution/step.ts';
 import { callsOf, eventsOf } from '../../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../../src/errors.ts';
 import { writableFake } from '../../../provider/fake/writable.ts';
@@ -101,7 +101,7 @@ describe('a call of the executor', () => {
     const id = await propose(creation());
     assert.equal((await finish(id, 1000))?.status, 'failed');
     const times = callsOf(get(id)).map(({ at }) => at / 1000);
-    assert.equal(times.length, MOST_ATTEMPTS);
+    assert.equal(times.length, MAX_ATTEMPTS);
     const waits = times.slice(1).map((at, index) => Math.round(at - (times[index] ?? 0)));
     for (const [index, wait] of waits.entries()) {
       const longest = Math.min(300, 2 ** index);

@@ -6,21 +6,21 @@ import { startNode, World } from './nodes.ts';
 
 describe('the state of a backup', () => {
   it('has the freezes and the limits', async () => {
-    const { interventions, families } = await startLab();
+    const { interventions, reducers } = await startLab();
     const freezes = await interventions.freeze(SCOPE, { provider: 'test' });
     const limits = await interventions.setLimits(SCOPE, 'other', { changes_per_hour: 3 });
     const world = new World();
-    world.commits.push([...families.snapshot().events]);
+    world.commits.push([...reducers.snapshot().events]);
     const { interventions: loaded } = await startNode(world, () => assert.fail());
     assert.deepEqual([await loaded.freezes(SCOPE), await loaded.limits(SCOPE, 'other')], [freezes, limits]);
   });
 
   it('is restored without its approvals, and frozen', async () => {
-    const { policies, families, world, creation, propose, interventions, workFor, status, log } = await startLab();
+    const { policies, reducers, world, creation, propose, interventions, workFor, status, log } = await startLab();
     const approved = await propose(creation(1));
     await policies.set(SCOPE, { name: 'careful', provider: 'other', approvals: 'one' });
     const pending = await propose(creation(2, { provider: 'other' }));
-    world.commits.push(families.afterRestore(world.now));
+    world.commits.push(reducers.afterRestore(world.now));
     const later = await propose(creation(3));
     await workFor(MINUTE);
     assert.deepEqual([approved, pending, later].map(status), ['half_done', 'pending', 'approved']);
@@ -30,8 +30,8 @@ describe('the state of a backup', () => {
   });
 
   it('is restored as it is if ippool changes no provider', async () => {
-    const { policies, families, world } = await startLab();
+    const { policies, reducers, world } = await startLab();
     await policies.remove(SCOPE, 'all');
-    assert.deepEqual(families.afterRestore(world.now), []);
+    assert.deepEqual(reducers.afterRestore(world.now), []);
   });
 });

@@ -102,9 +102,9 @@ describe('deleting a network with its allocations', () => {
   });
 
   it('loses its approval when a backup is restored', async () => {
-    const { remove, approve, families, proposalTable } = await start({ kind: 'delete_network' });
+    const { remove, approve, reducers, proposalTable } = await start({ kind: 'delete_network' });
     const { made } = await approve(proposalOf(await remove(FORCE)));
-    for (const event of decideAfterRestore(proposalTable, made.at)) families.apply(event);
+    for (const event of decideAfterRestore(proposalTable, made.at)) reducers.apply(event);
     assert.equal(statusOf(proposalTable.all.get(made.proposal) ?? assert.fail()), 'withdrawn');
   });
 

@@ -122,26 +122,26 @@ describe('a proposal', () => {
   });
 
   it('cannot be approved after its time, also before that is recorded, and is forgotten later', async () => {
-    const { admin, propose, approve, show, send, pass, proposalUpkeep } = await startReviewSite();
+    const { admin, propose, approve, show, send, pass, proposalCleanup } = await startReviewSite();
     const id = await propose();
     pass(7 * DAY_MS - 1);
-    await proposalUpkeep.run();
+    await proposalCleanup.run();
     assert.equal((await show(id)).status, 'pending');
     pass(1);
     assertError(await approve(admin, id), 409, 'proposal_conflict');
     assert.deepEqual([(await show(id)).status, (await show(id)).ended], ['expired', null]);
     assert.notEqual(await propose(), id);
-    await proposalUpkeep.run();
+    await proposalCleanup.run();
     assert.equal((await show(id)).ended?.by, 'ippool');
     assert.deepEqual(
-      [...proposalUpkeep.count()].filter(([, count]) => count > 0),
+      [...proposalCleanup.count()].filter(([, count]) => count > 0),
       [
         ['pending', 1],
         ['expired', 1],
       ],
     );
     pass(30 * DAY_MS);
-    await proposalUpkeep.run();
+    await proposalCleanup.run();
     assertError(await send(admin, `get /proposals/${id}`), 404, 'proposal_not_found');
   });
 

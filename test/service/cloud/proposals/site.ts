@@ -7,7 +7,7 @@ import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
 import { observationKey } from '../../../../src/drift/observed/key.ts';
 import { byToken } from '../../../../src/http/access.ts';
 import { csrfTokenOf } from '../../../../src/http/session.ts';
-import { People } from '../../../../src/oidc/people.ts';
+import { Authenticator } from '../../../../src/oidc/people.ts';
 import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../../../src/provider/fake/site.ts';
 import type { ProviderType } from '../../../../src/provider/provider.ts';
@@ -40,9 +40,14 @@ export async function startReviewSite(options: AppOptions = {}) {
   const [key, tokens, now] = [randomBytes(32), new TokenTable(), () => NOW];
   const verify = async (jwt: string, audience: string) => (await jwtVerify(jwt, key, { audience })).payload;
   const names = { role: 'roles', roles: undefined };
-  const people = new People({ verify }, AUDIENCES, names, now, tokens.signOuts);
+  const authenticator = new Authenticator({ verify }, AUDIENCES, names, now, tokens.signOuts);
   const providerAccess = { types: { fake: () => Promise.resolve(type) } };
-  const site = await startSite({ tokens, providerAccess, identify: byToken({ tokens, now, people }), ...options });
+  const site = await startSite({
+    tokens,
+    providerAccess,
+    identify: byToken({ tokens, now, authenticator }),
+    ...options,
+  });
 
   const sign = (aud: string, sub: string, roles: string, claims: object) =>
     new SignJWT({ iss: 'https://login.test', aud, sub, preferred_username: sub, roles: roles.split(' '), ...claims })
@@ -86,7 +91,7 @@ export async function startReviewSite(options: AppOptions = {}) {
     show: (id: string, caller = admin) => ok(caller, `get /proposals/${id}`),
     /** Carries out what is approved, and resolves with the ids of the subnets that have the tag. */
     work: async () => {
-      site.executor.look();
+      site.executor.poll();
       await site.executor.idle();
       await site.syncs.idle();
       return fake.current(AMS, 'subnet').flatMap(({ id, tags }) => (tags?.team === 'web' ? id : []));

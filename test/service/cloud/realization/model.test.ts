@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ProposalFamily } from '../../../../src/drift/proposals/family.ts';
+import { ProposalReducer } from '../../../../src/drift/proposals/family.ts';
 import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LISTING_LAG_MS } from '../../../../src/drift/realizations/realization.ts';
 import type { Fate } from '../../../../src/provider/fake/control-plane.ts';
@@ -70,7 +70,7 @@ function check(lab: Lab): void {
     assert.ok(settings.drain ?? cidrs.includes(cidrText), `${cidrText} is active without a subnet`);
   for (const block of all.keys()) assert.ok(lab.pool.find(block), `${block} is realized, and does not exist`);
   const events = lab.proposalTable.snapshot();
-  const again = new ProposalFamily();
+  const again = new ProposalReducer();
   for (const event of events) again.apply(event);
   assert.deepEqual(again.table.snapshot(), events);
 }

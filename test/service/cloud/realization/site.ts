@@ -73,7 +73,7 @@ export async function startLab({ writer, before, ...options }: LabOptions = {}) 
   };
   /** Lets the executor take all steps that it can take now. */
   const execute = async () => {
-    site.executor.look();
+    site.executor.poll();
     await site.executor.idle();
   };
   const drifts = () => ok(site.get<Drift[]>('/drift'));

@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
-import { Places } from '../../../../src/store/history-index/places.ts';
+import { BlockIndex } from '../../../../src/store/history-index/places.ts';
 import { HistoryRetention } from '../../../../src/store/journal/history/retention.ts';
 import { event, found } from '../../history.conformance.ts';
 import { Place } from '../place.ts';
@@ -114,7 +114,7 @@ describe('history: a segment', () => {
     const logs: string[] = [];
     const log = (_level: string, _facts: unknown, message: string) => logs.push(message);
     const keep = new HistoryRetention({ dir: place.dir, now: () => 3001, auditRetentionMs: 1000, log });
-    await keep.archive({ base: 6, last_seq: 8, bytes: 1, places: new Places(), ...new Indexer().index(0) });
+    await keep.archive({ base: 6, last_seq: 8, bytes: 1, places: new BlockIndex(), ...new Indexer().index(0) });
     assert.ok(!readdirSync(place.dir).includes('history-0.jsonl'));
     assert.deepEqual(logs, ['history deleted: it is older than the retention', 'cannot keep the history in order']);
   });

@@ -10,7 +10,7 @@ import { added, allocated, allocatedAll } from '../history.ts';
 import { Place } from '../place.ts';
 import { history, names, spoil, tidied } from '../segments.ts';
 import { headOf } from '../versions.ts';
-import { familiesOf } from '../../../support/families.ts';
+import { reducersOf } from '../../../support/families.ts';
 
 describe('journal verify and repair: the history', () => {
   /** A valid history: history-0, history-5, history-10; journal-15 and journal-20. */
@@ -24,7 +24,7 @@ describe('journal verify and repair: the history', () => {
 
   it('is valid, and its records are counted', async (t) => {
     const place = await sound(t);
-    const { findings, files, records } = await verifyFolder(place.dir, familiesOf());
+    const { findings, files, records } = await verifyFolder(place.dir, reducersOf());
     assert.deepEqual(findings, []);
     assert.deepEqual({ files, records }, { files: 7, records: 20 });
   });
@@ -46,14 +46,14 @@ describe('journal verify and repair: the history', () => {
     it(`notes ${what}, which prevents no start and which repair does not change`, async (t) => {
       const place = await sound(t);
       await spoilIt(place);
-      const { findings } = await verifyFolder(place.dir, familiesOf());
+      const { findings } = await verifyFolder(place.dir, reducersOf());
       assert.ok(findings.some((finding) => finding.file === file && finding.rule === 'history'));
       assert.deepEqual(
         findings.filter(({ damage }) => damage),
         [],
       );
       const before = await place.files();
-      assert.deepEqual(await repairFolder(place.dir, familiesOf(), false, 'now'), { done: [], lost: [] });
+      assert.deepEqual(await repairFolder(place.dir, reducersOf(), false, 'now'), { done: [], lost: [] });
       assert.deepEqual(await place.files(), before);
       const session = await place.open();
       await session.commit(allocated(100));
@@ -67,7 +67,7 @@ describe('journal verify and repair: the history', () => {
     await other.compact(added, allocated(2, 'other'), ...allocatedAll(3, 5));
     await writeFile(place.path('history-0.jsonl'), readFileSync(other.path('journal-0.jsonl')));
     assert.deepEqual(
-      (await verifyFolder(place.dir, familiesOf())).findings.map(({ file, rule, damage }) => [file, rule, damage]),
+      (await verifyFolder(place.dir, reducersOf())).findings.map(({ file, rule, damage }) => [file, rule, damage]),
       [['history-5.jsonl', 'history', false]],
     );
   });
@@ -75,7 +75,7 @@ describe('journal verify and repair: the history', () => {
   it('does not report segments that are older than the retention', async (t) => {
     const place = await sound(t);
     await unlink(place.path('history-0.jsonl'));
-    assert.deepEqual((await verifyFolder(place.dir, familiesOf())).findings, []);
+    assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
   });
 
   it('is not changed by a repair of other files', async (t) => {
@@ -83,7 +83,7 @@ describe('journal verify and repair: the history', () => {
     const before = await place.files();
     const snapshot = [...before.keys()].filter((name) => name.startsWith('snapshot-')).at(-1)!;
     await spoil(place, snapshot);
-    await repairFolder(place.dir, familiesOf(), false, 'now');
+    await repairFolder(place.dir, reducersOf(), false, 'now');
     const after = await place.files();
     for (const name of await names(place)) assert.deepEqual(after.get(name), before.get(name), name);
     assert.deepEqual(

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { PoolFamily } from '../../../../src/pool/family.ts';
-import { Families, type DomainEvent } from '../../../../src/store/families.ts';
+import { PoolReducer } from '../../../../src/pool/family.ts';
+import { Reducers, type DomainEvent } from '../../../../src/store/families.ts';
 import type { Document } from '../../../../src/store/replicated/engine.ts';
 import { numberIn, RECORD, SEGMENT } from '../../../../src/store/replicated/names.ts';
 import { Replica } from '../../../../src/store/replicated/replica.ts';
-import { NoteFamily } from '../../note-family.ts';
+import { NoteReducer } from '../../note-family.ts';
 
 /** Sees everything that is written to the log at once, and checks that each event agrees with the state that it meets. */
 export class Auditor {
-  readonly family = new PoolFamily();
+  readonly reducer = new PoolReducer();
   /** The changes that took effect, by the id of their request. */
   readonly admitted = new Set<string>();
   /** The digest at the end of each segment. */
@@ -16,15 +16,15 @@ export class Auditor {
   readonly #replica: Replica;
 
   constructor() {
-    const families = new Families([this.family, new NoteFamily()]);
+    const reducers = new Reducers([this.reducer, new NoteReducer()]);
     this.#replica = new Replica({
-      families,
+      reducers,
       format: Number.POSITIVE_INFINITY,
       own: () => undefined,
       overtaken: () => undefined,
       ended: ({ segment, digest }) => this.digests.set(segment, digest),
       deliver: ({ events }) => {
-        for (const event of events) assert.equal(families.admit(event), undefined);
+        for (const event of events) assert.equal(reducers.admit(event), undefined);
         const [first] = events as readonly (DomainEvent & { request_id?: string })[];
         if (first?.request_id === undefined) return;
         assert.ok(!this.admitted.has(first.request_id), `${first.request_id} took effect twice`);
@@ -42,9 +42,9 @@ export class Auditor {
 }
 
 /** The state in a form that is equal for equal states, without what each node has for itself. */
-export function stateOf(family: PoolFamily): string[] {
-  const { offline } = family;
-  return [...family.snapshot()]
+export function stateOf(reducer: PoolReducer): string[] {
+  const { offline } = reducer;
+  return [...reducer.snapshot()]
     .flatMap((event) => offline.afterReplay(event) ?? [])
     .flatMap((event) => offline.afterMove(event) ?? [])
     .map((event) => JSON.stringify(event))

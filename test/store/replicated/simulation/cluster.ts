@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { PoolError } from '../../../../src/errors.ts';
 import type { PoolEvent } from '../../../../src/pool/events.ts';
-import { PoolFamily } from '../../../../src/pool/family.ts';
-import { Families, type Family } from '../../../../src/store/families.ts';
+import { PoolReducer } from '../../../../src/pool/family.ts';
+import { Reducers, type Reducer } from '../../../../src/store/families.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../../src/store/replicated/store.ts';
 import { Random } from '../../../faults/random.ts';
@@ -23,19 +23,19 @@ export class SimulatedNode implements Process {
   suspendedUntil = 0;
   isOpen = false;
   readonly id: string;
-  readonly family = new PoolFamily();
+  readonly reducer = new PoolReducer();
   readonly store: LogStore;
 
-  constructor(cluster: Cluster, id: string, options: Partial<LogStoreOptions>, others: readonly Family[]) {
+  constructor(cluster: Cluster, id: string, options: Partial<LogStoreOptions>, others: readonly Reducer[]) {
     this.id = id;
     const { time, random } = cluster;
     const name = `${id}-${random.next()}`;
-    const families = new Families([this.family, ...others]);
+    const reducers = new Reducers([this.reducer, ...others]);
     this.store = new LogStore({
       engine: new MemoryEngine(cluster.shelf, new StormyWeather(time, this, random, cluster.climate)),
       node: id,
       self: { name, hasEnded: () => false },
-      families,
+      reducers,
       overtaken: () => undefined,
       fatal: (error) => cluster.ended(this, error),
       log: (level, facts, message) => cluster.trace(`${id} ${level} ${message}`, facts),
@@ -48,7 +48,7 @@ export class SimulatedNode implements Process {
       ...options,
     });
     const deliver: Parameters<LogStore['open']>[0] = ({ events }) => {
-      for (const event of events) assert.equal(families.admit(event), undefined);
+      for (const event of events) assert.equal(reducers.admit(event), undefined);
     };
     time.after(this, 0, () => {
       this.store.open(deliver).then(
@@ -99,7 +99,7 @@ export class Cluster {
   }
 
   /** @param others families that only this node knows */
-  start(id: string, options: Partial<LogStoreOptions> = {}, others: readonly Family[] = []): SimulatedNode {
+  start(id: string, options: Partial<LogStoreOptions> = {}, others: readonly Reducer[] = []): SimulatedNode {
     const node = new SimulatedNode(this, id, { ...this.#options, ...options }, others);
     this.nodes.set(id, node);
     this.#processes.push(node);
@@ -136,7 +136,7 @@ export class Cluster {
     this.time.after(node, 0, () => {
       if (!node.isOpen) return;
       const id = `q${++this.#requests}`;
-      const { pool } = node.family;
+      const { pool } = node.reducer;
       const at = Math.max(EPOCH + Math.floor(this.time.now), pool.time);
       let events: PoolEvent[];
       try {
@@ -172,10 +172,10 @@ export class Cluster {
       assert.ok(['done', 'conflict', 'store_unavailable', 'storage_full'].includes(outcome), `${id}: ${outcome}`);
       if (outcome === 'conflict') assert.ok(!this.auditor.admitted.has(id), `${id} took effect despite its conflict`);
     }
-    const state = stateOf(this.auditor.family);
-    for (const { id, family, isOpen, store } of this.nodes.values()) {
+    const state = stateOf(this.auditor.reducer);
+    for (const { id, reducer, isOpen, store } of this.nodes.values()) {
       assert.ok(isOpen && store.health().writable, `${id} is not open: ${store.health().reason}`);
-      assert.deepEqual(stateOf(family), state, id);
+      assert.deepEqual(stateOf(reducer), state, id);
     }
     const { documents } = this.shelf;
     for (const { name, value } of documents.values()) {

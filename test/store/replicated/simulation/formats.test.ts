@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { PoolError } from '../../../../src/errors.ts';
 import { FORMAT, formatOf } from '../../../../src/store/replicated/format.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';
-import { noted, NoteFamily } from '../../note-family.ts';
+import { noted, NoteReducer } from '../../note-family.ts';
 import { withoutThreads } from './virtual-time.ts';
 
 withoutThreads();
@@ -22,7 +22,7 @@ describe('formats', () => {
     await time.run(async () => {
       const old = cluster.start('n1');
       await time.pass(1000);
-      const node = cluster.start('n2', next, [new NoteFamily()]);
+      const node = cluster.start('n2', next, [new NoteReducer()]);
       await time.pass(1000);
       for (let request = 0; request < 20; request++) cluster.request(old);
       old.suspendedUntil = time.now + 100_000;
@@ -47,7 +47,7 @@ describe('formats', () => {
       await time.pass(1000);
       cluster.kill(old);
       await time.pass(20_000); // its registration is gone after 15 s
-      cluster.start('n2', next, [new NoteFamily()]);
+      cluster.start('n2', next, [new NoteReducer()]);
       await time.pass(10_000);
       const again = cluster.start('n1');
       await time.pass(90_000);
@@ -74,8 +74,8 @@ describe('formats', () => {
     await time.run(async () => {
       const old = cluster.start('n1');
       await time.pass(1000);
-      const notes = [new NoteFamily(), new NoteFamily()];
-      const nodes = notes.map((family, i) => cluster.start(`n${i + 2}`, next, [family]));
+      const notes = [new NoteReducer(), new NoteReducer()];
+      const nodes = notes.map((reducer, i) => cluster.start(`n${i + 2}`, next, [reducer]));
       for (let second = 0; second < 120; second++) {
         for (const node of [old, ...nodes]) cluster.request(node);
         await time.pass(1000);
@@ -94,7 +94,7 @@ describe('formats', () => {
       assert.equal(await note(nodes[0]!), 'done');
       await time.pass(100);
       assert.deepEqual(
-        notes.map((family) => family.notes.size),
+        notes.map((reducer) => reducer.notes.size),
         [1, 1],
       );
       const late = cluster.start('n4');
