@@ -21,7 +21,7 @@ const TABLE: ImportTable = {
   // layer 1
   pool: { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   access: { imports: ['errors.ts', 'claim.ts'] },
-  site: { imports: ['errors.ts', 'claim.ts'] },
+  system: { imports: ['errors.ts', 'claim.ts'] },
   drift: { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
   api: { imports: ['net/', 'errors.ts'], packages: ['typebox'] },
   // the machine and its settings
@@ -33,7 +33,7 @@ const TABLE: ImportTable = {
   },
   // layer 2
   store: {
-    imports: ['net/', 'collections/', 'pool/', 'site/', 'errors.ts', 'claim.ts', 'host/flock.ts'],
+    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'host/flock.ts'],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     packagesIn: ['store/etcd/', 'store/postgres/'],
     node: 'store/',
@@ -51,7 +51,7 @@ const TABLE: ImportTable = {
       'collections/',
       'pool/',
       'access/',
-      'site/',
+      'system/',
       'plan/',
       'drift/',
       'provider/',
@@ -59,7 +59,7 @@ const TABLE: ImportTable = {
       'store/backup/write.ts',
       'store/store.ts',
       'store/delivered.ts',
-      'store/families.ts',
+      'store/reducers.ts',
       'store/history.ts',
       'store/position.ts',
       'store/membership.ts',
@@ -100,7 +100,7 @@ const TABLE: ImportTable = {
         'collections/',
         'pool/',
         'access/',
-        'site/',
+        'system/',
         'plan/',
         'drift/',
         'provider/',

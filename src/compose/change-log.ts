@@ -4,7 +4,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import { resourceOf } from '../pool/event-subject.ts';
 import type { Listener } from '../service/core/feed.ts';
 import type { Delivered } from '../store/delivered.ts';
-import type { DomainEvent } from '../store/families.ts';
+import type { DomainEvent } from '../store/reducers.ts';
 
 /** What a line contains of an event, if the event has it. A token has further facts, which are nobody's business. */
 const FACTS = ['actor', 'network', 'vrf', 'ip', 'end_ip', 'cidr', 'vm_id', 'nic', 'name', 'request_id'] as const;

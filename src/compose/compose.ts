@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Config, OFFLINE } from '../config/config.ts';
-import { isAlone, clusterBackend } from '../config/shared-place.ts';
+import { isAlone, clusterBackend } from '../config/cluster-backend.ts';
 import type { PoolError } from '../errors.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
@@ -16,7 +16,7 @@ import { listen, listenOnSocket } from '../http/server/server.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
 import type { Origin } from '../pool/events.ts';
-import { AddressSpace } from '../pool/pool.ts';
+import { AddressSpace } from '../pool/address-space.ts';
 import { Applier } from '../service/core/applier.ts';
 import { ChangeCounts } from '../service/reports/change-counts.ts';
 import { Clock } from '../service/core/clock.ts';
@@ -26,8 +26,8 @@ import { Health } from '../service/core/health.ts';
 import { SearchOrigin } from '../service/core/search-origin.ts';
 import { useCases } from '../service/use-cases.ts';
 import { Batches } from '../store/batches.ts';
-import { serviceOptions } from './case-settings.ts';
-import { reducersWithStates } from './families.ts';
+import { serviceOptions } from './service-options.ts';
+import { reducersWithStates } from './reducers.ts';
 import { DefaultNetwork } from './default-network.ts';
 import { providerAccess } from './discovery.ts';
 import { ChangeLog } from './change-log.ts';
@@ -38,7 +38,7 @@ import { signingIn } from './oidc.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
 import { sweepExpired } from './sweep.ts';
-import { backgroundWorkers } from './telling.ts';
+import { backgroundWorkers } from './background-workers.ts';
 
 // Wiring and nothing else: the only file that names all concrete parts, except those of cluster-node.ts.
 

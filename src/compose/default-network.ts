@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Config, DEFAULT_STICKY, DEFAULT_STRATEGY } from '../config/config.ts';
-import { clusterBackend } from '../config/shared-place.ts';
+import { clusterBackend } from '../config/cluster-backend.ts';
 import { formatAddress } from '../net/address.ts';
 import { contains, firstHost, formatCidr } from '../net/cidr.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../pool/decide/network.ts';
 import { PoolError } from '../errors.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
-import type { AddressSpace } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../service/networks/networks.ts';
 import type { Store } from '../store/store.ts';
 import { StartSettings } from './start-settings.ts';

@@ -3,12 +3,12 @@ import type { TokenAdded } from '../access/events.ts';
 import type { Config } from '../config/config.ts';
 import type { ClusterState } from '../migration/cluster-state.ts';
 import { exportText } from '../service/transfer/export-text.ts';
-import type { Reducers } from '../store/families.ts';
+import type { Reducers } from '../store/reducers.ts';
 import type { Membership } from '../store/membership.ts';
 import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
 import { recover } from '../store/journal/recover.ts';
 import { formatOf, later, load, repair, setTime, verify } from '../store/journal/offline.ts';
-import { allReducers } from './families.ts';
+import { allReducers } from './reducers.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
 

@@ -3,7 +3,7 @@ import type { TokenTable } from '../access/token-table.ts';
 import type { OidcSettings } from '../config/oidc-settings.ts';
 import type { AppOptions } from '../http/app-options.ts';
 import { Login } from '../oidc/login.ts';
-import { Authenticator } from '../oidc/people.ts';
+import { Authenticator } from '../oidc/authenticator.ts';
 import { Provider } from '../oidc/provider.ts';
 import type { Tokens } from '../service/access/tokens.ts';
 

@@ -1,17 +1,17 @@
-import { isAccessEvent } from '../access/family.ts';
-import { isSystemEvent } from '../site/family.ts';
+import { isAccessEvent } from '../access/reducer.ts';
+import { isSystemEvent } from '../system/reducer.ts';
 import type { Config } from '../config/config.ts';
-import { isProviderEvent } from '../drift/observed/family.ts';
-import { isProposalEvent } from '../drift/proposals/family.ts';
-import { isDriftEvent } from '../drift/records/family.ts';
+import { isProviderEvent } from '../drift/observed/reducer.ts';
+import { isProposalEvent } from '../drift/proposals/reducer.ts';
+import { isDriftEvent } from '../drift/records/reducer.ts';
 import type { PoolError } from '../errors.ts';
 import { thisProcess } from '../host/process-identity.ts';
 import type { PoolEvent } from '../pool/events.ts';
-import { isPlanEvent } from '../plan/family.ts';
-import { isPoolEvent } from '../pool/family.ts';
+import { isPlanEvent } from '../plan/reducer.ts';
+import { isPoolEvent } from '../pool/reducer.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
-import type { Reducers } from '../store/families.ts';
+import type { Reducers } from '../store/reducers.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
 

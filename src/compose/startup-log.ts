@@ -2,11 +2,11 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import { clusterBackend } from '../config/shared-place.ts';
+import { clusterBackend } from '../config/cluster-backend.ts';
 import { notify } from '../host/systemd.ts';
 import { packageVersion } from '../host/version.ts';
 import { countOf } from '../net/count.ts';
-import type { AddressSpace } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import type { DefaultNetwork } from './default-network.ts';
 

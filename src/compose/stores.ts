@@ -4,7 +4,7 @@ import type { Config } from '../config/config.ts';
 import type { PoolError } from '../errors.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
-import type { Reducers } from '../store/families.ts';
+import type { Reducers } from '../store/reducers.ts';
 import { Journal } from '../store/journal/journal.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';

@@ -10,7 +10,7 @@ import type { OidcSettings } from './oidc-settings.ts';
 import type { Schedules } from './schedule.ts';
 import type { ServerTls } from './server-tls.ts';
 import type { DefaultGateway } from './setting-parsers.ts';
-import type { SharedSettings } from './shared-place.ts';
+import type { SharedSettings } from './cluster-backend.ts';
 import type { Tls } from './tls.ts';
 
 /** The checked settings of a service. */

@@ -15,7 +15,7 @@ import { PoolError } from '../errors.ts';
 import { STRATEGY_NAMES } from '../pool/space/strategy.ts';
 import { SETTINGS } from './settings.ts';
 import { completedUrl, parsePostgres, platformUrl, POSTGRES_RULE } from './postgres-url.ts';
-import { parseSchema, backendSetting, SCHEMA_RULE } from './shared-place.ts';
+import { parseSchema, backendSetting, SCHEMA_RULE } from './cluster-backend.ts';
 import { limitSettings } from './limit-settings.ts';
 import { parseSchedules, SCHEDULES_RULE } from './schedule.ts';
 import { readSettingsFile } from './settings-file.ts';

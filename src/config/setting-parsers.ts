@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { DURATION_RULE, parseDuration } from './duration.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';
 import { parseRange, type Range } from '../net/range.ts';
-import { PREFIX_LENGTHS } from '../pool/decide/misfit.ts';
+import { PREFIX_LENGTHS } from '../pool/decide/network-validation.ts';
 import { STRATEGY_NAMES, type StrategyName } from '../pool/space/strategy.ts';
 
 // Parsers of settings. Each returns undefined (or NaN, for a number) for a text that it refuses.

@@ -4,7 +4,7 @@ import { isPermitted, type OperationId } from '../access/rules.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
 import { PoolError } from '../errors.ts';
-import type { Authenticator } from '../oidc/people.ts';
+import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { digestOf } from './secret.ts';
 import { sessionOf } from './session.ts';

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import type { Wait } from '../service/allocations/waiting.ts';
+import type { Wait } from '../service/allocations/wait-queue.ts';
 import { ENDLESS } from './limits/load.ts';
 
 /** Emitted by a response that has to wait: its caller is checked again from then on. */

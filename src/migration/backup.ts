@@ -1,5 +1,5 @@
 import { backupLines } from '../store/backup/write.ts';
-import type { Reducers } from '../store/families.ts';
+import type { Reducers } from '../store/reducers.ts';
 import type { StateOrigin } from '../store/history.ts';
 import { inspect } from '../store/journal/offline.ts';
 import { PoolError } from '../errors.ts';

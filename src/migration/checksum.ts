@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { DomainEvent, Reducers } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/reducers.ts';
 
 /** Counts and checksums for comparing the states of two stores. Other families add counts of their own kinds. */
 export interface Summary {

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import type { DomainEvent, Reducers } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import { ArchiveIndexer } from '../store/replicated/archive-indexer.ts';
 import type { Past, StateOrigin } from '../store/history.ts';
 import { formatPosition } from '../store/position.ts';

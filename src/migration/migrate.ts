@@ -1,6 +1,6 @@
 import { PoolError } from '../errors.ts';
 import type { ClusterState } from './cluster-state.ts';
-import type { DomainEvent, Reducers } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import { createFolder } from '../store/journal/create.ts';
 import { inspect, load } from '../store/journal/offline.ts';
 import { type Summary, summaryOf } from './checksum.ts';

@@ -1,7 +1,7 @@
 import { PoolError } from '../errors.ts';
 import type { BackupCommit } from '../store/backup/format.ts';
 import { type BackupFacts, readBackup } from '../store/backup/read.ts';
-import type { DomainEvent, Reducers } from '../store/families.ts';
+import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import type { Past } from '../store/history.ts';
 import { createFolder } from '../store/journal/create.ts';
 import { load } from '../store/journal/offline.ts';

@@ -1,9 +1,9 @@
 import { PoolError } from '../errors.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
-import { assertUniqueName } from '../pool/decide/misfit.ts';
+import { assertUniqueName } from '../pool/decide/network-validation.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
 import { refuseInactive } from '../pool/network-status.ts';
-import type { AddressSpace } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
 import type { PlanSet } from './events.ts';
 
 /**

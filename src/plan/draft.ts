@@ -6,9 +6,9 @@ import { decideAddNetwork } from '../pool/decide/network.ts';
 import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { refuseInactive } from '../pool/network-status.ts';
-import type { AddressSpace } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
 import { place, type PlanStrategy, type Shortage, type Space, type Unplaced } from './place.ts';
-import type { PlannedNetwork, PlannedSubnet } from './wanted.ts';
+import type { PlannedNetwork, PlannedSubnet } from './planned-network.ts';
 
 /** A network or container as a plan adds it: the event, without who does so, and when. */
 export type Addition = Omit<NetworkAdded, keyof Origin> | Omit<ContainerChanged, keyof Origin>;

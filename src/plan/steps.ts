@@ -4,7 +4,7 @@ import { decideMerge } from '../pool/decide/merge.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Origin } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
-import type { AddressSpace } from '../pool/pool.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
 import { findMoves } from './defragment.ts';
 import type { Recommendation } from './recommend.ts';
 

@@ -4,7 +4,7 @@ import { AllocationIds, type DerivedId } from './derived-id.ts';
 import type { IpAllocated } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
-import type { AddressSpace } from './pool.ts';
+import type { AddressSpace } from './address-space.ts';
 
 export { AllocationIds, type DerivedId };
 

@@ -4,11 +4,11 @@ import type { Container } from './tree/container.ts';
 import type { Deletion } from './deleted.ts';
 import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from './events.ts';
 import { byPosition } from './tree/network-order.ts';
-import { type AddressSpace } from './pool.ts';
+import { type AddressSpace } from './address-space.ts';
 import { settingsOf } from './network-settings.ts';
 import { snapshotPartsOf, stateOf } from './snapshot.ts';
 
-/** What an export includes; see {@link ../store/families.ts}. */
+/** What an export includes; see {@link ../store/reducers.ts}. */
 export interface ExportFilter {
   /** Milliseconds since 1970. */
   readonly now: number;

@@ -2,7 +2,7 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
-import type { RecordPredicate } from './table/glance.ts';
+import type { RecordPredicate } from './table/record-cursor.ts';
 import { AllocationTable } from './table/allocation-table.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';

@@ -16,7 +16,7 @@ import type { CoolingSpan } from './space/cooling-span.ts';
 import { SNAPSHOT_ACTOR } from './creator.ts';
 import type { Network } from './network.ts';
 import { regionsOf } from './space/network-pools.ts';
-import { AddressSpace } from './pool.ts';
+import { AddressSpace } from './address-space.ts';
 import type { Reservation } from './reservation.ts';
 import type { Block } from './tree/tree.ts';
 

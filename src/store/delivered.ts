@@ -1,4 +1,4 @@
-import type { DomainEvent } from './families.ts';
+import type { DomainEvent } from './reducers.ts';
 import { formatPosition } from './position.ts';
 
 /**

@@ -2,8 +2,8 @@ import type { Delivered } from './delivered.ts';
 import { parseAddress } from '../net/address.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { StoredUse } from '../pool/use-by-hour.ts';
-import { isSameVm } from '../pool/spelling.ts';
-import type { DomainEvent } from './families.ts';
+import { isSameVm } from '../pool/normalize.ts';
+import type { DomainEvent } from './reducers.ts';
 
 /** A recorded event. */
 export interface Recorded {

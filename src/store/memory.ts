@@ -9,7 +9,7 @@ import {
   type Recorded,
 } from './history.ts';
 import { type Deliver, type Delivered, Delivery } from './delivered.ts';
-import type { DomainEvent } from './families.ts';
+import type { DomainEvent } from './reducers.ts';
 import { formatPosition, parsePosition, positionGoneError } from './position.ts';
 import type { Store, StoreHealth } from './store.ts';
 

@@ -1,5 +1,5 @@
 import type { Deliver } from './delivered.ts';
-import type { DomainEvent } from './families.ts';
+import type { DomainEvent } from './reducers.ts';
 import type { History } from './history.ts';
 
 /** How much of the stored data has been read while a store opens, in bytes. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AccessEvent, TokenAdded } from '../../src/access/events.ts';
-import { AccessReducer } from '../../src/access/family.ts';
-import { Reducers } from '../../src/store/families.ts';
+import { AccessReducer } from '../../src/access/reducer.ts';
+import { Reducers } from '../../src/store/reducers.ts';
 
 const origin = { at: 1000, actor: 'anna', request_id: 'r-1' };
 const added = (token: string, more: Partial<TokenAdded> = {}): TokenAdded => {

@@ -1,4 +1,4 @@
-import type { SystemEvent } from '../../src/site/events.ts';
+import type { SystemEvent } from '../../src/system/events.ts';
 import { AllocationIds } from '../../src/pool/allocation-id.ts';
 import type { AccessEvent } from '../../src/access/events.ts';
 import type { PlanEvent } from '../../src/plan/events.ts';

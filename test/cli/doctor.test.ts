@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkSpace, checkSync } from '../../src/cli/doctor/disk.ts';
 import { checkClock, checkVersions } from '../../src/cli/doctor/machine.ts';
-import type { Diagnosis } from '../../src/cli/doctor/finding.ts';
+import type { Diagnosis } from '../../src/cli/doctor/diagnosis.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';

@@ -8,7 +8,7 @@ import { parseCidr } from '../../src/net/cidr.ts';
 import { parseRange } from '../../src/net/range.ts';
 import { decideAddNetwork, decideUpdateNetwork, type NetworkSpec } from '../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { DefaultNetwork } from '../../src/compose/default-network.ts';
 
 const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { PoolError } from '../../src/errors.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { verifyFolder } from '../../src/store/journal/verify.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -11,7 +11,7 @@ import { FATES } from './disk.ts';
 import { Random, SEED } from './random.ts';
 import { compileRecorder, fill, Recording } from './recording.ts';
 import { scratch } from './serving.ts';
-import { reducersOf, poolEvents } from '../support/families.ts';
+import { reducersOf, poolEvents } from '../support/reducers.ts';
 
 /** Number of folders that are rebuilt and opened, out of thousands of possible ones: others with each run. */
 const CUTS = Number(process.env.IPPOOL_CUTS ?? 90);

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { allReducers } from '../../src/compose/families.ts';
+import { allReducers } from '../../src/compose/reducers.ts';
 import { decideSetPolicy } from '../../src/drift/proposals/decide-policy.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { fromCluster, toCluster } from '../../src/migration/migrate.ts';
-import { PoolReducer } from '../../src/pool/family.ts';
-import { Reducers } from '../../src/store/families.ts';
+import { PoolReducer } from '../../src/pool/reducer.ts';
+import { Reducers } from '../../src/store/reducers.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { load } from '../../src/store/journal/offline.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { commit, originAt, propose } from '../drift/proposals/drafts.ts';
 import { added, allocated } from '../store/journal/history.ts';
 import { Place } from '../store/journal/place.ts';
-import { NoteReducer, noted } from '../store/note-family.ts';
+import { NoteReducer, noted } from '../store/note-reducer.ts';
 import { MemoryEngine } from '../store/replicated/memory-engine.ts';
 
 describe('a migration of several event families', () => {

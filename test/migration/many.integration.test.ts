@@ -5,7 +5,7 @@ import type { PoolEvent } from '../../src/pool/events.ts';
 import { createFolder } from '../../src/store/journal/create.ts';
 import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { reducersOf } from '../support/families.ts';
+import { reducersOf } from '../support/reducers.ts';
 import { Site } from '../store/etcd/site.ts';
 import { Place } from '../store/journal/place.ts';
 import { added, allocated, reserved } from '../store/replicated/events.ts';

@@ -9,7 +9,7 @@ import { ClusterState } from '../../src/migration/cluster-state.ts';
 import { added, allocated } from '../store/replicated/events.ts';
 import { Site } from '../store/etcd/site.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
-import { reducersOf } from '../support/families.ts';
+import { reducersOf } from '../support/reducers.ts';
 
 // About 2 s.
 describe('a migration from etcd', { skip: missingEtcd() }, () => {

@@ -5,7 +5,7 @@ import { formatPosition } from '../../src/store/position.ts';
 import { allocated } from '../store/journal/history.ts';
 import { FIXTURE } from '../store/backup/fixture.ts';
 import { Place } from '../store/journal/place.ts';
-import { reducersOf } from '../support/families.ts';
+import { reducersOf } from '../support/reducers.ts';
 
 describe('a restored data folder', () => {
   it('refuses whoever continues from a position after the backup: what was there is lost', async (t) => {

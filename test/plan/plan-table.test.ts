@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlanEvent, PlanSet } from '../../src/plan/events.ts';
-import { PlanReducer } from '../../src/plan/family.ts';
+import { PlanReducer } from '../../src/plan/reducer.ts';
 import { MAX_PLANS } from '../../src/plan/plan-table.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };

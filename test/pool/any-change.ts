@@ -14,8 +14,8 @@ import { decideUpdate } from '../../src/pool/decide/update.ts';
 import { restoreAllocation, restoreReleased } from '../../src/pool/decide/restore.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
-import { storedOwner } from '../../src/pool/spelling.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
+import { storedOwner } from '../../src/pool/normalize.ts';
 import { lowest, randomStrategy } from '../../src/pool/space/strategy.ts';
 import type { Random } from '../faults/random.ts';
 

@@ -4,7 +4,7 @@ import { parseAddress } from '../../src/net/address.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../src/pool/decide/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 import { rangesOf } from './setting.ts';
 

@@ -8,7 +8,7 @@ import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { decideRestoreDeleted } from '../../src/pool/decide/restore-deleted.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import type { Block } from '../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../faults/random.ts';

@@ -7,7 +7,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { PoolError } from '../../src/errors.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { OWNERS } from './commands.ts';
 import { type Given, includes, type ModelNetwork } from './model.ts';

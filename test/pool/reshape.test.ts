@@ -14,7 +14,7 @@ import { decideSplit } from '../../src/pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../src/pool/events.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { randomStrategy } from '../../src/pool/space/strategy.ts';
 import { Random, SEED } from '../faults/random.ts';

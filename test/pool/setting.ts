@@ -10,7 +10,7 @@ import { PoolError } from '../../src/errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { lowest } from '../../src/pool/space/strategy.ts';
 
 export function rangesOf(texts: readonly string[]): Range[] {

@@ -7,7 +7,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
 

@@ -7,7 +7,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
 import { admit, contradictionOf, violation } from '../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
 

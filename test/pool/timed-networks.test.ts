@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../src/pool/events.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 
 const ORIGIN = { network: 'a', at: 1, actor: 'anna', request_id: 'r' };
 const SETTINGS = { cidr: '10.0.0.0/24', excluded: [], strategy: 'round-robin' } as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 
 export const origin = { at: 1, actor: 'test', request_id: 'r' };
 const settings = { excluded: ['10.0.0.20-10.0.0.29'], strategy: 'round-robin' } as const;

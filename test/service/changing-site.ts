@@ -4,7 +4,7 @@ import { type Cidr, contains, formatCidr, lastAddress } from '../../src/net/cidr
 import type { Allocation } from '../../src/pool/allocation.ts';
 import type { Attributes } from '../../src/pool/events.ts';
 import type { Network } from '../../src/pool/network.ts';
-import type { AddressSpace } from '../../src/pool/pool.ts';
+import type { AddressSpace } from '../../src/pool/address-space.ts';
 import { NOW } from '../support/app.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };

@@ -1,6 +1,6 @@
 import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
 import type { Delivered } from '../../src/store/delivered.ts';
-import { poolEvents } from '../support/families.ts';
+import { poolEvents } from '../support/reducers.ts';
 import type { Store } from '../../src/store/store.ts';
 
 /** Opens a store and collects its deliveries. */

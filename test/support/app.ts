@@ -18,18 +18,18 @@ import { Observed } from '../../src/drift/observed/observed.ts';
 import { ProposalTable } from '../../src/drift/proposals/table.ts';
 import { DriftRecords } from '../../src/drift/records/records.ts';
 import { PlanTable } from '../../src/plan/plan-table.ts';
-import { SystemState } from '../../src/site/site.ts';
-import { AddressSpace } from '../../src/pool/pool.ts';
+import { SystemState } from '../../src/system/state.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
 import type { Cluster } from '../../src/service/cluster/cluster.ts';
 import { Clock } from '../../src/service/core/clock.ts';
 import type { Feed } from '../../src/service/core/feed.ts';
 import { Health } from '../../src/service/core/health.ts';
 import { type BackgroundTasks, type UseCases, type UseCasesOptions, useCases } from '../../src/service/use-cases.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import type { Reducers } from '../../src/store/families.ts';
+import type { Reducers } from '../../src/store/reducers.ts';
 import type { Store } from '../../src/store/store.ts';
 import { feedOf } from './feed.ts';
-import { reducersOf } from './families.ts';
+import { reducersOf } from './reducers.ts';
 
 /** The time of everything in a test that does not advance the clock. */
 export const NOW = Date.parse('2026-01-02T03:04:05.678Z');

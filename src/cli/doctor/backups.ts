@@ -1,5 +1,5 @@
 import { seriesIn } from '../backup/series.ts';
-import { type Diagnosis, ok, problem, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 /** One a day, with time to spare. */

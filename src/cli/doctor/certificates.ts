@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Config } from '../../config/config.ts';
-import { type Diagnosis, ok, problem, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** As the alert of config/monitoring. */

@@ -1,6 +1,6 @@
 import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
-import { type Diagnosis, ok, problem, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 /** The share of the quota of etcd from which on its own node warns, too. */
 const NEARLY_FULL = 0.8;

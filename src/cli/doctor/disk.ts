@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { open, readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sizeText } from '../output/size.ts';
-import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const GB = 1e9;
 const SCARCE_INODES = 1000;

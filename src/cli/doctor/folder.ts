@@ -1,7 +1,7 @@
 import { type BigIntStats, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Data folder';
 const OTHERS_WRITE = 0o022n;

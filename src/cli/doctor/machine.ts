@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 /** The oldest kernel that Node 20 and later run on. */
 const KERNEL = '4.18';

@@ -2,7 +2,7 @@ import colors from 'picocolors';
 import { type Output, plural } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import type { Diagnosis, Level } from './finding.ts';
+import type { Diagnosis, Level } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../output/output.ts';
-import { type Diagnosis, ok, problem, unknown, warning } from './finding.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -1,6 +1,6 @@
 import type { Registry } from 'prom-client';
 import type { AddressCounts } from '../../service/reports/address-counts.ts';
-import type { AllocationCounters } from '../../service/allocations/outcomes.ts';
+import type { AllocationCounters } from '../../service/allocations/counters.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import { addressLines } from './addresses.ts';
 import { samplesOf } from './histograms.ts';

@@ -2,7 +2,7 @@ import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { AddressReport } from '../../service/search/finding.ts';
+import type { AddressReport } from '../../service/search/search.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';

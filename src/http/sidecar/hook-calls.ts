@@ -1,7 +1,7 @@
 import type { AddressOfVm, AllocateRequest, DualAllocation, Released } from '../../api/schema.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import type { Wait } from '../../service/allocations/waiting.ts';
+import type { Wait } from '../../service/allocations/wait-queue.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { Views, type Serializable } from '../views/view.ts';
 

@@ -1,6 +1,6 @@
 import type { NetworkMap } from '../../api/schemas/map.ts';
 import { formatCidr } from '../../net/cidr.ts';
-import type { SearchService } from '../../service/search/finding.ts';
+import type { SearchService } from '../../service/search/search.ts';
 
 /** A map as the API has it. */
 export function viewMap({

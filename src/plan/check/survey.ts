@@ -1,5 +1,5 @@
 import type { Span } from '../../collections/span.ts';
-import { factsOf, type RecordCursor } from '../../pool/table/glance.ts';
+import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
 import type { Network } from '../../pool/network.ts';
 import { MAX_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 

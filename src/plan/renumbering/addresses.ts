@@ -6,8 +6,8 @@ import type { IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
-import { storedOwner } from '../../pool/spelling.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { storedOwner } from '../../pool/normalize.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 
 /** Of an old address: its VM is `waiting` for a new one, or holds `both`; a `manual` one is left to the operator. */

@@ -4,7 +4,7 @@ import { decideUpdateNetwork } from '../../pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { refuseInactive, statusOf } from '../../pool/network-status.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideReleaseTwin, findTwin } from './addresses.ts';
 import type { Renumbering, RenumberingEvent, RenumberingSet } from './events.ts';
 import type { RenumberingTable } from './table.ts';

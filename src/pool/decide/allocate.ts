@@ -8,7 +8,7 @@ import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../event
 import type { Network } from '../network.ts';
 import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import type { Strategy } from '../space/strategy.ts';
 import { hostChange, type HostReport } from './host.ts';
 import { refuseSameMac } from './mac.ts';

@@ -5,7 +5,7 @@ import type { Container } from '../tree/container.ts';
 import type { Origin, PoolEvent } from '../events.ts';
 import type { CarveStrategy, FreeBlocks } from '../tree/free-blocks.ts';
 import { refuseInactive } from '../network-status.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import type { Block } from '../tree/tree.ts';
 import { decideAddContainer } from './container.ts';
 import { decideAddNetwork, type NetworkSpec } from './network.ts';

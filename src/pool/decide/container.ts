@@ -6,9 +6,9 @@ import type { ContainerEvent, Origin } from '../events.ts';
 import type { ContainerSettings } from '../network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { restorableFor } from '../snapshot.ts';
-import { assertUniqueName } from './misfit.ts';
+import { assertUniqueName } from './network-validation.ts';
 
 /** Settings of a container as requested. Undefined: unchanged, or none; null: removed. */
 export interface ContainerSpec extends LifecycleSpec {

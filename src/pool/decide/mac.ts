@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../allocation.ts';
 import type { Network } from '../network.ts';
-import { isSameVm } from '../spelling.ts';
+import { isSameVm } from '../normalize.ts';
 
 /** A MAC as its VM has it. */
 interface OwnedMac {

@@ -6,11 +6,11 @@ import { blockAt } from '../tree/blocks.ts';
 import type { NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { findSharedOwner, misplacedIn } from '../reshape.ts';
 import { inUseError, NAMED } from './in-use.ts';
-import { PREFIX_LENGTHS } from './misfit.ts';
+import { PREFIX_LENGTHS } from './network-validation.ts';
 import { type Gateway, gatewayIn } from './network.ts';
 import { MAX_PARTS } from './split.ts';
 

@@ -2,8 +2,8 @@ import { PoolError } from '../../errors.ts';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import type { NetworksReshaped, Origin } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { AddressSpace } from '../pool.ts';
-import { assertValidNetwork } from './misfit.ts';
+import type { AddressSpace } from '../address-space.ts';
+import { assertValidNetwork } from './network-validation.ts';
 
 /**
  * Moves a network to another VRF, with everything in it and the same addresses: running VMs have them. In that VRF already, it

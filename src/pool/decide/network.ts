@@ -8,10 +8,10 @@ import type { NetworkSettings } from '../network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { restorableFor } from '../snapshot.ts';
 import { inUseError, refuseOrphans } from './in-use.ts';
-import { assertValidNetwork, refuseUnreachable } from './misfit.ts';
+import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
 

@@ -6,7 +6,7 @@ import { PoolError } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { Reservation } from '../reservation.ts';
-import { storedOwner } from '../spelling.ts';
+import { storedOwner } from '../normalize.ts';
 
 export interface ReservationSpec {
   readonly range: Range;

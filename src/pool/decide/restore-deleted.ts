@@ -1,9 +1,9 @@
 import type { Deletion } from '../deleted.ts';
 import type { Origin, PoolEvent } from '../events.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { stateOf } from '../snapshot.ts';
 import { decideAddContainer } from './container.ts';
-import { assertValidNetwork, assertUniqueName } from './misfit.ts';
+import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 
 /**
  * Adds a deleted network or container again, with its id, settings, and reservations.

@@ -8,7 +8,7 @@ import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import { countAllocated, misplacedIn, type Part } from '../reshape.ts';
 import { inUseError, NAMED } from './in-use.ts';
-import { PREFIX_LENGTHS } from './misfit.ts';
+import { PREFIX_LENGTHS } from './network-validation.ts';
 import { gatewayIn } from './network.ts';
 
 /** A record of a shared store has all of them, with their settings. */

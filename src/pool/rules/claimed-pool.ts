@@ -2,8 +2,8 @@ import type { ClaimedState } from '../../claim.ts';
 import { findById } from '../allocation-id.ts';
 import { findSameMac } from '../decide/mac.ts';
 import type { Owner } from '../events.ts';
-import type { AddressSpace } from '../pool.ts';
-import { storedOwner } from '../spelling.ts';
+import type { AddressSpace } from '../address-space.ts';
+import { storedOwner } from '../normalize.ts';
 
 /** The spaces of a network's owners, of its MACs, of stored ids, and of the ids of networks. */
 export const OWNERS = 'owner/';

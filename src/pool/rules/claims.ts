@@ -21,9 +21,9 @@ import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
-import { foldCapitals } from '../spelling.ts';
+import { foldCapitals } from '../normalize.ts';
 
 /** What a change of the pool requires of the state; see {@link ../claim.ts}. @param pool the state that it was decided on */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {

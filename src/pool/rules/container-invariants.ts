@@ -1,7 +1,7 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { ContainerEvent } from '../events.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 
 /** The rule that an event of a container breaks; see {@link ./invariants.ts}. */
 export function containerViolation(pool: AddressSpace, event: ContainerEvent): string | undefined {

@@ -8,7 +8,7 @@ import { Assignable } from '../space/assignable.ts';
 import { containerViolation } from './container-invariants.ts';
 import { isDeletion } from '../deleted.ts';
 import type { Network } from '../network.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { reshapeViolation } from './reshape-invariants.ts';
 import { badRanges, badShape } from './shape-invariants.ts';
 import { isContainerEvent } from '../tree/tree.ts';

@@ -6,7 +6,7 @@ import { NETWORKS } from './claimed-pool.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { NetworksReshaped } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 
 /**
  * What networks in the place of others require. Addresses say which of them an allocation belongs to. So one that is new or gone

@@ -3,7 +3,7 @@ import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { NetworksReshaped } from '../events.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { Network } from '../network.ts';
-import { AddressSpace } from '../pool.ts';
+import { AddressSpace } from '../address-space.ts';
 import { findSharedOwner, misplacedIn, type Part } from '../reshape.ts';
 import { badShape } from './shape-invariants.ts';
 

@@ -2,7 +2,7 @@ import { parseAddress } from '../../net/address.ts';
 import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import type { AddressSpace } from '../pool.ts';
+import type { AddressSpace } from '../address-space.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { STRATEGY_NAMES } from '../space/strategy.ts';
 

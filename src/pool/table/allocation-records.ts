@@ -5,7 +5,7 @@ import type { Attributes } from '../events.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
 import type { Bounds } from '../../collections/intervals.ts';
 import { byteAt, SlabAllocator } from '../../collections/slab-allocator.ts';
-import { RecordCursor } from './glance.ts';
+import { RecordCursor } from './record-cursor.ts';
 import {
   type Fact,
   FACTS,

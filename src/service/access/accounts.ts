@@ -1,6 +1,6 @@
-import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../../site/decide-account.ts';
-import type { AccountSet, Origin } from '../../site/events.ts';
-import type { SystemState } from '../../site/site.ts';
+import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../../system/decide-account.ts';
+import type { AccountSet, Origin } from '../../system/events.ts';
+import type { SystemState } from '../../system/state.ts';
 import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -1,13 +1,13 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { AllocationsOptions } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
-import type { CountedAllocations } from './outcomes.ts';
+import type { CountedAllocations } from './counters.ts';
 import {
   type AllocationRequest,
   decidePart,

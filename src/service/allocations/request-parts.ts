@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { refuseTooMany } from '../../pool/decide/allocate.ts';
 import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/spelling.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import { type AllocationRequest, claimedBy, partOf, type RequestPart } from './allocation-request.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';

@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
-import { spellingsOf } from '../../pool/spelling.ts';
+import { spellingsOf } from '../../pool/normalize.ts';
 import { notFoundError } from './allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';

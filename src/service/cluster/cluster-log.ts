@@ -1,5 +1,5 @@
-import { decideSeen } from '../../site/decide.ts';
-import type { SystemState } from '../../site/site.ts';
+import { decideSeen } from '../../system/decide.ts';
+import type { SystemState } from '../../system/state.ts';
 import type { Cluster } from './cluster.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';

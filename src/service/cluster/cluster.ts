@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { isNearlyFull, type LiveNode, type Member, type Membership } from '../../store/membership.ts';
-import type { Seen } from '../../site/decide.ts';
+import type { Seen } from '../../system/decide.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 export interface ClusterOptions {

@@ -1,7 +1,7 @@
 import type { PoolEvent } from '../../pool/events.ts';
-import { isPoolEvent } from '../../pool/family.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
-import type { Reducers } from '../../store/families.ts';
+import type { Reducers } from '../../store/reducers.ts';
 import type { SearchOrigin } from './search-origin.ts';
 
 /** Applies what the store delivers. Nothing else in a running service changes the state. */

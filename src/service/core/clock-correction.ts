@@ -1,5 +1,5 @@
 import { type ClockSet, decideClockSet } from '../../pool/clock-set.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { type Clock, FIRST_SET } from './clock.ts';
 import type { DecideExclusive } from './decision.ts';
 import { ALL } from './inflight.ts';

@@ -1,5 +1,5 @@
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import type { DomainEvent } from '../../store/families.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
 import type { Network } from '../../pool/network.ts';
 import { type Exclusive, ownerLockKey, type LockKey } from './inflight.ts';
 import type { LocatedAllocation } from './located-allocation.ts';

@@ -2,7 +2,7 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Affected } from './decision.ts';
 import { allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';

@@ -2,8 +2,8 @@ import { Mutex } from 'async-mutex';
 import { type Allocation, ownerKey } from '../../pool/allocation.ts';
 import type { Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
-import { foldCapitals, spellingsOf } from '../../pool/spelling.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { foldCapitals, spellingsOf } from '../../pool/normalize.ts';
 
 /** Every network. */
 export const ALL = '*';

@@ -5,7 +5,7 @@ import type { PoolEvent } from '../../pool/events.ts';
 import type { Metadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';

@@ -6,7 +6,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 

@@ -1,6 +1,6 @@
 import type { PoolEvent } from '../../pool/events.ts';
 import { cursorAt, regionsOf } from '../../pool/space/network-pools.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { randomStrategy } from '../../pool/space/strategy.ts';
 
 /** In addresses: another node that allocates this close behind our search would soon collide with it. */

@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../../store/families.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';

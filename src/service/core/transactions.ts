@@ -2,7 +2,7 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { contradictionOf } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Store } from '../../store/store.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Clock } from './clock.ts';

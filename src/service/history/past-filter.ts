@@ -4,7 +4,7 @@ import { isPlaced, type Placement } from '../../net/placement.ts';
 import { parseRange } from '../../net/range.ts';
 import type { IpReleased } from '../../pool/events.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
-import { isSameHost } from '../../pool/spelling.ts';
+import { isSameHost } from '../../pool/normalize.ts';
 import type { ListFilter } from '../allocations/listing.ts';
 
 /** The addresses that an event or a tenure names. */

@@ -3,8 +3,8 @@ import type { Placement } from '../../net/placement.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { sidesOf } from '../../pool/adoption.ts';
 import type { IpAllocated, IpReleased } from '../../pool/events.ts';
-import { isPoolEvent } from '../../pool/family.ts';
-import type { DomainEvent } from '../../store/families.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
 import type { LocatedAllocation } from '../core/located-allocation.ts';
 
 /** The time during which an owner had an address. */

@@ -1,5 +1,5 @@
-import { decideAddWebhook, decideRemoveWebhook, requireWebhook, type WebhookSpec } from '../../site/decide.ts';
-import type { SystemState, Webhook } from '../../site/site.ts';
+import { decideAddWebhook, decideRemoveWebhook, requireWebhook, type WebhookSpec } from '../../system/decide.ts';
+import type { SystemState, Webhook } from '../../system/state.ts';
 import type { Events } from './events.ts';
 import { newId } from '../core/id.ts';
 import type { Scope } from '../core/scope.ts';

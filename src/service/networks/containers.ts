@@ -10,7 +10,7 @@ import {
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { newId } from '../core/id.ts';

@@ -1,9 +1,9 @@
 import { type Deletion, isDeletion } from '../../pool/deleted.ts';
 import { decideRestoreDeleted } from '../../pool/decide/restore-deleted.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
-import { isPoolEvent } from '../../pool/family.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
 import { violation } from '../../pool/rules/invariants.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { History } from '../../store/history.ts';

@@ -18,7 +18,7 @@ import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Decision } from '../core/decision.ts';

@@ -1,4 +1,4 @@
-import { TopK } from '../../collections/first-few.ts';
+import { TopK } from '../../collections/top-k.ts';
 import { capacityOf } from '../../plan/check/finding.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';

@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { draft } from '../../plan/draft.ts';
 import type { Planned } from '../../plan/events.ts';
 import type { PlanStrategy } from '../../plan/place.ts';
-import type { PlannedNetwork } from '../../plan/wanted.ts';
+import type { PlannedNetwork } from '../../plan/planned-network.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { CarvingOptions } from '../networks/carving.ts';

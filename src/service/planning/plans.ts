@@ -15,7 +15,7 @@ import type { RealizationRequest, Realizations, Realized, Terms } from '../cloud
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
-export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/wanted.ts';
+export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/planned-network.ts';
 export type { SavedPlan } from '../../plan/plan-table.ts';
 export type { Planned } from '../../plan/events.ts';
 

@@ -1,7 +1,7 @@
 import { lastAddress } from '../../net/cidr.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 
 /** A network with the number of what lies in it. */

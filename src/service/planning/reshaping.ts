@@ -10,7 +10,7 @@ import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts'
 import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';

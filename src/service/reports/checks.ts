@@ -12,7 +12,7 @@ import { RuleSwitches } from '../../plan/check/switches.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { TimeSlicer, Scheduler } from '../core/pace.ts';
+import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -1,7 +1,7 @@
 import { countOf } from '../../net/count.ts';
-import { isPoolEvent } from '../../pool/family.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { Listener } from '../core/feed.ts';
 

@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
-import { decideBeginJob } from '../../site/decide-job.ts';
-import type { JobFinished } from '../../site/events.ts';
-import type { Job, SystemState } from '../../site/site.ts';
+import { decideBeginJob } from '../../system/decide-job.ts';
+import type { JobFinished } from '../../system/events.ts';
+import type { Job, SystemState } from '../../system/state.ts';
 import type { Networks } from '../networks/networks.ts';
 import type { Reports } from './reports.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';

@@ -1,5 +1,5 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
-import { TopK } from '../../collections/first-few.ts';
+import { TopK } from '../../collections/top-k.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/metadata.ts';

@@ -5,7 +5,7 @@ import { type Forecast, forecast } from '../../plan/forecast.ts';
 import type { Metadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { hourOf } from '../../pool/use-by-hour.ts';
-import { type UsageSource, poolsOf, wholeOf } from './counted.ts';
+import { type UsageSource, poolsOf, wholeOf } from './usage-source.ts';
 import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { backupLines } from '../../store/backup/write.ts';
-import type { Reducers } from '../../store/families.ts';
+import type { Reducers } from '../../store/reducers.ts';
 import type { History } from '../../store/history.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

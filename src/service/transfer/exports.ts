@@ -1,4 +1,4 @@
-import type { Reducers } from '../../store/families.ts';
+import type { Reducers } from '../../store/reducers.ts';
 import { exportText } from './export-text.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

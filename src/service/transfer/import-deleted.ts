@@ -6,7 +6,7 @@ import { decideAddContainer } from '../../pool/decide/container.ts';
 import { type NetworkToRestore, restoreNetwork, restoreReservation } from '../../pool/decide/restore.ts';
 import type { Restorable } from '../../pool/events.ts';
 import { violation } from '../../pool/rules/invariants.ts';
-import { AddressSpace } from '../../pool/pool.ts';
+import { AddressSpace } from '../../pool/address-space.ts';
 import type { ImportContainerOptions } from './import-container.ts';
 
 /**

@@ -10,7 +10,7 @@ import { findSameId } from '../../pool/allocation-id.ts';
 import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
-import { AddressSpace } from '../../pool/pool.ts';
+import { AddressSpace } from '../../pool/address-space.ts';
 import { settingsOf } from '../../pool/network-settings.ts';
 import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';

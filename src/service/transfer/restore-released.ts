@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { restoreAllocation, restoreReleased } from '../../pool/decide/restore.ts';
 import type { IpAllocated, IpCooling, IpReleased, Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { AddressSpace } from '../../pool/pool.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 
 /** Undefined: the network knows something newer, or it is over. */
 export function coolingAgain(network: Network, event: IpReleased, origin: Origin): IpCooling | undefined {

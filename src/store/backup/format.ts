@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { FORMAT_VERSION } from '../journal/codec/format.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 
 /*
  * A backup is a text with one JSON object per line, compressed with gzip (RFC 1952), so that zcat, jq, and grep read it:

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import { crcMatches, unseal } from '../journal/codec/format.ts';
 import { type BackupCommit, type BackupCounts, type BackupHead, headOf } from './format.ts';
 

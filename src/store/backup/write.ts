@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Delivered } from '../delivered.ts';
-import type { ReducersSnapshot } from '../families.ts';
+import type { ReducersSnapshot } from '../reducers.ts';
 import { FastEncoder } from '../journal/codec/fast-encode.ts';
 import { seal } from '../journal/codec/format.ts';
 import { type BackupHead, headLine } from './format.ts';

@@ -1,6 +1,6 @@
 import { type StoredUse, UseByHour } from '../../pool/use-by-hour.ts';
-import { spellingsOf } from '../../pool/spelling.ts';
-import type { DomainEvent } from '../families.ts';
+import { spellingsOf } from '../../pool/normalize.ts';
+import type { DomainEvent } from '../reducers.ts';
 import type { About, HistoryQuery } from '../history.ts';
 import { Bloom } from './bloom.ts';
 import { mayInclude, type Span, Spans } from './spans.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent, Reducers, ReducersSnapshot } from '../families.ts';
+import type { DomainEvent, Reducers, ReducersSnapshot } from '../reducers.ts';
 import { deleteUnfinished, isOutOfDescriptors, listFolder } from './folder.ts';
 import type { SegmentIndex } from './history/index-file.ts';
 import { HistoryRetention, type RetentionOptions } from './history/retention.ts';

@@ -1,6 +1,6 @@
-import type { Reducers } from '../families.ts';
+import type { Reducers } from '../reducers.ts';
 
-/** How much there is of each kind in a state; see {@link ../families.ts}, `kindOf`. */
+/** How much there is of each kind in a state; see {@link ../reducers.ts}, `kindOf`. */
 export function countsOf(reducers: Reducers): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const event of reducers.snapshot().events) {

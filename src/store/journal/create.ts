@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { ReducersSnapshot } from '../families.ts';
+import type { ReducersSnapshot } from '../reducers.ts';
 import type { Past } from '../history.ts';
 import {
   type Contents,

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { Delivery, type Deliver } from '../delivered.ts';
 import type { OnBatch } from '../batches.ts';
 import type { Store, StoreHealth } from '../store.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import type { History } from '../history.ts';
 import { Compaction, type CompactionOptions } from './compaction.ts';
 import { FORMAT_VERSION } from './codec/format.ts';

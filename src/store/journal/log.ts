@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
 import { ioError, journalName, publish } from './folder.ts';
 import { FastEncoder } from './codec/fast-encode.ts';
 import { encodeHeader, encodeRecord } from './codec/format.ts';
 import { Indexer } from '../history-index/history-index.ts';
-import { BlockIndex } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/block-index.ts';
 import type { SegmentIndex } from './history/index-file.ts';
-import { addEvent } from './history/stretches.ts';
+import { addEvent } from './history/byte-ranges.ts';
 import type { Tail } from './recover.ts';
 
 /** The disk is full, or a quota or file size limit is reached. There may be room again later. */

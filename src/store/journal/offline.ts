@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
-import type { Reducers } from '../families.ts';
+import type { Reducers } from '../reducers.ts';
 import type { StateOrigin } from '../history.ts';
 import { formatPosition } from '../position.ts';
 import { ioError, listFolder, noDataError } from './folder.ts';

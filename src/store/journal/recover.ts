@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import { hex32 } from '../../net/hex.ts';
-import type { DomainEvent } from '../families.ts';
-import { BlockIndex } from '../history-index/places.ts';
-import { addEvent } from './history/stretches.ts';
+import type { DomainEvent } from '../reducers.ts';
+import { BlockIndex } from '../history-index/block-index.ts';
+import { addEvent } from './history/byte-ranges.ts';
 import { type Contents, listFolder } from './folder.ts';
 import { corruptError, FORMAT_VERSION, type Header } from './codec/format.ts';
 import { type Damage, scanJournal, type Sink } from './scan.ts';

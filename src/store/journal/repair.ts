@@ -1,6 +1,6 @@
 import { rename } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent, Reducers } from '../families.ts';
+import type { DomainEvent, Reducers } from '../reducers.ts';
 import { countsOf } from './counts.ts';
 import { journalName, listFolder, noDataError, type Numbered, syncFolder } from './folder.ts';
 import { missingRecords } from './codec/format.ts';

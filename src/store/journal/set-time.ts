@@ -1,7 +1,7 @@
 import { copyFile, link, mkdir, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { Reducers } from '../families.ts';
+import type { Reducers } from '../reducers.ts';
 import { noDataError, segmentName, syncFolder } from './folder.ts';
 import { Log } from './log.ts';
 import { type Recovered, recover, type Tail } from './recover.ts';

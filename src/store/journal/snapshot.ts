@@ -2,7 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../../net/hex.ts';
-import type { DomainEvent, EventSink, ReducersSnapshot } from '../families.ts';
+import type { DomainEvent, EventSink, ReducersSnapshot } from '../reducers.ts';
 import { corruptError, FAMILIES_VERSION, FORMAT_VERSION, newerVersionError } from './codec/format.ts';
 import { REPLACING } from './file.ts';
 import { ioError, publish, snapshotName } from './folder.ts';

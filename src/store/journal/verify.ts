@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { Reducers } from '../families.ts';
+import type { Reducers } from '../reducers.ts';
 import { countsOf } from './counts.ts';
 import { type Contents, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';

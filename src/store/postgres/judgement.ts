@@ -4,11 +4,11 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds, parseAllocationId } from '../../pool/allocation-id.ts';
 import { creatorOf } from '../../pool/creator.ts';
 import type { Attributes, PoolEvent } from '../../pool/events.ts';
-import { isPoolEvent } from '../../pool/family.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
 import { statusOf } from '../../pool/network-status.ts';
-import { foldVm, spellingsOf } from '../../pool/spelling.ts';
-import { isSystemEvent } from '../../site/family.ts';
-import type { DomainEvent } from '../families.ts';
+import { foldVm, spellingsOf } from '../../pool/normalize.ts';
+import { isSystemEvent } from '../../system/reducer.ts';
+import type { DomainEvent } from '../reducers.ts';
 import type { Unit } from '../replicated/record.ts';
 
 /** Units as JSON in the form that the database judges: see {@link ./rule.sql.ts}. */

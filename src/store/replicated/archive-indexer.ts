@@ -1,5 +1,5 @@
 import { Indexer } from '../history-index/history-index.ts';
-import { BlockIndex } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/block-index.ts';
 import type { ArchiveFilter } from './history.ts';
 import type { ArchivedUnit } from './load.ts';
 

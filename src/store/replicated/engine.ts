@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import type { Unit } from './record.ts';
 
 /** A document, as it was put last. */

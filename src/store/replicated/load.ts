@@ -1,6 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import { Delivery, type Deliver, type Source } from '../delivered.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import { restoredError } from '../unavailable.ts';
 import { unpacked, unpackedEach } from './chunks.ts';
 import type { Document, View } from './engine.ts';

@@ -1,6 +1,6 @@
 import type { PoolError } from '../../errors.ts';
 import type { OnBatch } from '../batches.ts';
-import type { DomainEvent, Reducers } from '../families.ts';
+import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Engine } from './engine.ts';
 
 /** This process, and whether another one has ended. */

@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Claim } from '../../claim.ts';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 
 /** A change as a record of the log proposes it: all or nothing. */
 export interface Unit {

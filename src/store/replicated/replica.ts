@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { PoolError } from '../../errors.ts';
 import { type Deliver, Delivery, type Source } from '../delivered.ts';
-import type { DomainEvent, Reducers } from '../families.ts';
+import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Commit } from './commit.ts';
 import type { Document } from './engine.ts';
 import { formatOf, newerVersionError } from './format.ts';

@@ -1,8 +1,8 @@
 import type { Condition, Document } from './engine.ts';
 import { parseRecord, type Unit, unitPosition } from './record.ts';
-import type { DomainEvent } from '../families.ts';
+import type { DomainEvent } from '../reducers.ts';
 import type { Where } from '../history.ts';
-import { BlockIndex } from '../history-index/places.ts';
+import { BlockIndex } from '../history-index/block-index.ts';
 
 /** Events that took effect together, and where. */
 export interface Admitted {

@@ -1,7 +1,7 @@
 import { draft } from '../../../src/plan/draft.ts';
 import { PLAN_STRATEGIES, type PlanStrategy } from '../../../src/plan/place.ts';
-import type { PlannedNetwork } from '../../../src/plan/wanted.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import type { PlannedNetwork } from '../../../src/plan/planned-network.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { backtest, generatedCases, recordedCases } from '../../plan/backtest.ts';
 import type { Options } from '../options.ts';
 import { Servers } from '../servers.ts';

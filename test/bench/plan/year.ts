@@ -1,8 +1,8 @@
 import { Client } from '../../../src/client/client.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import type { Servers } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 

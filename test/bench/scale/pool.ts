@@ -4,7 +4,7 @@ import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { Network } from '../../../src/pool/network.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import type { Options } from '../options.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

@@ -7,7 +7,7 @@ import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
 import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import type { Metadata } from '../../../src/pool/metadata.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 

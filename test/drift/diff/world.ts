@@ -8,7 +8,7 @@ import { cidrField } from '../../../src/api/fields.ts';
 import { decideAddContainer } from '../../../src/pool/decide/container.ts';
 import { decideAddNetwork, type NetworkSpec } from '../../../src/pool/decide/network.ts';
 import type { IpAllocated } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { DesiredPool } from '../../../src/service/cloud/drift/desired.ts';
 
 export const DAY = 86_400_000;

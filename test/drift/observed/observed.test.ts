@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/drift/observed/events.ts';
-import { ProviderReducer } from '../../../src/drift/observed/family.ts';
+import { ProviderReducer } from '../../../src/drift/observed/reducer.ts';
 import { listingKey, observationKey } from '../../../src/drift/observed/key.ts';
 import { blocksOf, partsOf } from '../../../src/drift/observed/parts.ts';
 import { type SyncChange, FORGET_MS, isSame, Reading, SEEN_MS } from '../../../src/drift/observed/reading.ts';

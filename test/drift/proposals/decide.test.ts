@@ -7,7 +7,7 @@ import {
   decideDrop,
   resolveProposal,
 } from '../../../src/drift/proposals/decide-review.ts';
-import { decideCleanup } from '../../../src/drift/proposals/decide-upkeep.ts';
+import { decideCleanup } from '../../../src/drift/proposals/decide-cleanup.ts';
 import type { Action, Ending } from '../../../src/drift/proposals/events.ts';
 import { ProposalTable } from '../../../src/drift/proposals/table.ts';
 import { PoolError } from '../../../src/errors.ts';

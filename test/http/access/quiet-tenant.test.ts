@@ -3,12 +3,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { anonymous } from '../../../src/http/access.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { Place } from '../../store/journal/place.ts';
 import { MemoryEngine } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { startSite } from '../../support/site.ts';
 
 type Families = ReturnType<typeof reducersOf>;

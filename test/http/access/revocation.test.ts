@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { byToken } from '../../../src/http/access.ts';
-import { Authenticator } from '../../../src/oidc/people.ts';
+import { Authenticator } from '../../../src/oidc/authenticator.ts';
 import { Provider } from '../../../src/oidc/provider.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { NOW } from '../../support/app.ts';

@@ -5,7 +5,7 @@ import { Network } from '../../../src/api/schemas/networks.ts';
 import { REALIZATION } from '../../../src/api/schemas/realization.ts';
 import { TenantRequest, TokenRequest } from '../../../src/api/schemas/tokens.ts';
 import { EventViews } from '../../../src/http/views/event-view.ts';
-import type { DomainEvent } from '../../../src/store/families.ts';
+import type { DomainEvent } from '../../../src/store/reducers.ts';
 
 describe('the data of an event', () => {
   const { view } = new EventViews();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkForecast } from '../../../src/api/schemas/forecast.ts';
-import { ExhaustionDates } from '../../../src/service/reports/full-dates.ts';
+import { ExhaustionDates } from '../../../src/service/reports/exhaustion-dates.ts';
 import { startSite } from '../../support/site.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { startBlue, startOvn } from './clusters.ts';
 
 const VM = { owner: 'vm/shop/db' };

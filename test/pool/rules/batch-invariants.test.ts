@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { contradictionOf } from '../../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { origin, added, of } from '../two-vms.ts';
 
 describe('contradictionOf a batch that adds and removes networks', () => {

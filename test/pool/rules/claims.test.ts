@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolReducer } from '../../../src/pool/family.ts';
+import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';

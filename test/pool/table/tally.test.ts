@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };

@@ -11,7 +11,7 @@ import { decideRemoveNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { CARVE_STRATEGIES, type CarveStrategy } from '../../../src/pool/tree/free-blocks.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Random, SEED } from '../../faults/random.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };

@@ -4,7 +4,7 @@ import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import type { Metadata } from '../../../src/pool/metadata.ts';
 import type { MetadataFilter } from '../../../src/pool/tree/metadata-index.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { seededRandom } from '../../support/site.ts';
 
 const origin = { at: 1, actor: 'test', request_id: 'r' };

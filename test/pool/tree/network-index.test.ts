@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
 import { type Cidr, contains, formatCidr, overlaps } from '../../../src/net/cidr.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 /** Few addresses and sizes, so that many CIDRs meet. */

@@ -7,7 +7,7 @@ import { decideAddContainer, decideRemoveContainer } from '../../../src/pool/dec
 import { decideAddNetwork, decideRemoveNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { type Block, placeAfter } from '../../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../../faults/random.ts';

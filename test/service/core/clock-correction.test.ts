@@ -5,12 +5,12 @@ import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { parseRange } from '../../../src/net/range.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolReducer } from '../../../src/pool/family.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { PoolReducer } from '../../../src/pool/reducer.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { useCases } from '../../../src/service/use-cases.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { ipOf, rejects, requestOf, SCOPE } from '../../support/service.ts';
 import { feedOf } from '../../support/feed.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { IpAllocated, PoolEvent } from '../../../src/pool/events.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { SearchOrigin } from '../../../src/service/core/search-origin.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r' };

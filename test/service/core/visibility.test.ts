@@ -4,7 +4,7 @@ import { TenantTable } from '../../../src/access/tenant-table.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 

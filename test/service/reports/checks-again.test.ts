@@ -5,7 +5,7 @@ import { type Finding, MAX_SUBJECTS } from '../../../src/plan/check/finding.ts';
 import { nameOf, NameHashes } from '../../../src/plan/check/name-hashes.ts';
 import { type Part, Surveys } from '../../../src/plan/check/survey.ts';
 import type { Allocation } from '../../../src/pool/allocation.ts';
-import { RecordCursor } from '../../../src/pool/table/glance.ts';
+import { RecordCursor } from '../../../src/pool/table/record-cursor.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RepeatedHashes } from '../../../src/collections/repeated-hashes.ts';
-import type { AddressSpace } from '../../../src/pool/pool.ts';
+import type { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
 

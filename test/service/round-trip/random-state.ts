@@ -19,7 +19,7 @@ import type { Origin, PoolEvent } from '../../../src/pool/events.ts';
 import { admit } from '../../../src/pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../src/pool/metadata.ts';
 import type { Network } from '../../../src/pool/network.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { STRATEGY_NAMES, strategyNamed } from '../../../src/pool/space/strategy.ts';
 import { Dice } from './dice.ts';
 

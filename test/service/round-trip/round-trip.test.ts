@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Export } from '../../../src/api/schemas/exports.ts';
 import { PoolError } from '../../../src/errors.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { SEED } from '../../faults/random.ts';
 import { randomState } from './random-state.ts';

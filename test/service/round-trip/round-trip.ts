@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { restoreRowsOf } from '../../../src/http/requests/restore-rows.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { exportText } from '../../../src/service/transfer/export-text.ts';
 import type { ImportSummary } from '../../../src/service/transfer/imports.ts';
 import { type UseCases, useCases } from '../../../src/service/use-cases.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { reducersOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/reducers.ts';
 import type { RandomState } from './random-state.ts';
 import { feedOf } from '../../support/feed.ts';
 

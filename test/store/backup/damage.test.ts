@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { PoolError } from '../../../src/errors.ts';
 import type { BackupCommit } from '../../../src/store/backup/format.ts';
 import { readBackup } from '../../../src/store/backup/read.ts';
-import type { DomainEvent } from '../../../src/store/families.ts';
+import type { DomainEvent } from '../../../src/store/reducers.ts';
 import { seal } from '../../../src/store/journal/codec/format.ts';
 import { FIXTURE } from './fixture.ts';
 

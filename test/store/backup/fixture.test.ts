@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { summaryOf } from '../../../src/migration/checksum.ts';
 import { readBackup } from '../../../src/store/backup/read.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { FIXTURE, FIXTURE_SUMMARY } from './fixture.ts';
 
 describe('a backup of version 1', () => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { Site } from './site.ts';
 
 /** The keys that the last build without a log left: a network, an allocation, a released one, and a node that has stopped. */

@@ -10,7 +10,7 @@ import { allocated } from '../replicated/events.ts';
 import { logStore } from '../replicated/node.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
-import { poolEvents } from '../../support/families.ts';
+import { poolEvents } from '../../support/reducers.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 
 /** What the port promises: an answer within 3 s; what the machine takes beside that is not its business. */

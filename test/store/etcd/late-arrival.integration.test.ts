@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { summaryOf } from '../../../src/migration/checksum.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp } from '../../support/app.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -10,7 +10,7 @@ import { ipOf, rejects, SCOPE, requestOf } from '../../support/service.ts';
 import { added } from '../replicated/events.ts';
 import { Proxy } from './proxy.ts';
 import { Site } from './site.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 
 /** A request that was told 503, and is on its way to etcd all the same. */
 interface Late {

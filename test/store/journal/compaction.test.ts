@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place, type Session } from './place.ts';
 import { JournalText } from './text.ts';
-import { acceptingReducers } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/reducers.ts';
 
 /** Events of a snapshot that would take a second to write. */
 const ENDLESS = 300_000;

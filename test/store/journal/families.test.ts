@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { PoolReducer } from '../../../src/pool/family.ts';
-import { Reducers, type DomainEvent } from '../../../src/store/families.ts';
+import { PoolReducer } from '../../../src/pool/reducer.ts';
+import { Reducers, type DomainEvent } from '../../../src/store/reducers.ts';
 import { load } from '../../../src/store/journal/offline.ts';
 import { repairFolder } from '../../../src/store/journal/repair.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { reducersOf } from '../../support/families.ts';
-import { NoteReducer, noted } from '../note-family.ts';
+import { reducersOf } from '../../support/reducers.ts';
+import { NoteReducer, noted } from '../note-reducer.ts';
 import { added, allocated, released } from './history.ts';
 import { Place } from './place.ts';
 

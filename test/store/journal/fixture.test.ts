@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
 import { Place } from './place.ts';
-import { reducersOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/reducers.ts';
 
 /*
  * fixture-v1/ was written by the server of the first release, format version 1, and is never written again:

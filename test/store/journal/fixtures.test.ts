@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { DomainEvent } from '../../../src/store/families.ts';
+import type { DomainEvent } from '../../../src/store/reducers.ts';
 import type { History } from '../../../src/store/history.ts';
 import { FORMAT_VERSION } from '../../../src/store/journal/codec/format.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { Place, type Session } from './place.ts';
 
 /*

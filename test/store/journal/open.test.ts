@@ -6,7 +6,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { AppendFile } from '../../../src/store/journal/file.ts';
 import { added, allocated } from './history.ts';
 import { Place } from './place.ts';
-import { acceptingReducers } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/reducers.ts';
 
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 

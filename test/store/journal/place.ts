@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { Journal, type JournalOptions } from '../../../src/store/journal/journal.ts';
 import type { Deliver } from '../../../src/store/delivered.ts';
-import { acceptingReducers, reducersOf, poolEvents } from '../../support/families.ts';
+import { acceptingReducers, reducersOf, poolEvents } from '../../support/reducers.ts';
 
 /** In RAM if possible: these tests are about bytes, and open a journal a thousand times. */
 const ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();

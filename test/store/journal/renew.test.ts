@@ -7,7 +7,7 @@ import { verifyFolder } from '../../../src/store/journal/verify.ts';
 import { added, allocated, allocatedAll } from './history.ts';
 import { type Files, Place } from './place.ts';
 import { headOf } from './versions.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 
 // A journal of an earlier format version is read and never appended to: a program that knows only that version refuses the
 // folder from the first moment on at which there may be events in it that it would read wrongly.

@@ -5,7 +5,7 @@ import { repairFolder } from '../../../src/store/journal/repair.ts';
 import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place } from './place.ts';
 import { read } from './text.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 
 const TIME = '2026-01-02T03:04:05.678Z';
 

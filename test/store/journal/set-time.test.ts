@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { AllocationIds, findById } from '../../../src/pool/allocation-id.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import type { Reducers } from '../../../src/store/families.ts';
+import type { Reducers } from '../../../src/store/reducers.ts';
 import { later, load, setTime } from '../../../src/store/journal/offline.ts';
 import { verifyFolder } from '../../../src/store/journal/verify.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { Place } from './place.ts';
 import { read } from './text.ts';
 

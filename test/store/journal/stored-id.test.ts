@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { findById } from '../../../src/pool/allocation-id.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { verify } from '../../../src/store/journal/offline.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { added, allocated, ipOf, updated } from './history.ts';
 import { Place, type Session } from './place.ts';
 

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { recover } from '../../../src/store/journal/recover.ts';
 import { type Place, stateOf } from './place.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 
 /** A record as written in a journal. */
 export interface Written {

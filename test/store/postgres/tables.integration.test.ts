@@ -4,9 +4,9 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { NetworkAdded, PoolEvent } from '../../../src/pool/events.ts';
 import { decideRestoreDeleted } from '../../../src/pool/decide/restore-deleted.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
-import type { SystemEvent } from '../../../src/site/events.ts';
-import { reducersOf } from '../../support/families.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import type { SystemEvent } from '../../../src/system/events.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 

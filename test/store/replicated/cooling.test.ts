@@ -3,14 +3,14 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import { summaryOf } from '../../../src/migration/checksum.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import type { NetworkAdded } from '../../../src/pool/events.ts';
 import { SCOPE } from '../../support/service.ts';
 import { added } from './events.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { scheduleOf } from '../../../src/config/schedule.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
-import { SystemState } from '../../../src/site/site.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { SystemState } from '../../../src/system/state.ts';
 import { createTestApp } from '../../support/app.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';

@@ -5,7 +5,7 @@ import { thisProcess } from '../../../src/host/process-identity.ts';
 import type { Engine } from '../../../src/store/replicated/engine.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../src/store/replicated/store.ts';
-import { acceptingReducers } from '../../support/families.ts';
+import { acceptingReducers } from '../../support/reducers.ts';
 
 /** A store on an engine; it is closed with the test. */
 export function logStore(t: TestContext, engine: Engine, options: Partial<LogStoreOptions> = {}): LogStore {

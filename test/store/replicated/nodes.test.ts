@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { Delivered } from '../../../src/store/delivered.ts';
 import type { LogStoreOptions } from '../../../src/store/replicated/options.ts';
-import { reducersOf, poolEvents } from '../../support/families.ts';
+import { reducersOf, poolEvents } from '../../support/reducers.ts';
 import { added, adopted, allocated, released, reserved } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { eventsOf } from '../../../src/drift/proposals/proposal.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { deletionOf } from '../../drift/proposals/drafts.ts';
 import { createTestApp } from '../../support/app.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';

@@ -3,9 +3,9 @@ import { decideRemoveTenant, decideSetTenant } from '../../../src/access/decide-
 import type { TokenTable } from '../../../src/access/token-table.ts';
 import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
-import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/site/decide.ts';
-import type { SystemState } from '../../../src/site/site.ts';
-import type { DomainEvent } from '../../../src/store/families.ts';
+import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/system/decide.ts';
+import type { SystemState } from '../../../src/system/state.ts';
+import type { DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { segmentText } from '../../../src/store/replicated/format.ts';
 import { numbered, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';

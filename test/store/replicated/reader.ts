@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { AccessReducer } from '../../../src/access/family.ts';
-import { ProviderReducer } from '../../../src/drift/observed/family.ts';
-import { PoolReducer } from '../../../src/pool/family.ts';
-import { SystemReducer } from '../../../src/site/family.ts';
-import { Reducers, type DomainEvent } from '../../../src/store/families.ts';
+import { AccessReducer } from '../../../src/access/reducer.ts';
+import { ProviderReducer } from '../../../src/drift/observed/reducer.ts';
+import { PoolReducer } from '../../../src/pool/reducer.ts';
+import { SystemReducer } from '../../../src/system/reducer.ts';
+import { Reducers, type DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';

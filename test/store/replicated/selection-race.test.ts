@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { AddressSpace } from '../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp } from '../../support/app.ts';
-import { reducersOf } from '../../support/families.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { ipOf, requestOf, SCOPE } from '../../support/service.ts';
 import { MemoryEngine, Shelf, type Weather } from './memory-engine.ts';
 import { logStore } from './node.ts';

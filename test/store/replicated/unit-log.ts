@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ownerKey } from '../../../src/pool/allocation.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { PoolReducer } from '../../../src/pool/family.ts';
-import type { AddressSpace } from '../../../src/pool/pool.ts';
+import { PoolReducer } from '../../../src/pool/reducer.ts';
+import type { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
 

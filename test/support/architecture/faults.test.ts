@@ -32,7 +32,7 @@ describe('wrongImports', () => {
     { path: 'pool/a.ts', text: `import { isIPv4 } from 'net';`, found: 'net' },
     { path: 'store/memory.ts', text: `import { open } from 'node:fs/promises';`, found: 'node:fs/promises' },
     { path: 'service/a.ts', text: `import { Journal } from '../store/journal/journal.ts';`, found: 'store/journal' },
-    { path: 'http/a.ts', text: `import { Pool } from '../pool/pool.ts';`, found: 'pool/pool.ts' },
+    { path: 'http/a.ts', text: `import { Pool } from '../pool/pool.ts';`, found: 'pool/address-space.ts' },
     { path: 'http/routes/a.ts', text: `import { X } from '../../store/memory.ts';`, found: 'store/memory.ts' },
     { path: 'store/a.ts', text: `import { Client } from '@grpc/grpc-js';`, found: '@grpc/grpc-js' },
     { path: 'service/a.ts', text: `import Koa from 'koa';`, found: 'koa' },

@@ -7,7 +7,7 @@ import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
 import type { Connections } from './connections.ts';
-import type { SyncThrottle } from './give-way.ts';
+import type { SyncThrottle } from './sync-throttle.ts';
 import { Outages } from './outages.ts';
 import { PROGRESS_MS, type Recorder } from './recorder.ts';
 

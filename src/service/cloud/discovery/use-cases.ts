@@ -1,11 +1,11 @@
 import { Connections, type ProviderAccess } from './connections.ts';
 import { Discovery } from './discovery.ts';
-import { SyncThrottle } from './give-way.ts';
+import { SyncThrottle } from './sync-throttle.ts';
 import { Providers } from './providers.ts';
 import type { RecorderOptions } from './recorder.ts';
 import { Syncs } from './syncs.ts';
 import { VmReclaim } from './vm-reclaim.ts';
-import type { AllocationCounters } from '../../allocations/outcomes.ts';
+import type { AllocationCounters } from '../../allocations/counters.ts';
 import type { Reclaim } from '../../allocations/reclaim.ts';
 import type { Transactions } from '../../core/transactions.ts';
 

@@ -12,7 +12,7 @@ import { decideRelease } from '../../../pool/decide/release.ts';
 import { decideUpdate } from '../../../pool/decide/update.ts';
 import type { Origin, Owner } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
-import { isSameVm, storedOwner } from '../../../pool/spelling.ts';
+import { isSameVm, storedOwner } from '../../../pool/normalize.ts';
 import { strategyNamed } from '../../../pool/space/strategy.ts';
 import type { Affected } from '../../core/decision.ts';
 import { ownerLockKey } from '../../core/inflight.ts';

@@ -4,7 +4,7 @@ import type { Cidr } from '../../../net/cidr.ts';
 import { parseRange } from '../../../net/range.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
-import type { AddressSpace } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 
 /** The pool as the desired state of a diff. It copies nothing, and knows no scope. */

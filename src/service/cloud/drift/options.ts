@@ -1,6 +1,6 @@
 import type { DriftRecords } from '../../../drift/records/records.ts';
 import type { ObservedState } from '../../../drift/resource.ts';
-import type { AddressSpace } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Destructions } from '../../core/destructions.ts';
 import type { Quotas } from '../../core/quotas.ts';
 import type { RealizationGuard } from '../realization/guard.ts';

@@ -6,7 +6,7 @@ import { type ErrorCode, PoolError } from '../../../errors.ts';
 import { formatAddress } from '../../../net/address.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
-import { AddressSpace } from '../../../pool/pool.ts';
+import { AddressSpace } from '../../../pool/address-space.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../core/destructions.ts';
 import type { Scope } from '../../core/scope.ts';

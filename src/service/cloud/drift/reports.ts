@@ -4,7 +4,7 @@ import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { Scheduler } from '../../core/pace.ts';
+import { Scheduler } from '../../core/time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
 
 export interface DriftReportsOptions extends DiffInput {

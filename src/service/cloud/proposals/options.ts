@@ -1,7 +1,7 @@
 import type { Observed } from '../../../drift/observed/observed.ts';
 import type { Proposal } from '../../../drift/proposals/proposal.ts';
 import type { ProposalTable } from '../../../drift/proposals/table.ts';
-import type { AddressSpace } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Connections } from '../discovery/connections.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { Transactions } from '../../core/transactions.ts';

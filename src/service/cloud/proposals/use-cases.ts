@@ -2,7 +2,7 @@ import type { ProposalOptions } from './options.ts';
 import { Policies } from './policies.ts';
 import { Proposals } from './proposals.ts';
 import { Reviews } from './reviews.ts';
-import { ProposalCleanup } from './upkeep.ts';
+import { ProposalCleanup } from './cleanup.ts';
 
 /** The use cases of proposals. */
 export interface ProposalUseCases {

@@ -9,7 +9,7 @@ import { parseAddress } from '../../../net/address.ts';
 import { parseRange } from '../../../net/range.ts';
 import type { NetworkUpdated, PoolEvent } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
-import type { AddressSpace } from '../../../pool/pool.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Decision } from '../../core/decision.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 

@@ -1,4 +1,4 @@
-import type { DomainEvent } from '../../families.ts';
+import type { DomainEvent } from '../../reducers.ts';
 
 /**
  * The form of nearly every event in a large folder: one address goes to one VM. Only this form has a fast path in the

@@ -1,4 +1,4 @@
-import type { DomainEvent } from '../../families.ts';
+import type { DomainEvent } from '../../reducers.ts';
 import type { AllocationEvent } from './allocation-event.ts';
 
 /** Text that JSON does not escape. */

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../../../net/hex.ts';
 import { PoolError } from '../../../errors.ts';
-import type { DomainEvent } from '../../families.ts';
+import type { DomainEvent } from '../../reducers.ts';
 import { FastEncoder } from './fast-encode.ts';
 
 /*
@@ -16,7 +16,7 @@ import { FastEncoder } from './fast-encode.ts';
  *         on in a new file of our version, with a snapshot
  *           1  networks and single addresses
  *           2  the same lines; more event types, which a program for format 1 would read wrongly
- *           3  the same lines; events of several families (see store/families.ts), also within one commit. A snapshot names
+ *           3  the same lines; events of several families (see store/reducers.ts), also within one commit. A snapshot names
  *              the families that have events in it. Events of networks may have `vrf` (absent: `default`)
  *           4  the same lines; members that a program for format 3 would ignore, and so read another state. Events of
  *              allocations may have `id` (absent: derived from address and time), events of an import `created_at` and

@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
 import { positionGoneError } from '../../position.ts';
 import { offsetOf } from './file.ts';
-import type { ByteRange } from './stretches.ts';
+import type { ByteRange } from './byte-ranges.ts';
 
 const NEWLINE = 0x0a;
 const CHUNK = 1 << 16;

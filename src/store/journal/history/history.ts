@@ -12,13 +12,13 @@ import {
   type Recorded,
   type Where,
 } from '../../history.ts';
-import { spellingsOf } from '../../../pool/spelling.ts';
+import { spellingsOf } from '../../../pool/normalize.ts';
 import { ioError, journalName, listFolder, segmentName } from '../folder.ts';
 import { offsetOf, recordsBackwards } from './file.ts';
 import { commitsAfter, commitsIn } from './forwards.ts';
 import type { SegmentIndex } from './index-file.ts';
 import { type Committed, Indexes, type ToRead } from './indexes.ts';
-import type { ByteRange } from './stretches.ts';
+import type { ByteRange } from './byte-ranges.ts';
 
 /** Bytes per read. A search for a rare text skips most lines; where many lines match, the first should come soon. */
 const CHUNK_TO_SEARCH = 1 << 20;

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer } from '../../history-index/history-index.ts';
-import { BlockIndex, type StoredPlaces } from '../../history-index/places.ts';
-import type { DomainEvent } from '../../families.ts';
+import { BlockIndex, type StoredPlaces } from '../../history-index/block-index.ts';
+import type { DomainEvent } from '../../reducers.ts';
 import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
 import { crcMatches, isRecord, type JournalRecord, seal, unseal } from '../codec/format.ts';
 import { type Line, linesOf } from '../codec/lines.ts';
 import { FastDecoder } from '../codec/fast-decode.ts';
-import { addEvent } from './stretches.ts';
+import { addEvent } from './byte-ranges.ts';
 
 /*
  * The index of a segment of the history, so that most searches need not open the segment. One line of JSON, sealed like a record:

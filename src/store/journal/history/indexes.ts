@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
-import { BlockIndexCache } from '../../history-index/known-places.ts';
-import type { BlockIndex } from '../../history-index/places.ts';
+import { BlockIndexCache } from '../../history-index/block-index-cache.ts';
+import type { BlockIndex } from '../../history-index/block-index.ts';
 import type { HistoryQuery } from '../../history.ts';
 import { journalName, listFolder, segmentName } from '../folder.ts';
 import { indexOf, readIndex, type SegmentIndex } from './index-file.ts';
-import { type ByteRange, byteRangesOf } from './stretches.ts';
+import { type ByteRange, byteRangesOf } from './byte-ranges.ts';
 
 /** How much of the current journal is committed: the records after it are not acknowledged yet. */
 export interface Committed {

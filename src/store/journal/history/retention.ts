@@ -1,7 +1,7 @@
 import { open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../../errors.ts';
-import type { DomainEvent } from '../../families.ts';
+import type { DomainEvent } from '../../reducers.ts';
 import { indexName, isOutOfDescriptors, listFolder, type Numbered, segmentName, syncFolder } from '../folder.ts';
 import { recordsBackwards } from './file.ts';
 import { makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-file.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ProviderRequest } from '../../../../src/api/schemas/providers.ts';
-import { isProviderEvent } from '../../../../src/drift/observed/family.ts';
+import { isProviderEvent } from '../../../../src/drift/observed/reducer.ts';
 import type { Resource } from '../../../../src/drift/resource.ts';
 import { PoolError } from '../../../../src/errors.ts';
 import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
@@ -8,7 +8,7 @@ import { FakeSite } from '../../../../src/provider/fake/site.ts';
 import type { Capability, ProviderType } from '../../../../src/provider/provider.ts';
 import type { Deliver } from '../../../../src/store/delivered.ts';
 import { Delivery } from '../../../../src/store/delivered.ts';
-import type { DomainEvent } from '../../../../src/store/families.ts';
+import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import { NOW } from '../../../support/app.ts';
 import { SCOPE } from '../../../support/service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { SyncThrottle } from '../../../../src/service/cloud/discovery/give-way.ts';
+import { SyncThrottle } from '../../../../src/service/cloud/discovery/sync-throttle.ts';
 import { SCOPE } from '../../../support/service.ts';
 import { FRA, startLab, subnet } from './lab.ts';
 

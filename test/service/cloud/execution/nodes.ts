@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { reducersWithStates } from '../../../../src/compose/families.ts';
+import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import type { ProviderAction } from '../../../../src/drift/action.ts';
 import { endOf, type Proposal } from '../../../../src/drift/proposals/proposal.ts';
 import { PoolError } from '../../../../src/errors.ts';
-import { AddressSpace } from '../../../../src/pool/pool.ts';
+import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import type { Provider } from '../../../../src/provider/provider.ts';
 import type { Call, Writer } from '../../../../src/provider/writer.ts';
 import { Clock } from '../../../../src/service/core/clock.ts';
 import { useCases } from '../../../../src/service/use-cases.ts';
 import { type Deliver, Delivery } from '../../../../src/store/delivered.ts';
-import type { DomainEvent } from '../../../../src/store/families.ts';
+import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import { NOW } from '../../../support/app.ts';
 import { feedOf } from '../../../support/feed.ts';

@@ -7,7 +7,7 @@ import type { NewToken } from '../../../../src/api/schemas/tokens.ts';
 import { observationKey } from '../../../../src/drift/observed/key.ts';
 import { byToken } from '../../../../src/http/access.ts';
 import { csrfTokenOf } from '../../../../src/http/session.ts';
-import { Authenticator } from '../../../../src/oidc/people.ts';
+import { Authenticator } from '../../../../src/oidc/authenticator.ts';
 import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../../../src/provider/fake/site.ts';
 import type { ProviderType } from '../../../../src/provider/provider.ts';

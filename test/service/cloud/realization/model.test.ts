@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ProposalReducer } from '../../../../src/drift/proposals/family.ts';
+import { ProposalReducer } from '../../../../src/drift/proposals/reducer.ts';
 import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LISTING_LAG_MS } from '../../../../src/drift/realizations/realization.ts';
 import type { Fate } from '../../../../src/provider/fake/control-plane.ts';

@@ -8,7 +8,7 @@ import { fakeProvider } from '../../../../src/provider/fake/provider.ts';
 import { FakeSite } from '../../../../src/provider/fake/site.ts';
 import type { ProviderType } from '../../../../src/provider/provider.ts';
 import type { Writer } from '../../../../src/provider/writer.ts';
-import type { DomainEvent } from '../../../../src/store/families.ts';
+import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import { type AppOptions, NOW } from '../../../support/app.ts';
 import { seededRandom, startSite, type TypedResponse } from '../../../support/site.ts';

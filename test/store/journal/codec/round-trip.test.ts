@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { DomainEvent } from '../../../../src/store/families.ts';
+import type { DomainEvent } from '../../../../src/store/reducers.ts';
 import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts';
 import { FastEncoder } from '../../../../src/store/journal/codec/fast-encode.ts';
 import { encodeRecord, isRecord, unseal } from '../../../../src/store/journal/codec/format.ts';

@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
-import { BlockIndex } from '../../../../src/store/history-index/places.ts';
+import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
 import { HistoryRetention } from '../../../../src/store/journal/history/retention.ts';
 import { event, found } from '../../history.conformance.ts';
 import { Place } from '../place.ts';

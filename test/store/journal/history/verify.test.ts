@@ -10,7 +10,7 @@ import { added, allocated, allocatedAll } from '../history.ts';
 import { Place } from '../place.ts';
 import { history, names, spoil, tidied } from '../segments.ts';
 import { headOf } from '../versions.ts';
-import { reducersOf } from '../../../support/families.ts';
+import { reducersOf } from '../../../support/reducers.ts';
 
 describe('journal verify and repair: the history', () => {
   /** A valid history: history-0, history-5, history-10; journal-15 and journal-20. */

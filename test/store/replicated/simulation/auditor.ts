@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { PoolReducer } from '../../../../src/pool/family.ts';
-import { Reducers, type DomainEvent } from '../../../../src/store/families.ts';
+import { PoolReducer } from '../../../../src/pool/reducer.ts';
+import { Reducers, type DomainEvent } from '../../../../src/store/reducers.ts';
 import type { Document } from '../../../../src/store/replicated/engine.ts';
 import { numberIn, RECORD, SEGMENT } from '../../../../src/store/replicated/names.ts';
 import { Replica } from '../../../../src/store/replicated/replica.ts';
-import { NoteReducer } from '../../note-family.ts';
+import { NoteReducer } from '../../note-reducer.ts';
 
 /** Sees everything that is written to the log at once, and checks that each event agrees with the state that it meets. */
 export class Auditor {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { PoolError } from '../../../../src/errors.ts';
 import type { PoolEvent } from '../../../../src/pool/events.ts';
-import { PoolReducer } from '../../../../src/pool/family.ts';
-import { Reducers, type Reducer } from '../../../../src/store/families.ts';
+import { PoolReducer } from '../../../../src/pool/reducer.ts';
+import { Reducers, type Reducer } from '../../../../src/store/reducers.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';
 import { LogStore } from '../../../../src/store/replicated/store.ts';
 import { Random } from '../../../faults/random.ts';

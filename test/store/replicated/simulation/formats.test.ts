@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { PoolError } from '../../../../src/errors.ts';
 import { FORMAT, formatOf } from '../../../../src/store/replicated/format.ts';
 import type { LogStoreOptions } from '../../../../src/store/replicated/options.ts';
-import { noted, NoteReducer } from '../../note-family.ts';
+import { noted, NoteReducer } from '../../note-reducer.ts';
 import { withoutThreads } from './virtual-time.ts';
 
 withoutThreads();

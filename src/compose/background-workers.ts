@@ -1,0 +1,103 @@
+import type { Logger } from 'pino';
+import type { Config } from '../config/config.ts';
+import { packageVersion } from '../host/version.ts';
+import { Deliveries } from '../webhooks/deliveries.ts';
+import { Sender } from '../webhooks/sender.ts';
+import { Targets } from '../webhooks/target.ts';
+import type { Cluster } from '../service/cluster/cluster.ts';
+import { ClusterLog } from '../service/cluster/cluster-log.ts';
+import type { BackgroundTasks, UseCases } from '../service/use-cases.ts';
+import type { SystemState } from '../system/state.ts';
+import type { Store } from '../store/store.ts';
+
+interface BackgroundWorkersOptions {
+  readonly cases: UseCases & BackgroundTasks;
+  readonly system: SystemState;
+  readonly store: Pick<Store, 'health'>;
+  /** Undefined: a single node. */
+  readonly cluster: Cluster | undefined;
+  readonly config: Config;
+  readonly log: Logger;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** How often a node looks at its cluster; milliseconds. */
+const POLL_INTERVAL_MS = 5000;
+/** How often a node looks whether a background job is due, or a proposal has expired; milliseconds. */
+const JOB_MS = 10_000;
+/** How often a node checks whether a renumbering can advance, or a network can follow its subnet; milliseconds. */
+const RENUMBER_MS = 1000;
+/** How often a node checks whether a sync is due, or was begun or cancelled on another node, or a proposal can advance; milliseconds. */
+const SYNC_MS = 1000;
+/** How often a node checks whether a sync has ended, whose drift is to be announced; milliseconds. */
+const DRIFT_MS = 2000;
+
+/** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
+export function backgroundWorkers({ cases, system, store, cluster, config, log, now }: BackgroundWorkersOptions) {
+  const { webhooks, events, changes, jobs, renumberingJob, follower, syncs, executor } = cases;
+  const clusterLog = cluster && new ClusterLog({ system, cluster, changes, node: config.nodeId });
+  const targets = new Targets(config.webhookAllow);
+  const sender = new Sender({ targets, now, userAgent: `ippool/${packageVersion()}` });
+  const isLeader = () => store.health().writable && (clusterLog?.isLeader ?? true);
+  const deliveries = new Deliveries({ webhooks, events, sender, isLeader, log, now, random: Math.random });
+  const poll = () =>
+    void clusterLog?.poll().catch((err: unknown) => log.debug({ err }, 'the cluster is not known now'));
+  const work = () => {
+    if (store.health().writable)
+      void jobs.runDue().catch((err: unknown) => log.warn({ err }, 'a background job has failed'));
+    if (isLeader())
+      void cases.proposalCleanup.run().catch((err: unknown) => log.debug({ err }, 'proposals will expire later'));
+  };
+  const renumber = () => {
+    // Any node could, but they would only conflict with each other.
+    if (isLeader())
+      void renumberingJob.run().catch((err: unknown) => log.warn({ err }, 'a renumbering will be retried'));
+    if (isLeader())
+      void follower.run().catch((err: unknown) => log.warn({ err }, 'a network will follow its subnet later'));
+  };
+  // A command that works on a data folder starts no timer, but may request a sync.
+  syncs.start({ isLeader, log });
+  const reachProviders = () => {
+    void syncs.poll();
+    executor.poll();
+  };
+  let syncTimer: NodeJS.Timeout | undefined;
+  const announce = () => {
+    void cases.announcer.run(isLeader).catch((err: unknown) => log.debug({ err }, 'drift will be announced later'));
+  };
+  let driftTimer: NodeJS.Timeout | undefined;
+  let renumberTimer: NodeJS.Timeout | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  let jobTimer: NodeJS.Timeout | undefined;
+  return {
+    clusterLog,
+    deliveries,
+    start: () => {
+      deliveries.start();
+      work();
+      jobTimer = setInterval(work, JOB_MS).unref();
+      renumberTimer = setInterval(renumber, RENUMBER_MS).unref();
+      executor.start({ isLeader, log });
+      syncTimer = setInterval(reachProviders, SYNC_MS).unref();
+      driftTimer = setInterval(announce, DRIFT_MS).unref();
+      if (!clusterLog) return;
+      poll();
+      timer = setInterval(poll, POLL_INTERVAL_MS).unref();
+    },
+    /** Call it while the store is open: it remembers how far each webhook has got. */
+    close: async () => {
+      clearInterval(timer);
+      clearInterval(jobTimer);
+      clearInterval(driftTimer);
+      cases.announcer.close();
+      clearInterval(renumberTimer);
+      clearInterval(syncTimer);
+      await Promise.all([syncs.close(), executor.close()]);
+      await renumberingJob.close();
+      await follower.close();
+      await deliveries.close();
+      sender.close();
+    },
+  };
+}

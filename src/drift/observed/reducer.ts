@@ -1,0 +1,84 @@
+import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
+import type { ProviderEvent } from './events.ts';
+import { Observed } from './observed.ts';
+import { snapshotOf } from './snapshot.ts';
+
+/** For each type, whether people have asked for it or should learn of it. The others are too many for the audit log. */
+const IS_AUDITED: Readonly<Record<ProviderEvent['type'], boolean>> = {
+  provider_set: true,
+  provider_removed: true,
+  provider_synced: true,
+  sync_recorded: false,
+  resources_observed: false,
+  resources_seen: false,
+  resources_missed: false,
+  resources_forgotten: false,
+  listing_advanced: false,
+  listings_completed: false,
+};
+const TIMES = ['at', 'began_at', 'listed_at', 'first_seen', 'stale_since'] as const;
+
+/** Whether an event belongs to this family. */
+export function isProviderEvent(event: { readonly type: string }): event is ProviderEvent {
+  return Object.hasOwn(IS_AUDITED, event.type);
+}
+
+/** Whether an event is one of the details of a sync, which the audit log leaves out. */
+export function isSyncDetail(event: { readonly type: string }): boolean {
+  return isProviderEvent(event) && !IS_AUDITED[event.type];
+}
+
+/** The event family of providers and of what they report; see {@link ../../store/reducers.ts}. */
+export class ProviderReducer {
+  readonly name = 'provider';
+  readonly types = Object.keys(IS_AUDITED) as ProviderEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
+  readonly observed: Observed;
+
+  constructor(observed = new Observed()) {
+    this.observed = observed;
+  }
+
+  /** Each provider is an aspect of its own, so that a sync holds up neither another one nor any allocation. */
+  requirementsOf(events: readonly ProviderEvent[]): Requirements {
+    const changes = [...new Set(events.map(({ provider }) => `provider/${provider}`))];
+    return { claims: changes.map((aspect) => ['same', aspect]), changes };
+  }
+
+  /** Nothing contradicts the state: what is unknown is ignored. */
+  violation(): string | undefined {
+    return undefined;
+  }
+
+  apply(event: ProviderEvent): void {
+    this.observed.apply(event);
+  }
+
+  snapshot(): Iterable<ProviderEvent> {
+    return snapshotOf(this.observed);
+  }
+
+  /** Only a backup has providers: whoever may export networks must not learn their settings. */
+  export(): Readonly<Record<string, Iterable<object>>> {
+    return {};
+  }
+
+  get offline() {
+    const { observed } = this;
+    return {
+      empty: () => new ProviderReducer(),
+      isEmpty: () => observed.sources.size === 0,
+      kindOf: ({ type }: ProviderEvent) => (type === 'provider_set' ? 'providers' : undefined),
+      afterReplay: (event: ProviderEvent) => event,
+      afterMove: (event: ProviderEvent) => event,
+      notAfter,
+      overrule: (event: ProviderEvent) => observed.apply(event),
+    };
+  }
+}
+
+function notAfter(event: ProviderEvent, time: number): ProviderEvent {
+  const times: Partial<Record<(typeof TIMES)[number], number>> = event;
+  const late = TIMES.filter((name) => (times[name] ?? 0) > time);
+  return late.length === 0 ? event : { ...event, ...Object.fromEntries(late.map((name) => [name, time])) };
+}

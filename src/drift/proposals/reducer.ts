@@ -1,0 +1,80 @@
+import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
+import { decideAfterRestore } from '../execution/decide-control.ts';
+import type { ProposalEvent } from './events.ts';
+import { ProposalTable } from './table.ts';
+
+/** The kind under which a summary counts an event of a snapshot. */
+const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
+  freeze_set: undefined,
+  freeze_lifted: undefined,
+  provider_limits_set: undefined,
+  policy_set: 'policies',
+  policy_removed: undefined,
+  proposals_tightened: undefined,
+  proposals_forgotten: undefined,
+  proposal_made: 'proposals',
+  proposal_approved: undefined,
+  proposal_commented: undefined,
+  proposal_ended: undefined,
+  call_begun: undefined,
+  call_ended: undefined,
+  realization_set: undefined,
+  realization_removed: undefined,
+  subnet_marked: undefined,
+  mark_forgotten: undefined,
+};
+const ASPECT = 'proposals';
+
+/** Whether an event belongs to this family. */
+export function isProposalEvent(event: { readonly type: string }): event is ProposalEvent {
+  return Object.hasOwn(KINDS, event.type);
+}
+
+/** The event family of proposals, their approvals, and their calls; see {@link ../../store/reducers.ts}. */
+export class ProposalReducer {
+  readonly name = 'proposal';
+  readonly types = Object.keys(KINDS) as ProposalEvent['type'][];
+  readonly claimed = NOTHING_CLAIMED;
+  readonly table: ProposalTable;
+
+  constructor(table = new ProposalTable()) {
+    this.table = table;
+  }
+
+  /** Of several nodes that decide on the same state, one succeeds. So only one records the intent of a call. */
+  requirementsOf(): Requirements {
+    return { claims: [['same', ASPECT]], changes: [ASPECT] };
+  }
+
+  /** Nothing contradicts the state: an event of a proposal that is forgotten has no effect. */
+  violation(): string | undefined {
+    return undefined;
+  }
+
+  apply(event: ProposalEvent): void {
+    this.table.apply(event);
+  }
+
+  snapshot(): Iterable<ProposalEvent> {
+    return this.table.snapshot();
+  }
+
+  /** Only a backup has proposals: an import must not make ippool change a cloud. */
+  export(): Readonly<Record<string, Iterable<object>>> {
+    return {};
+  }
+
+  get offline() {
+    const { table } = this;
+    return {
+      empty: () => new ProposalReducer(),
+      isEmpty: () => table.snapshot().length === 0,
+      kindOf: ({ type }: ProposalEvent) => KINDS[type],
+      afterReplay: (event: ProposalEvent) => event,
+      afterMove: (event: ProposalEvent) => event,
+      afterRestore: (at: number) => decideAfterRestore(table, at),
+      notAfter: (event: ProposalEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
+      overrule: (event: ProposalEvent) => table.apply(event),
+    };
+  }
+}

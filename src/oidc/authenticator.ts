@@ -1,0 +1,99 @@
+import { hash } from 'node:crypto';
+import type { SignOuts } from '../access/sign-outs.ts';
+import { PoolError } from '../errors.ts';
+import { type Provider, TOLERANCE_S } from './provider.ts';
+import { type ClaimNames, type Principal, principalOf } from './principal.ts';
+
+/** Tokens that are remembered at most. */
+const REMEMBERED = 10_000;
+/** How long a check counts. It takes 0.4 ms, as long as a whole request. */
+const RECHECK_MS = 60_000;
+
+export interface Audiences {
+  /** Of access tokens: this service. */
+  readonly audience: string;
+  /** Of ID tokens: the client that has asked for them; undefined: nobody signs in with a browser. */
+  readonly clientId: string | undefined;
+}
+
+/** The session of a person. */
+export interface Session {
+  readonly person: Principal;
+  /** The SHA-256 of its token, in hexadecimal digits. */
+  readonly digest: string;
+  /** When its token is refused; milliseconds since 1970. */
+  readonly expires: number;
+}
+
+interface Known extends Session {
+  readonly until: number;
+}
+
+/** The people who have signed in with the provider of the site. */
+export class Authenticator {
+  readonly #provider: Pick<Provider, 'verify'>;
+  readonly #audiences: Audiences;
+  readonly #names: ClaimNames;
+  readonly #now: () => number;
+  readonly #signOuts: Pick<SignOuts, 'has'>;
+  /** By the digest of the token and what was required of it; the oldest first. */
+  readonly #known = new Map<string, Known>();
+
+  /**
+   * @param now milliseconds since 1970
+   * @param signOuts the sessions that are over before their time
+   */
+  constructor(
+    provider: Pick<Provider, 'verify'>,
+    audiences: Audiences,
+    names: ClaimNames,
+    now: () => number,
+    signOuts: Pick<SignOuts, 'has'>,
+  ) {
+    this.#provider = provider;
+    this.#audiences = audiences;
+    this.#names = names;
+    this.#now = now;
+    this.#signOuts = signOuts;
+  }
+
+  /** Whose access token it is. @throws PoolError `unauthorized`, `forbidden`, `login_unavailable` */
+  async byAccessToken(token: string): Promise<Principal> {
+    return (await this.#find(token, this.#audiences.audience)).person;
+  }
+
+  /** Whose session it is. @throws PoolError as {@link byAccessToken} */
+  async bySession(idToken: string): Promise<Principal> {
+    return (await this.session(idToken)).person;
+  }
+
+  /** @throws PoolError as {@link byAccessToken} */
+  async session(idToken: string): Promise<Session> {
+    const { clientId } = this.#audiences;
+    if (clientId === undefined) throw new PoolError('unauthorized', 'Nobody can sign in with a browser here');
+    return this.#find(idToken, clientId, clientId);
+  }
+
+  /** @param party the client that must have asked for the token, if the token says who has */
+  async #find(token: string, audience: string, party?: string): Promise<Known> {
+    const digest = hash('sha256', token);
+    // Also as an access token, which an ID token is where both have the same audience.
+    if (this.#signOuts.has(digest)) throw new PoolError('unauthorized', 'The session has ended: sign in again');
+    const key = `${party ?? ''} ${audience} ${digest}`;
+    const now = this.#now();
+    const known = this.#known.get(key);
+    if (known && known.until > now) return known;
+    const claims = await this.#provider.verify(token, audience, now);
+    if (party !== undefined && (claims.azp ?? party) !== party) {
+      throw new PoolError('unauthorized', 'The session is refused: its ID token was made for another client');
+    }
+    const person = principalOf(claims, this.#names);
+    this.#known.delete(key);
+    const exp = (claims.exp ?? 0) * 1000;
+    const found = { person, digest, expires: exp + TOLERANCE_S * 1000, until: Math.min(exp, now + RECHECK_MS) };
+    this.#known.set(key, found);
+    const [oldest] = this.#known.keys();
+    if (oldest !== undefined && this.#known.size > REMEMBERED) this.#known.delete(oldest);
+    return found;
+  }
+}

@@ -1,0 +1,83 @@
+import { PoolError } from '../../errors.ts';
+import { type Cidr, formatCidr } from '../../net/cidr.ts';
+import { findSpecialUse } from '../../net/special-use.ts';
+import type { NetworkSettings } from '../network-settings.ts';
+import type { Network } from '../network.ts';
+import type { AddressSpace } from '../address-space.ts';
+import type { Block } from '../tree/tree.ts';
+
+/** Prefix lengths of networks: from the largest to the smallest. */
+export const PREFIX_LENGTHS = { 4: [8, 32], 6: [8, 128] } as const;
+
+/**
+ * Refuses a CIDR or a name that a network cannot have among the others.
+ *
+ * @param network the network to change; undefined for a new one
+ * @throws PoolError `invalid_request`, `network_overlap`, `network_exists`
+ */
+export function assertValidNetwork(
+  pool: AddressSpace,
+  network: Network | undefined,
+  vrf: string,
+  cidr: Cidr,
+  { name }: NetworkSettings,
+): void {
+  const { family, prefixLength } = cidr;
+  const text = formatCidr(cidr);
+  const [largest, smallest] = PREFIX_LENGTHS[family];
+  if (prefixLength < largest || prefixLength > smallest) {
+    const error = `cidr ${text} must be from /${largest} to /${smallest}`;
+    throw new PoolError('invalid_request', error, { field: 'cidr' });
+  }
+  const other = pool.overlapping(cidr, vrf, network);
+  if (other) {
+    const called = other.settings.name === undefined ? other.id : `${other.id} (${other.settings.name})`;
+    throw new PoolError('network_overlap', `cidr ${text} overlaps ${other.cidrText} of network ${called}`, {
+      field: 'cidr',
+      network: other.id,
+      cidr: other.cidrText,
+    });
+  }
+  const inner = pool.tree.within(cidr, vrf);
+  if (inner) {
+    const error = `cidr ${text} includes container ${inner.id} (${inner.cidrText}), which gives networks: choose another, or add a container`;
+    throw new PoolError('network_overlap', error, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
+  }
+  assertUniqueName(pool, network, vrf, name);
+}
+
+/**
+ * Refuses a name that another network or container of the VRF has, or that is the id of any.
+ *
+ * @param own what has the name, or gets it; undefined: it does not exist yet
+ * @throws PoolError `network_exists`
+ */
+export function assertUniqueName(
+  pool: AddressSpace,
+  own: Block | undefined,
+  vrf: string,
+  name: string | undefined,
+): void {
+  const other = name === undefined ? undefined : findNamesake(pool, own, vrf, name);
+  if (!other) return;
+  throw new PoolError('network_exists', `name ${String(name)} is that of ${other.kind} ${other.id} already`, {
+    field: 'name',
+    network: other.id,
+  });
+}
+
+/** What keeps a network or container from having a name; see {@link assertUniqueName}. */
+export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: string, name: string): Block | undefined {
+  const { tree } = pool;
+  const others = [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)];
+  return others.find((other) => other && other !== own && (other.vrf === vrf || other.id === name));
+}
+
+/** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */
+export function refuseUnreachable(cidr: Cidr): void {
+  const use = findSpecialUse(cidr);
+  if (!use?.isUnreachable) return;
+  const what = `cidr ${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}), whose addresses no VM can use`;
+  const text = `${what}: choose another, or add it with "special": true (ippool network add --special)`;
+  throw new PoolError('invalid_request', text, { field: 'cidr' });
+}

@@ -1,0 +1,136 @@
+import type { Requirements } from '../claim.ts';
+import { findSameId } from './allocation-id.ts';
+import { ClaimedPool } from './rules/claimed-pool.ts';
+import type { LimitsOf } from './rules/claim-keys.ts';
+import { requirementsOf } from './rules/claims.ts';
+import { notAfter } from './clock-set.ts';
+import { SNAPSHOT_ACTOR } from './creator.ts';
+import { isDeletion } from './deleted.ts';
+import type { PoolEvent } from './events.ts';
+import { type ExportFilter, exportOf } from './export.ts';
+import { violation } from './rules/invariants.ts';
+import { AddressSpace } from './address-space.ts';
+import { coolingAt } from './space/network-pools.ts';
+import { snapshotOf } from './snapshot.ts';
+
+/** The kind under which a summary counts an event of a snapshot. The compiler requires exactly the event types. */
+const KINDS: Readonly<Record<PoolEvent['type'], string | undefined>> = {
+  network_added: 'networks',
+  network_updated: undefined,
+  network_removed: undefined,
+  networks_reshaped: undefined,
+  container_added: 'containers',
+  container_updated: undefined,
+  container_removed: undefined,
+  reservation_added: 'reservations',
+  reservation_removed: undefined,
+  ip_allocated: 'allocations',
+  ip_updated: undefined,
+  ip_adopted: undefined,
+  ip_released: undefined,
+  ip_remembered: 'remembered',
+  cursor_moved: undefined,
+  time_told: undefined,
+};
+
+/** Whether an event belongs to the pool. */
+export function isPoolEvent(event: { readonly type: string }): event is PoolEvent {
+  return Object.hasOwn(KINDS, event.type);
+}
+
+/** The event family of networks and addresses, with its state in a pool. */
+export class PoolReducer {
+  readonly name = 'pool';
+  readonly types = Object.keys(KINDS) as PoolEvent['type'][];
+  readonly pool: AddressSpace;
+  readonly claimed: ClaimedPool;
+
+  readonly #limitsOf: LimitsOf | undefined;
+
+  constructor(pool = new AddressSpace(), limitsOf?: LimitsOf) {
+    this.pool = pool;
+    this.#limitsOf = limitsOf;
+    this.claimed = new ClaimedPool(pool);
+  }
+
+  requirementsOf(events: readonly PoolEvent[]): Requirements {
+    return requirementsOf(this.pool, events, this.#limitsOf);
+  }
+
+  violation(event: PoolEvent): string | undefined {
+    return violation(this.pool, event);
+  }
+
+  apply(event: PoolEvent): void {
+    this.pool.apply(event);
+  }
+
+  snapshot(): Iterable<PoolEvent> {
+    return snapshotOf(this.pool);
+  }
+
+  export(filter: ExportFilter) {
+    return exportOf(this.pool, filter);
+  }
+
+  get offline(): PoolOffline {
+    return new PoolOffline(this.pool);
+  }
+}
+
+/** The part of the family that offline commands use; see {@link ../store/reducers.ts}. */
+class PoolOffline {
+  readonly #pool: AddressSpace;
+
+  constructor(pool: AddressSpace) {
+    this.#pool = pool;
+  }
+
+  empty(): PoolReducer {
+    return new PoolReducer();
+  }
+
+  isEmpty(): boolean {
+    return [...this.#pool.networks, ...this.#pool.tree.containers].length === 0;
+  }
+
+  kindOf({ type }: PoolEvent): string | undefined {
+    return KINDS[type];
+  }
+
+  /**
+   * Cooling, and the time in which something can be restored, end without an event, so two replays may differ in them.
+   * Snapshots of earlier releases lack the latest time, the times of a network, and who has added it.
+   */
+  afterReplay(event: PoolEvent): PoolEvent | undefined {
+    if (event.type === 'ip_remembered' || event.type === 'time_told' || isDeletion(event)) return undefined;
+    const isBlock = event.type === 'network_added' || event.type === 'container_added';
+    return isBlock ? { ...event, at: 0, updated_at: 0, actor: SNAPSHOT_ACTOR } : event;
+  }
+
+  /** Each node of a cluster has its own cursor, and `requested` affects only the cursor. */
+  afterMove(event: PoolEvent): PoolEvent | undefined {
+    if (event.type === 'cursor_moved') return undefined;
+    if (event.type !== 'ip_allocated') return event;
+    const { requested: _, ...rest } = event;
+    return rest;
+  }
+
+  notAfter(event: PoolEvent, time: number): PoolEvent {
+    const network = event.type === 'time_told' ? undefined : this.#pool.find(event.network);
+    const offset = event.type === 'ip_remembered' ? network?.offsetOf(event.ip) : undefined;
+    return notAfter(event, time, network && offset !== undefined ? coolingAt(network, offset) : undefined);
+  }
+
+  /** Replaces the allocations that this one contradicts: their releases are lost. */
+  overrule(event: PoolEvent): void {
+    if (event.type !== 'ip_allocated') return;
+    const network = this.#pool.find(event.network);
+    const offset = network?.offsetOf(event.ip);
+    if (!network || offset === undefined) return;
+    for (const stale of [network.byOffset(offset), network.byOwner(event)]) if (stale) network.remove(stale);
+    const sameId = findSameId(this.#pool, event);
+    sameId?.network.remove(sameId.allocation);
+    if (violation(this.#pool, event) === undefined) this.#pool.apply(event);
+  }
+}

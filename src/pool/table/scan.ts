@@ -1,0 +1,71 @@
+import type { Span } from '../../collections/span.ts';
+import type { Allocation } from '../allocation.ts';
+import type { AllocationRecords } from './allocation-records.ts';
+import type { RecordPredicate } from './record-cursor.ts';
+
+/** Records that are skipped in the time of a glance. */
+const SKIPPED = 8;
+/** Glances that any batch counts as: to find a single record in a large network may take a scan of 1,024 addresses. */
+const BATCH = 32;
+/** Glances after which the caller may pause. */
+const STEP = 1000;
+
+/** Allocations in the order of their addresses; between them, the work done, in glances, so that the caller can pause. */
+export type Scan = Generator<Allocation | number, void, void>;
+
+/** The records of a network in the order of their addresses. */
+interface Table {
+  /** Another number after each change, which may have freed any record. */
+  readonly version: number;
+  batch(offset: bigint): readonly number[];
+}
+
+/**
+ * The allocations of a span that pass a sieve, which sees each at most once. The table may change between two steps: it continues
+ * with the first allocation that begins behind the previous one.
+ */
+export function* scan(
+  table: Table,
+  records: AllocationRecords,
+  { first, last }: Span,
+  predicate: RecordPredicate,
+): Scan {
+  const { cursor } = records;
+  let work = 0;
+  for (let next = first, isFirst = true; next <= last; isFirst = false) {
+    const { version } = table;
+    let batch = table.batch(next);
+    if (batch.length === 0) break;
+    if (!isFirst && records.offset(batch[0] as number) < next) {
+      next = records.last(batch[0] as number) + 1n; // a longer one has replaced the previous one
+      continue;
+    }
+    batch = until(last, batch, records);
+    if (batch.length === 0) break;
+    let at = 0;
+    while (table.version === version) {
+      const found = cursor.find(batch, at, predicate);
+      work += cursor.work;
+      const record = batch[found < 0 ? batch.length - 1 : found] as number;
+      next = records.last(record) + 1n;
+      if (found < 0) break;
+      at = found + 1;
+      yield records.read(record);
+    }
+    if ((work += Math.max(BATCH, Math.ceil(batch.length / SKIPPED))) < STEP) continue;
+    yield work;
+    work = 0;
+  }
+  if (work > 0) yield work;
+}
+
+/** The records of a batch that begin at an offset or before it. */
+function until(last: bigint, batch: readonly number[], records: AllocationRecords): readonly number[] {
+  let [low, high] = [0, batch.length];
+  // The first try is at the end, because a long span has all of most batches.
+  for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
+    if (records.offset(batch[middle] as number) <= last) low = middle + 1;
+    else high = middle;
+  }
+  return low === batch.length ? batch : batch.slice(0, low);
+}

@@ -1,0 +1,99 @@
+import { PoolError } from '../../errors.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+import type { MetadataFilter } from '../../pool/tree/metadata-index.ts';
+import type { Network } from '../../pool/network.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
+import { type AllocationRequest, type AllocationResult, decidePart, partOf } from './allocation-request.ts';
+import type { AllocationsOptions } from './allocations.ts';
+import type { AllocationCounters } from './counters.ts';
+import { refuseFull } from '../core/quotas.ts';
+import { lockKeysOf } from './request-parts.ts';
+import type { Scope } from '../core/scope.ts';
+
+/** Which networks an address may come from: those that have all of this. */
+export interface NetworkSelector extends MetadataFilter {
+  readonly family?: 4 | 6 | undefined;
+}
+
+/** How many networks a selector may match: each request looks at all of them. */
+const MAX_CANDIDATES = 1000;
+
+/** Chooses the network of an allocation. */
+export class NetworkPicker {
+  readonly #options: AllocationsOptions;
+  readonly #counters: AllocationCounters;
+
+  constructor(options: AllocationsOptions, counters: AllocationCounters) {
+    this.#options = options;
+    this.#counters = counters;
+  }
+
+  /**
+   * Allocates in the first network that matches and has room, in the order of their addresses. An owner that has an address in
+   * any of them keeps it, also if an earlier network has room again.
+   *
+   * @param request its `network` is not used
+   * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
+   */
+  async allocate(scope: Scope, selector: NetworkSelector, request: AllocationRequest): Promise<AllocationResult> {
+    const { pool, transactions, forwarding, random } = this.#options;
+    const affected = () => {
+      const matching = this.#matching(scope, selector, request);
+      const parts = matching.map(({ id }, index) => partOf(forwarding, scope, { ...request, network: id }, index));
+      const networks = [...new Set(parts.map(({ network }) => network))]; // a renumbering may forward to others
+      return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
+    };
+    try {
+      const result = await transactions.commit(scope, affected, (origin, _hold, { networks, parts }) => {
+        const current = forwarding.findCurrent(networks, request.owner);
+        const own = parts.find(({ network }) => network === current);
+        let refusal: PoolError | undefined;
+        for (const part of own ? [own] : parts) {
+          try {
+            const decision = decidePart(pool, part, undefined, random, origin);
+            // Tested again after this, which is too late to choose another network.
+            for (const event of decision.events)
+              if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);
+            return { ...decision, events: decision.events.map(asSelected) };
+          } catch (error) {
+            if (!(error instanceof PoolError) || !FULL.has(error.code)) throw error;
+            if (refusal?.code !== 'pool_exhausted') refusal = error; // the one that may end by itself
+          }
+        }
+        throw refusal ?? noMatchError();
+      });
+      this.#counters.allocated([result]);
+      return result;
+    } catch (error) {
+      this.#counters.failed(error, 1);
+      throw error;
+    }
+  }
+
+  #matching(scope: Scope, { family, ...filter }: NetworkSelector, { vrf, pool }: AllocationRequest): Network[] {
+    const matching = this.#options.visibility.networks(scope, vrf, filter).filter((network) => {
+      return (
+        (family ?? network.cidr.family) === network.cidr.family && (pool === undefined || network.pools?.named(pool))
+      );
+    });
+    if (matching.length === 0) throw noMatchError();
+    if (matching.length <= MAX_CANDIDATES) return matching.sort(byPosition);
+    const text = `select matches ${matching.length} networks, and at most ${MAX_CANDIDATES} are possible: add a label, site, or role`;
+    throw new PoolError('invalid_request', text, { field: 'select' });
+  }
+}
+
+/** Reasons to try the next network. */
+const FULL: ReadonlySet<string> = new Set(['pool_exhausted', 'network_draining', 'quota_exceeded']);
+
+function noMatchError(): PoolError {
+  return new PoolError(
+    'network_not_found',
+    'No network matches select: change it, or the site, role, or labels of a network',
+    { field: 'select' },
+  );
+}
+
+function asSelected(event: PoolEvent): PoolEvent {
+  return event.type === 'ip_allocated' ? { ...event, selected: true } : event;
+}

@@ -1,0 +1,211 @@
+import { BytePattern } from '../../collections/byte-pattern.ts';
+import { parseAddress } from '../../net/address.ts';
+import { PoolError } from '../../errors.ts';
+import { contains, formatCidr, parseCidr } from '../../net/cidr.ts';
+import { parseMac } from '../../net/mac.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { RecordPredicate } from '../../pool/table/record-cursor.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Block } from '../../pool/tree/tree.ts';
+import { invalidAddressError } from '../allocations/address-errors.ts';
+import { type AddressReport, reportAddress } from './address-report.ts';
+import type { LocatedAllocation } from '../core/located-allocation.ts';
+import { blockTest, mentions } from '../core/mentions.ts';
+import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
+import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+export type { AddressReport };
+
+/** What a search has found. */
+export interface Found {
+  readonly blocks: readonly Block[];
+  readonly allocations: readonly LocatedAllocation[];
+  /** Whether there is more than the limit permits. */
+  readonly hasMore: boolean;
+}
+
+/** Steps that a part of the records takes: it has 64 KiB. */
+const PART = 250;
+/** Steps that it takes to read an allocation. */
+const READ = 4;
+/** To go through a network takes as long as to try this many, and one more for so many of its allocations. */
+const [TRIES, GLANCES] = [2, 64] as const;
+
+/**
+ * Finds networks and allocations by what people know of them.
+ *
+ *     10.1.0.7, 10.1.0.0/24    the networks with these addresses, and the allocation of the address      by index
+ *     52:54:00:12:34:56        the allocations with this MAC                                             by index
+ *     any other text           a part of an id, a name, a host name, a tag, a label …                    by filters
+ *
+ * The records of ten million allocations are half a gigabyte. The first search reads them all, in slices, and leaves a filter with
+ * each part, by which later ones skip most. A limited caller has only the allocations of its own networks read, one by one: those
+ * of others would cost time, which shows that they are there.
+ */
+export class SearchService {
+  readonly #pool: AddressSpace;
+  readonly #transactions: Transactions;
+  readonly #visibility: Visibility;
+  readonly #scheduler = new Scheduler();
+
+  constructor({
+    pool,
+    transactions,
+    visibility,
+  }: {
+    readonly pool: AddressSpace;
+    readonly transactions: Transactions;
+    readonly visibility: Visibility;
+  }) {
+    this.#pool = pool;
+    this.#transactions = transactions;
+    this.#visibility = visibility;
+  }
+
+  /**
+   * @param limit of the networks, and of the allocations
+   * @param isAbandoned whether nobody waits for the result any more
+   */
+  async search(scope: Scope, text: string, limit: number, isAbandoned = () => false): Promise<Found> {
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    await slicer.pause();
+    this.#transactions.local();
+    const blocks: Block[] = [];
+    const isFound = blockTest(text);
+    for (const block of this.#visibility.blocks(scope)) {
+      if (isFound(block) && blocks.push(block) > limit) break;
+      if (slicer.isDue(1)) await slicer.pause();
+    }
+    const allocations: LocatedAllocation[] = [];
+    for await (const located of this.#allocations(scope, text, slicer)) if (allocations.push(located) > limit) break;
+    return {
+      blocks: blocks.slice(0, limit),
+      allocations: allocations.slice(0, limit),
+      hasMore: blocks.length > limit || allocations.length > limit,
+    };
+  }
+
+  /** What an address is, and why nobody can get it. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address` */
+  async address(scope: Scope, text: string, ip: string, vrf?: string): Promise<AddressReport> {
+    await this.#transactions.latest();
+    const known = this.#visibility.resolveNetwork(scope, text, vrf);
+    await this.#transactions.settle(known);
+    const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    const offset = network.offsetOf(ip);
+    if (offset === undefined) throw invalidAddressError(ip, network);
+    return reportAddress(network, offset);
+  }
+
+  /**
+   * A network as cells, for people to see where there is room.
+   *
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a prefix outside of the network
+   */
+  async map(scope: Scope, text: string, view: MapView, vrf?: string): Promise<NetworkMap & { network: Network }> {
+    const network = await this.#transactions.resolveNetwork(scope, text, vrf);
+    await this.#transactions.settle(network);
+    const { prefix } = view;
+    if (prefix && !contains(network.cidr, prefix)) {
+      const why = `${formatCidr(prefix)} is not in the network: use a part of ${network.cidrText}, or leave it out`;
+      throw new PoolError('invalid_request', `prefix is invalid: ${why}`, { field: 'prefix' });
+    }
+    return { network, ...mapOf(network, view, this.#transactions.now()) };
+  }
+
+  async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
+    const all = parseAddress(text) ? this.#visibility.containing(scope, text) : this.#visibility.networks(scope);
+    const networks = all.filter(({ count }) => count > 0);
+    const exact = exactly(text);
+    if (exact) {
+      for (const network of networks) {
+        for (const allocation of exact(network)) if (this.#isLive(allocation)) yield { network, allocation };
+        if (slicer.isDue(1)) await slicer.pause();
+      }
+      return;
+    }
+    const pattern = new BytePattern(text);
+    const folded = text.toLowerCase();
+    const isFound = (allocation: Allocation) => this.#isLive(allocation) && mentions(allocation, folded);
+    if (isLimited(scope)) yield* oneByOne(networks, (cursor) => cursor.contains(pattern), isFound, slicer);
+    else yield* this.#all(networks, pattern, isFound, slicer);
+  }
+
+  async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, slicer: TimeSlicer): Results {
+    const { records } = this.#pool;
+    const seen = new Set<string>(); // a change during the search moves an allocation to another record
+    const isNew = ({ network, allocation }: LocatedAllocation) => {
+      const key = `${network.id} ${allocation.offset}`;
+      if (seen.has(key)) return false;
+      seen.add(key);
+      return true;
+    };
+    // A record does not name its network. Networks are tried for as long as it would take to go through all of them once.
+    let tries = networks.reduce((sum, { count }) => sum + TRIES + count / GLANCES, 0);
+    let at = 0; // neighbors are often of the same network
+    for (const part of records.containing(pattern)) {
+      const found = part.filter((record) => isFound(records.read(record)));
+      if (slicer.isDue(PART + part.length * READ)) await slicer.pause();
+      for (const record of found) {
+        const { located, tried } = locate(networks, record, at);
+        if (located && isFound(located.allocation) && isNew(located)) yield located;
+        at = (at + tried - 1) % Math.max(1, networks.length);
+        if (slicer.isDue(tried)) await slicer.pause();
+        if ((tries -= tried - 1) >= 0) continue;
+        const predicate: RecordPredicate = (cursor) =>
+          cursor.isNear(pattern) ? cursor.contains(pattern) : cursor.skipNearby();
+        for await (const each of oneByOne(networks, predicate, isFound, slicer)) if (isNew(each)) yield each;
+        return;
+      }
+    }
+  }
+
+  #isLive({ attributes: { expires_at } }: Allocation): boolean {
+    return expires_at === undefined || expires_at > this.#transactions.now();
+  }
+}
+
+type Test = (allocation: Allocation) => boolean;
+type Results = AsyncGenerator<LocatedAllocation>;
+
+async function* oneByOne(
+  networks: readonly Network[],
+  predicate: RecordPredicate,
+  isFound: Test,
+  slicer: TimeSlicer,
+): Results {
+  for (const network of networks) {
+    for (const step of network.scan(predicate)) {
+      if (typeof step !== 'number' && isFound(step)) yield { network, allocation: step };
+      if (slicer.isDue(typeof step === 'number' ? step / 2 : READ)) await slicer.pause();
+    }
+    if (slicer.isDue(1)) await slicer.pause();
+  }
+}
+
+/** Finds the allocation of a record, beginning with the network at an index. */
+function locate(networks: readonly Network[], record: number, at: number) {
+  for (let tried = 1; tried <= networks.length; tried++) {
+    const network = networks[(at + tried - 1) % networks.length];
+    const allocation = network?.byRecord(record);
+    if (network && allocation) return { located: { network, allocation }, tried };
+  }
+  return { located: undefined, tried: Math.max(1, networks.length) };
+}
+
+/** What finds an address or a MAC by an index; undefined: the text is neither, nor a CIDR. */
+function exactly(text: string): ((network: Network) => readonly Allocation[]) | undefined {
+  if (parseAddress(text)) {
+    return (network) => {
+      const offset = network.offsetOf(text);
+      const allocation = offset === undefined ? undefined : network.byOffset(offset);
+      return allocation ? [allocation] : [];
+    };
+  }
+  if (parseCidr(text)) return () => [];
+  const mac = parseMac(text);
+  return mac === undefined ? undefined : (network) => network.byMac(mac);
+}

@@ -1,0 +1,60 @@
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { DomainEvent } from '../reducers.ts';
+import type { Where } from '../history.ts';
+
+/** What {@link BlockIndex} has, as JSON. */
+export type StoredPlaces = readonly (readonly [
+  vrf: string,
+  networks: readonly (readonly [network: string, blocks: number[]])[],
+])[];
+
+/**
+ * In which blocks of a part of the history each network has events. What a block is, the part decides: some of its bytes, a record,
+ * or a chunk. So a search for few networks takes as long as these have events, whatever happens in all others.
+ */
+export class BlockIndex {
+  readonly #vrfs: Map<string, Map<string, number[]>>;
+
+  constructor(stored: StoredPlaces = []) {
+    this.#vrfs = new Map(stored.map(([vrf, networks]) => [vrf, new Map(networks)]));
+  }
+
+  /** Call it in the order of the blocks. @param last if the event extends over several blocks */
+  add({ network, vrf = DEFAULT_VRF }: DomainEvent, first: number, last = first): void {
+    if (network === undefined) return;
+    let networks = this.#vrfs.get(vrf);
+    if (!networks) this.#vrfs.set(vrf, (networks = new Map<string, number[]>()));
+    let blocks = networks.get(network);
+    if (!blocks) networks.set(network, (blocks = []));
+    for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) blocks.push(block);
+  }
+
+  /**
+   * The blocks with events of some networks, in their order; undefined: all may have some.
+   *
+   * @param to when the last event of this part happened; milliseconds since 1970
+   */
+  find({ network: only, within }: Where, to = Infinity): number[] | undefined {
+    if (only === undefined && !within) return undefined;
+    const counts = (since?: number) => since !== undefined && since <= to;
+    const found = new Set<number>();
+    for (const [vrf, networks] of this.#vrfs) {
+      const isWhole = !within || counts(within.vrfs.get(vrf));
+      const ids = only !== undefined ? [only] : isWhole ? networks.keys() : within.networks.keys();
+      for (const id of ids)
+        if (isWhole || counts(within.networks.get(id))) for (const block of networks.get(id) ?? []) found.add(block);
+    }
+    return [...found].sort((a, b) => a - b);
+  }
+
+  /** How many numbers it has: eight bytes each, at most. */
+  get size(): number {
+    let size = 0;
+    for (const networks of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
+    return size;
+  }
+
+  stored(): StoredPlaces {
+    return [...this.#vrfs].map(([vrf, networks]) => [vrf, [...networks]]);
+  }
+}

@@ -1,0 +1,249 @@
+import type { DomainEvent, ReducersSnapshot } from '../reducers.ts';
+import { ArchiveIndexer } from './archive-indexer.ts';
+import { packed } from './chunks.ts';
+import type { Change, Condition, Document } from './engine.ts';
+import type { Fence } from './fence.ts';
+import { segmentText } from './format.ts';
+import {
+  type ArchivedUnit,
+  type ArchiveHead,
+  archiveHeadOf,
+  type SnapshotHead,
+  snapshotHeadOf,
+  snapshotsIn,
+} from './load.ts';
+import { ARCHIVE, FILTER, INDEX, numbered, numberIn, RECORD, SEGMENT, SNAPSHOT, STATE } from './names.ts';
+import type { LogStoreOptions } from './options.ts';
+import type { Replica } from './replica.ts';
+import type { Segment } from './tail.ts';
+
+/** Bytes of records after which a segment ends. */
+export const SEGMENT_BYTES = 2 * 1024 * 1024;
+/** Bytes of the log after which a snapshot is made, unless the last one is larger. */
+export const SNAPSHOT_BYTES = 16 * 1024 * 1024;
+/** Bytes of records whose history is kept at most: more would fill an etcd with the usual quota, 2 GiB. */
+const HISTORY_BYTES = 1024 * 1024 * 1024;
+/** Another node does it when the one that ended a segment has not by then; milliseconds. */
+const DELAY_MS = 5000;
+/** A segment ends after a day in any case: only the history of ended segments can be deleted. */
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+export interface CompactorOptions extends LogStoreOptions {
+  readonly fence: Fence;
+  readonly replica: Replica;
+  /** The state of all families at the moment of the call. */
+  readonly snapshot: () => ReducersSnapshot;
+  /** Whether another node, if there is one, came to the same digest at the end of a segment. */
+  readonly isConfirmed: (segment: number) => boolean;
+  /** The newest format that all nodes know. */
+  readonly commonFormat: () => number;
+  /** Milliseconds since 1970, of the slowest clock. */
+  readonly slowest: () => number;
+}
+
+/**
+ * Keeps the log short: ends segments, archives what took effect in them, and writes snapshots. Any node can do each step,
+ * and a repeated step changes nothing.
+ *
+ *     records of a segment ──► confirmed by another node ──► archive instead of the records ──► deleted after the retention
+ *     state at its end ──────► snapshot; the last two stay
+ */
+export class Compactor {
+  readonly #options: CompactorOptions;
+  #ending = 0;
+  #due: NodeJS.Timeout | undefined;
+  /** When the open segment began, or this node. */
+  #since = 0;
+  #work: Promise<void> = Promise.resolve();
+  #isClosed = false;
+  /** Bytes of the log since the last snapshot. */
+  #logged = 0;
+  /** Bytes of the log after which the next one is due. */
+  #limit = 0;
+
+  constructor(options: CompactorOptions) {
+    this.#options = options;
+  }
+
+  /** Call it after the log has been loaded. */
+  async open(): Promise<void> {
+    this.#since = this.#options.clock();
+    await this.#measure();
+    this.#tidyLater(DELAY_MS);
+  }
+
+  /** Called after a record was applied. @param isOwn then this node ends the segment at once when it is full */
+  recorded(isOwn: boolean): void {
+    const { replica, segmentBytes = SEGMENT_BYTES } = this.#options;
+    const bytes = replica.segments.at(-1)?.bytes ?? 0;
+    if (bytes >= segmentBytes * (isOwn ? 1 : 1.25)) this.#endSegment();
+  }
+
+  /** Ends a segment that is old, or that has an older format than all nodes know. Called about every second. */
+  review(): void {
+    const { replica, commonFormat, clock } = this.#options;
+    const isOld = clock() - this.#since > DAY_MS && (replica.segments.at(-1)?.bytes ?? 0) > 0;
+    if (isOld || commonFormat() > replica.format) this.#endSegment();
+  }
+
+  /** Called when a segment has begun, before any of its records is applied. */
+  began({ value }: Document): void {
+    const { replica, fence, snapshot, clock } = this.#options;
+    this.#since = clock();
+    const ended = replica.segments.at(-2);
+    if (!ended) return;
+    this.#logged += ended.bytes;
+    const isOwn = fence.isOwn(value.toString().split(' ')[0] ?? '');
+    if (isOwn && this.#logged >= this.#limit) {
+      const state = snapshot(); // of this moment: the end of the segment
+      const { position } = replica;
+      this.#do(() => this.#writeSnapshot(ended, position, state.events));
+    }
+    this.#tidyLater(isOwn ? 0 : DELAY_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#due);
+    await this.#work;
+  }
+
+  /** Archives what has ended and is confirmed, and deletes what nobody needs. */
+  async tidy(): Promise<void> {
+    const { engine, replica, isConfirmed } = this.#options;
+    const archives = await (await engine.view()).list(INDEX);
+    for (const segment of replica.segments.filter(({ digest }) => digest !== undefined)) {
+      if (!isConfirmed(segment.number)) {
+        this.#tidyLater(DELAY_MS);
+        break;
+      }
+      if (!archives.some(({ name }) => numberIn(INDEX, name) === segment.number)) await this.#archive(segment);
+      replica.forget(segment.number);
+    }
+    await this.#trim();
+  }
+
+  /** A node begins with the newest snapshot, or with the one before it. */
+  async #trim(): Promise<void> {
+    const { engine, slowest, retentionMs, historyBytes = HISTORY_BYTES } = this.#options;
+    const view = await engine.view();
+    const snapshots = await snapshotsIn(view);
+    const needed = snapshots.at(-2)?.number ?? 0;
+    // Also what is between them: a snapshot that was interrupted, or that of a node in error.
+    for (let number = snapshots[0]?.number ?? 0; number < needed; number++)
+      await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
+    const archives = await view.list(INDEX);
+    let left = archives.reduce((sum, document) => sum + archiveHeadOf(document).bytes, 0);
+    for (const document of archives) {
+      const number = numberIn(INDEX, document.name);
+      const { to, bytes } = archiveHeadOf(document);
+      if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
+      left -= bytes;
+      // The segment's own document stays as long: what arrives late can neither begin nor fill the segment again.
+      const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
+      const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // of a process that was killed
+      await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });
+    }
+  }
+
+  /** Reads how much was logged since the last snapshot, whichever node wrote it. */
+  async #measure(): Promise<void> {
+    const { engine, replica, snapshotBytes = SNAPSHOT_BYTES } = this.#options;
+    const view = await engine.view();
+    const last = (await view.list(SNAPSHOT)).at(-1);
+    const number = last ? numberIn(SNAPSHOT, last.name) : 0;
+    this.#limit = Math.max(snapshotBytes, last ? snapshotHeadOf(last).bytes : 0);
+    const archives = await view.list(INDEX, numbered(INDEX, number + 1));
+    const recent = replica.segments.filter((segment) => segment.number > number && segment.digest !== undefined);
+    const bytes = new Map(archives.map((document) => [document.name, archiveHeadOf(document).bytes]));
+    for (const segment of recent) bytes.set(numbered(INDEX, segment.number), segment.bytes);
+    this.#logged = [...bytes.values()].reduce((sum, each) => sum + each, 0);
+  }
+
+  #endSegment(): void {
+    const { replica, fence, commonFormat } = this.#options;
+    const { number, format } = replica;
+    const open = replica.segments.at(-1);
+    if (!open || this.#ending === number) return;
+    this.#ending = number;
+    const next = numbered(SEGMENT, number + 1);
+    this.#change({
+      when: [[next, undefined], open.isStored],
+      put: [[next, segmentText(fence.word, Math.max(format, commonFormat()))]],
+    }).catch(() => (this.#ending = 0));
+  }
+
+  async #archive(segment: Segment): Promise<void> {
+    const indexer = new ArchiveIndexer();
+    const { number, isStored, since, digest = '', bytes } = segment;
+    let until = since;
+    const units = function* (): Generator<ArchivedUnit> {
+      for (const record of segment.admitted())
+        for (const { position, events } of record) yield [(until = position), events];
+    };
+    const written = (chunk: readonly ArchivedUnit[], place: number) => indexer.add(chunk, place);
+    const { chunks } = await this.#writeChunks(isStored, `${numbered(ARCHIVE, number)}/`, units(), written);
+    const { from, to, about } = await indexer.index(this.#options.slowest());
+    const head: ArchiveHead = { since, until, from, to, digest, chunks, bytes };
+    await this.#change({
+      when: [isStored, [numbered(INDEX, number), undefined]],
+      put: [
+        [numbered(INDEX, number), JSON.stringify(head)],
+        [numbered(FILTER, number), JSON.stringify(about)],
+      ],
+      remove: [`${numbered(RECORD, number)}/`],
+    });
+  }
+
+  async #writeSnapshot(segment: Segment, position: number, events: Iterable<DomainEvent>): Promise<void> {
+    const { number, isStored, digest = '' } = segment;
+    await this.#measure();
+    if (this.#logged < this.#limit) return; // another node has written one
+    const written = await this.#writeChunks(isStored, `${numbered(STATE, number)}/`, events);
+    const head: SnapshotHead = { position, digest, ...written };
+    await this.#change({
+      when: [isStored, [numbered(SNAPSHOT, number), undefined]],
+      put: [[numbered(SNAPSHOT, number), JSON.stringify(head)]],
+    });
+    this.#options.log('info', { segment: number, ...written }, 'wrote a snapshot of the log');
+    await this.#measure();
+  }
+
+  async #writeChunks<T extends object>(
+    isStored: Condition,
+    prefix: string,
+    all: Iterable<T>,
+    written?: (items: readonly T[], chunk: number) => void,
+  ) {
+    let [chunks, bytes] = [0, 0];
+    for await (const { items, value } of packed(all)) {
+      bytes += value.length;
+      written?.(items, chunks);
+      await this.#change({ when: [isStored], put: [[numbered(prefix, chunks++), value]] });
+    }
+    return { chunks, bytes };
+  }
+
+  /** Only a process that may write: a suspended one must not bring back what was deleted since. */
+  async #change({ when = [], ...change }: Change): Promise<void> {
+    const { engine, fence } = this.#options;
+    if (this.#isClosed) throw new Error('closed');
+    const { word } = fence;
+    const { isDone, found } = await engine.change({ when: [[fence.name, word], ...when], ...change });
+    if (!isDone && found[0]?.value.toString() !== word) throw new Error('the fence has moved');
+  }
+
+  #tidyLater(delay: number): void {
+    clearTimeout(this.#due);
+    this.#due = setTimeout(() => this.#do(() => this.tidy()), delay).unref();
+  }
+
+  /** One step after the other. */
+  #do(step: () => Promise<void>): void {
+    this.#work = this.#work.then(step).catch((err: unknown) => {
+      if (this.#isClosed) return;
+      this.#options.log('warn', { err }, 'the log could not be shortened: trying again');
+      this.#tidyLater(DELAY_MS);
+    });
+  }
+}

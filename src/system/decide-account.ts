@@ -1,0 +1,44 @@
+import { PoolError } from '../errors.ts';
+import type { AccountFacts, AccountRemoved, AccountSet, Origin } from './events.ts';
+import type { SystemState } from './state.ts';
+
+/** What is known from now on. What is not in it is not known. */
+export interface AccountSpec extends AccountFacts {
+  readonly key: string;
+  /** Of an import: when a new one was first set; milliseconds since 1970. */
+  readonly created_at?: number;
+}
+
+/** Adds or replaces an account; no event if nothing is different. */
+export function decideSetAccount(
+  { accounts }: SystemState,
+  { key, created_at: imported, ...facts }: AccountSpec,
+  origin: Origin,
+): AccountSet[] {
+  const known = accounts.get(key);
+  const created_at = known ? (known.created_at ?? known.at) : imported;
+  const event = {
+    type: 'account_set',
+    account: key,
+    ...facts,
+    ...(created_at !== undefined && { created_at }),
+  } as const;
+  if (known && textOf(known) === textOf({ ...event, ...origin })) return [];
+  return [{ ...event, ...origin }];
+}
+
+/** Networks keep its key. @throws PoolError `account_not_found` */
+export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: Origin): AccountRemoved[] {
+  if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
+  throw accountNotFound(key);
+}
+
+/** The error for a key that no account has. */
+export function accountNotFound(key: string): PoolError {
+  const account = key.slice(0, 128);
+  return new PoolError('account_not_found', `There is no account ${account}: see ippool account list`, { account });
+}
+
+function textOf({ at: _, actor: __, request_id: ___, created_at: ____, ...facts }: AccountSet): string {
+  return JSON.stringify(Object.entries(facts).sort(([a], [b]) => (a < b ? -1 : 1)));
+}

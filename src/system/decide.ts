@@ -1,0 +1,83 @@
+import { PoolError } from '../errors.ts';
+import type { ClusterEvent, Origin, WebhookAdded, WebhookRemoved } from './events.ts';
+import type { SystemState } from './state.ts';
+
+export interface WebhookSpec {
+  readonly url: string;
+  readonly secret: string;
+  /** Undefined: all. */
+  readonly types?: readonly string[] | undefined;
+}
+
+/** Each has its own reader of the log, and its own messages. */
+const MAX_WEBHOOKS = 50;
+
+/**
+ * Decides to add a webhook; no event if it exists already, so that a setup can be repeated.
+ *
+ * @param after id of the newest event
+ * @throws PoolError `webhook_exists`
+ */
+export function decideAddWebhook(
+  { webhooks }: SystemState,
+  id: string,
+  { url, secret, types }: WebhookSpec,
+  after: string | undefined,
+  origin: Origin,
+): WebhookAdded[] {
+  const known = [...webhooks.values()].find(({ added }) => added.url === url)?.added;
+  if (known && known.secret === secret && String(known.types) === String(types)) return [];
+  const field = { field: 'url' };
+  if (known)
+    throw new PoolError('webhook_exists', `${url} is a webhook already (${known.webhook}): remove it first`, field);
+  if (webhooks.size >= MAX_WEBHOOKS) {
+    throw new PoolError('webhook_exists', `There are ${MAX_WEBHOOKS} webhooks already: remove one first`, field);
+  }
+  const more = { ...(types && { types }), ...(after !== undefined && { after }) };
+  return [{ type: 'webhook_added', webhook: id, url, secret, ...more, ...origin }];
+}
+
+/** @param text its id or its URL. @throws PoolError `webhook_not_found` */
+export function requireWebhook({ webhooks }: SystemState, text: string): WebhookAdded {
+  const found = webhooks.get(text) ?? [...webhooks.values()].find(({ added }) => added.url === text);
+  if (found) return found.added;
+  const shown = text.slice(0, 64);
+  throw new PoolError('webhook_not_found', `There is no webhook ${shown}: see ippool webhook list`, { webhook: shown });
+}
+
+/** @throws PoolError `webhook_not_found` */
+export function decideRemoveWebhook(system: SystemState, text: string, origin: Origin): WebhookRemoved[] {
+  const { webhook, url } = requireWebhook(system, text);
+  return [{ type: 'webhook_removed', webhook, url, ...origin }];
+}
+
+/** The cluster as a node sees it. */
+export interface Seen {
+  /** Names of the running nodes. */
+  readonly nodes: readonly string[];
+  readonly members: readonly { readonly id: string; readonly node: string; readonly address: string }[];
+  /** The name of the leading member; undefined: none, or unknown. */
+  readonly leader: string | undefined;
+}
+
+/** Decides what has changed since the cluster was seen last, by whichever node. */
+export function decideSeen(system: SystemState, { nodes, members, leader }: Seen, origin: Origin): ClusterEvent[] {
+  const ids = new Set(members.map(({ id }) => id));
+  return [
+    ...[...system.nodes.keys()]
+      .filter((name) => !nodes.includes(name))
+      .map((name) => ({ type: 'node_left', name, ...origin }) as const),
+    ...nodes
+      .filter((name) => !system.nodes.has(name))
+      .map((name) => ({ type: 'node_joined', name, ...origin }) as const),
+    ...[...system.members.values()]
+      .filter(({ member }) => !ids.has(member))
+      .map(({ name, member, address }) => ({ type: 'member_removed', name, member, address, ...origin }) as const),
+    ...members
+      .filter(({ id }) => !system.members.has(id))
+      .map(({ id, node, address }) => ({ type: 'member_added', name: node, member: id, address, ...origin }) as const),
+    ...(leader === undefined || leader === system.leader
+      ? []
+      : [{ type: 'leader_changed', name: leader, ...origin } as const]),
+  ];
+}

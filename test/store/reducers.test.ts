@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isPoolEvent, PoolReducer } from '../../src/pool/reducer.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
+import { Reducers } from '../../src/store/reducers.ts';
+import { added, allocated } from './journal/history.ts';
+import { NoteReducer, noted } from './note-reducer.ts';
+
+describe('Families', () => {
+  it('refuses two families with the same type', () => {
+    const thief = new NoteReducer('thief', ['note_added', 'ip_allocated']);
+    assert.throws(
+      () => new Reducers([new PoolReducer(), thief]),
+      /ip_allocated belongs to the families pool and thief/,
+    );
+  });
+
+  it('refuses two families with the same name', () => {
+    assert.throws(() => new Reducers([new PoolReducer(), new NoteReducer('pool')]), /name pool/);
+  });
+
+  it('passes an event to the family of its type', () => {
+    const pool = new PoolReducer();
+    const notes = new NoteReducer();
+    const reducers = new Reducers([pool, notes]);
+    for (const event of [added, noted('a', 'first'), allocated(2), allocated(3), noted('b', 'second')])
+      reducers.apply(event);
+    assert.equal(pool.pool.network('default').count, 2);
+    assert.deepEqual([...notes.notes.keys()], ['a', 'b']);
+    assert.match(reducers.violation(noted('a', 'again')) ?? '', /note a exists/);
+    assert.match(reducers.violation(allocated(2)) ?? '', /10\.0\.0\.2/);
+  });
+
+  it('applies an event only if it breaks no rule', () => {
+    const notes = new NoteReducer();
+    const reducers = new Reducers([notes]);
+    assert.equal(reducers.admit(noted('a', 'first')), undefined);
+    assert.notEqual(reducers.admit(noted('a', 'second')), undefined);
+    assert.equal(notes.notes.get('a'), 'first');
+  });
+
+  for (const call of ['violation', 'apply', 'admit', 'overrule', 'kindOf', 'afterReplay', 'afterMove'] as const) {
+    it(`refuses an event of an unknown type: ${call}`, () => {
+      const reducers = new Reducers([new PoolReducer()]);
+      for (const type of ['note_added', 'constructor', '']) {
+        assert.throws(() => reducers[call]({ type }), { code: 'data_mismatch' }, type);
+      }
+    });
+  }
+
+  it('refuses the name of an unknown family', () => {
+    const reducers = new Reducers([new PoolReducer()]);
+    reducers.requireKnown(['pool']);
+    assert.throws(() => reducers.requireKnown(['pool', 'notes']), { code: 'data_mismatch' });
+  });
+
+  it('has a snapshot of the moment of the call, which names the families with events', () => {
+    const pool = new AddressSpace();
+    const reducers = new Reducers([new PoolReducer(pool), new NoteReducer()]);
+    assert.deepEqual(reducers.snapshot().families, []);
+    reducers.apply(noted('a', 'first'));
+    assert.deepEqual(reducers.snapshot().families, ['notes']);
+    for (const event of [added, allocated(2)]) reducers.apply(event);
+    const before = reducers.snapshot();
+    for (const event of [allocated(3), noted('b', 'second')]) reducers.apply(event);
+    assert.deepEqual(before.families, ['pool', 'notes']);
+    const types = [...before.events].map(({ type }) => type);
+    assert.deepEqual(types, ['network_added', 'ip_allocated', 'cursor_moved', 'time_told', 'note_added']);
+  });
+
+  it('restores the same state from a snapshot', () => {
+    const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
+    for (const event of [added, allocated(2), noted('a', 'first'), allocated(3)]) reducers.apply(event);
+    const again = reducers.empty();
+    assert.ok(again.isEmpty());
+    for (const event of reducers.snapshot().events) assert.equal(again.admit(event), undefined);
+    assert.ok(!again.isEmpty());
+    assert.deepEqual([...again.snapshot().events], [...reducers.snapshot().events]);
+  });
+
+  it('exports the sections of all families', () => {
+    const reducers = new Reducers([new PoolReducer(), new NoteReducer()]);
+    for (const event of [added, allocated(2), noted('a', 'first')]) reducers.apply(event);
+    const sections = reducers
+      .export({ now: 0, includes: () => true })
+      .map(([section, items]) => [section, [...items].length]);
+    assert.deepEqual(sections, [
+      ['networks', 1],
+      ['reservations', 0],
+      ['allocations', 1],
+      ['released', 0],
+      ['notes', 1],
+    ]);
+  });
+});
+
+describe('isPoolEvent', () => {
+  it('recognizes the events of the pool by their type', () => {
+    for (const event of [added, allocated(2)]) assert.ok(isPoolEvent(event));
+    for (const type of ['note_added', 'toString', '__proto__']) assert.ok(!isPoolEvent({ type }));
+  });
+});

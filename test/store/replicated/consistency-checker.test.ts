@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { PoolError } from '../../../src/errors.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { reducersOf } from '../../support/reducers.ts';
+import { until } from '../../support/programs/own-members.ts';
+import { added, allocated } from './events.ts';
+import { MemoryEngine, Shelf } from './memory-engine.ts';
+import { logStore } from './node.ts';
+
+/** Nodes on one log whose segments end with every record, and which publish their digests. The second comes to a wrong state. */
+async function nodes(t: TestContext, names: readonly string[]) {
+  const shelf = new Shelf();
+  const open = async (node: string) => {
+    const reducers = reducersOf(new AddressSpace());
+    const errors: PoolError[] = [];
+    const fatal = (error: PoolError) => errors.push(error);
+    const store = logStore(t, new MemoryEngine(shelf), { node, reducers, fatal, segmentBytes: 1 });
+    await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
+    store.register(() => ({}));
+    return { store, reducers, errors };
+  };
+  const [first, wrong, ...others] = await Promise.all(names.map(open));
+  assert.ok(first && wrong);
+  await first.store.commit([added('default', '10.0.0.0/24')]);
+  for (const { store } of [wrong, ...others]) await store.barrier();
+  wrong.reducers.apply(allocated('ghost', '10.0.0.9'));
+  await until('the address is allocated', () =>
+    first.store.commit([allocated('vm', '10.0.0.9')]).then(
+      () => true,
+      () => false,
+    ),
+  );
+  return { first, wrong, others };
+}
+
+// A fault of the memory, or of the program: the state of one node has an allocation that nobody made. About 10 s: nodes
+// publish their digests every 5 s.
+describe('a node that comes to another state than the others', { concurrency: true }, () => {
+  it('ends when most have another one, and these go on', async (t) => {
+    const { first, wrong, others } = await nodes(t, ['a', 'b', 'c']);
+    await until('the wrong node has ended', () => wrong.errors.length > 0);
+    assert.match(wrong.errors[0]!.message, /another state than most others/);
+    assert.deepEqual(
+      [first, ...others].flatMap(({ errors }) => errors),
+      [],
+    );
+    await first.store.commit([allocated('vm2', '10.0.0.10')]);
+  });
+
+  it('refuses changes, as does the other one, when there are only two', async (t) => {
+    const { first, wrong } = await nodes(t, ['a', 'b']);
+    for (const { store } of [first, wrong]) {
+      await until('it says so', () => !store.health().writable);
+      assert.match(store.health().reason, /two nodes came to different states/);
+      await assert.rejects(store.commit([allocated('vm2', '10.0.0.10')]), { code: 'store_unavailable' });
+    }
+    assert.deepEqual([...first.errors, ...wrong.errors], []);
+  });
+});
