@@ -43,6 +43,8 @@ describe('bench options', () => {
     ['--connections 1,', /--connections/],
     ['--allocations 17000000', /--allocations 17000000/],
     ['--fast', /--fast/],
+    ['compare', /compare needs --against/],
+    ['compare --against /nonexistent', /--against \/nonexistent: .* build/],
     ['htp', /htp: no suite; there are http, /],
     ['constructor', /constructor: no suite/],
   ] as const) {

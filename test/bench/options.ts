@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isSuiteName, SUITE_NAMES, type SuiteName, USUAL } from './suites.ts';
 
@@ -36,7 +38,7 @@ export interface Options {
   readonly held: readonly number[];
   /** In which `churn` replaces a tenth of the VMs. */
   readonly minutes: number;
-  /** The folder of another build, whose nodes are measured in turn with those of this one. */
+  /** The folder of another build, which is measured in turn with this one. */
   readonly against: string | undefined;
   /** How often the leader of etcd is killed. */
   readonly kills: number;
@@ -63,8 +65,12 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   postgres   three nodes on PostgreSQL, beside it alone, and how many statements they send
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
   peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
+  compare    CPU time of allocating and releasing, relative to the build that --against names
+  guard      exits with 1 if a request or an allocation has become twice as expensive
+  siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
+  image      size of the container image; needs root
 
-Without a name: all but tree, console, plan, discovery, cluster, postgres, churn, and peers.
+Without a name: ${USUAL.join(', ')}.
 
   --rounds 5              of each measurement
   --seconds 2             of each measurement
@@ -76,7 +82,7 @@ Without a name: all but tree, console, plan, discovery, cluster, postgres, churn
   --allocations 100000    that restart and churn find
   --minutes 60            of churn
   --kills 5               of the leader
-  --against DIR           the folder of another build of ippool, which these two measure in turn with this one
+  --against DIR           another built checkout, which compare, cluster, and postgres measure in turn with this one
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
   --out DIR               writes SUITE.json, SUITE.md and the plots there
@@ -115,8 +121,10 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
   });
   if (values.help) return undefined;
   const { quick, connections } = values;
+  const suites = positionals.length === 0 ? USUAL : [...new Set(positionals.map(suiteName))];
+  if (suites.includes('compare') && values.against === undefined) throw new Error('compare needs --against DIR');
   return {
-    suites: positionals.length === 0 ? USUAL : [...new Set(positionals.map(suiteName))],
+    suites,
     rounds: whole('rounds', values.rounds ?? (quick ? '1' : '5')),
     connections: connections === undefined ? undefined : wholes('connections', connections),
     auth: values.auth,
@@ -134,7 +142,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     allocations: whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MAX_ALLOCATIONS),
     held: quick ? [2_000] : [200_000, 1_000_000],
     minutes: positive('minutes', values.minutes ?? (quick ? '0.01' : '60'), MOST),
-    against: values.against,
+    against: values.against === undefined ? undefined : builtCheckout(values.against),
     kills: whole('kills', values.kills ?? (quick ? '1' : '5')),
     folder: values.folder ?? tmpdir(),
     out: values.out,
@@ -146,6 +154,11 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
 function suiteName(text: string): SuiteName {
   if (isSuiteName(text)) return text;
   throw new Error(`${text}: no suite; there are ${SUITE_NAMES.join(', ')}`);
+}
+
+function builtCheckout(folder: string): string {
+  if (existsSync(join(folder, 'dist/main.js'))) return folder;
+  throw new Error(`--against ${folder}: dist/main.js does not exist there; build that checkout first`);
 }
 
 function wholes(flag: string, text: string): number[] {

@@ -26,6 +26,8 @@ interface StartOptions {
   readonly pin: boolean;
   readonly data?: string;
   readonly watched?: boolean;
+  /** Another built checkout, whose ippool is started instead. */
+  readonly build?: string;
 }
 
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
@@ -63,7 +65,7 @@ export class Servers {
    */
   async start(
     kind: Kind,
-    { args = [], pin, data = this.makeFolder(), watched = false }: StartOptions,
+    { args = [], pin, data = this.makeFolder(), watched = false, build }: StartOptions,
   ): Promise<OwnServer> {
     const own = {
       ippool: ['--port', '0', '--host', '127.0.0.1', '--data', data, ...args],
@@ -73,7 +75,8 @@ export class Servers {
     }[kind];
     const began = performance.now();
     const watch = watched ? ['--import', HOLDS] : [];
-    const child = this.#spawn([...watch, SCRIPTS[kind], ...own], pin ? SERVER_CORE : undefined, [
+    const script = build === undefined ? SCRIPTS[kind] : join(build, 'dist/main.js');
+    const child = this.#spawn([...watch, script, ...own], pin ? SERVER_CORE : undefined, [
       ...(['ignore', 'pipe', 'inherit'] as const),
       ...(watched ? (['ipc'] as const) : []),
     ]);

@@ -164,7 +164,7 @@ function assertTable(output: string, { heading, rows: expected, columns, names =
 }
 
 // Checks that the benchmark runs and reports every figure, not how fast anything is.
-describe('bench', { concurrency: true }, () => {
+describe('bench', { concurrency: 2 }, () => {
   let folder = '';
   let out = '';
   before(() => {
@@ -246,6 +246,14 @@ describe('bench', { concurrency: true }, () => {
     assertTable(stdout, { heading: 'Syncing 2 accounts', rows: ['first', 'unchanged'], columns: 6 });
     assertTable(stdout, { heading: 'Allocating during', rows: ['without', 'during', 'during ÷ without'], columns: 5 });
     assertTable(stdout, { heading: 'The diff', rows: ['nothing is linked', 'everything is linked'], columns: 4 });
+  });
+
+  it('compares the cost of requests with another build', async () => {
+    const root = fileURLToPath(new URL('../..', import.meta.url));
+    const { code, stdout, stderr } = await bench('compare', '--against', root, '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = ['hot path', '/api/v1/allocations'].flatMap((route) => [`${route}: allocate`, `${route}: release`]);
+    assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
   });
 
   it('names an invalid argument', async () => {

@@ -15,6 +15,10 @@ const SUITES = {
   postgres: async () => (await import('./postgres/suite.ts')).postgres,
   churn: async () => (await import('./churn/suite.ts')).churn,
   peers: async () => (await import('./peers/suite.ts')).peers,
+  compare: async () => (await import('./compare/suite.ts')).compare,
+  guard: async () => (await import('./guard/suite.ts')).guard,
+  siege: async () => (await import('./siege/suite.ts')).siege,
+  image: async () => (await import('./image/suite.ts')).image,
 } satisfies Record<string, () => Promise<Suite>>;
 
 export type SuiteName = keyof typeof SUITES;

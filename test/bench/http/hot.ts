@@ -1,5 +1,5 @@
 // Whether the hot path pays off: CPU per allocation with it and without it, relative to the raw server, at 64 connections.
-// `node --import tsx test/bench/http/hot.ts [rounds] [seconds]`, after `npm run prebench`.
+// `node --import tsx test/bench/http/hot.ts [rounds] [seconds]`, after `npm run build`.
 import { tmpdir } from 'node:os';
 import { measureLoad, NETWORK, ratio, type Sample } from '../sample.ts';
 import { Servers } from '../servers.ts';

@@ -1,36 +1,58 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { besiege } from '../../faults/siege/siege.ts';
+import { besiege, FULL_SIEGE } from '../../faults/siege/siege.ts';
 import { guessTokens } from '../../faults/siege/wrong-tokens.ts';
+import { formatSpread, spreadOf } from '../spread.ts';
+import type { Suite } from '../suite.ts';
 
-// npm run test:siege: the time of a hook while 10,000 connections are idle and 1,000 others send their headers slowly. Fails if a
-// hook fails, or if the 99th percentile is more than 5 times that of a quiet server. Then the same beside wrong tokens.
-
-const MOST = 5;
-/** A busy machine disturbs some attempts. */
-const ATTEMPTS = 3;
-
-const print = (line: string) => process.stdout.write(`${line}\n`);
-for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-  const folder = mkdtempSync(join(tmpdir(), 'ippool-siege-'));
-  // Of 11,000, at least 10,000 are open at any time: the server closes each after 30 s.
-  const siege = { idle: 11_000, slow: 1_000, seconds: 20 };
-  const { before, during, hooks, failed, held, slowhttptest } = await besiege(siege, folder);
-  rmSync(folder, { recursive: true });
-  for (const report of slowhttptest) print(`slowhttptest: ${report}`);
-  const times = `${during.toFixed(1)} ms, ${before.toFixed(1)} ms on a quiet server: ${(during / before).toFixed(1)} times`;
-  print(`${held} idle connections at least, ${hooks} hooks, ${failed} failed; 99 % took at most ${times}`);
-  process.exitCode = failed === 0 && during / before <= MOST ? 0 : 1;
-  if (process.exitCode === 0) break;
+/** One round: the latency of a hook in milliseconds on a quiet server and under hostile load, and the hooks that failed. */
+interface Round {
+  readonly quiet: number;
+  readonly loaded: number;
+  readonly failed: number;
 }
 
-for (const { before, during, perSecond } of await guessTokens(ATTEMPTS, 8)) {
-  const times = (['p50', 'p99'] as const).map(
-    (p) => `${p} ${during[p].toFixed(1)} ms, ${before[p].toFixed(1)} ms without them`,
-  );
-  print(
-    `${perSecond.toFixed(0)} wrong tokens a second, ${during.count} hooks, ${during.failed} failed; ${times.join('; ')}`,
-  );
-  if (during.failed > 0) process.exitCode = 1;
-}
+type Result = Readonly<Record<string, readonly Round[]>>;
+
+/** The latency of hooks while other clients hold connections or guess tokens. */
+export const siege: Suite<Result> = {
+  async measure({ rounds, quick, folder }, progress) {
+    const connections: Round[] = [];
+    for (let round = 1; round <= rounds; round++) {
+      progress(`idle and slow connections, round ${round}`);
+      const data = mkdtempSync(join(folder, 'ippool-bench-'));
+      try {
+        const { before, during, failed } = await besiege(
+          quick ? { idle: 100, slow: 10, seconds: 1 } : FULL_SIEGE,
+          data,
+        );
+        connections.push({ quiet: before, loaded: during, failed });
+      } finally {
+        rmSync(data, { recursive: true });
+      }
+    }
+    progress('wrong tokens');
+    const guesses = await guessTokens(rounds, quick ? 1 : 8);
+    const percentile = (key: 'p50' | 'p99') =>
+      guesses.map(({ before, during }) => ({ quiet: before[key], loaded: during[key], failed: during.failed }));
+    return {
+      'idle and slow connections, p99': connections,
+      'wrong tokens, p50': percentile('p50'),
+      'wrong tokens, p99': percentile('p99'),
+    };
+  },
+  tables: (result) => [
+    {
+      title: 'Latency of a hook under hostile load',
+      head: ['load', 'quiet, ms', 'under load, ms', 'ratio', 'failed hooks'],
+      rows: Object.entries(result).map(([name, rounds]) => {
+        const cell = (value: (round: Round) => number) => formatSpread(spreadOf(rounds.map(value)), 1);
+        const failures = rounds.reduce((sum, { failed }) => sum + failed, 0);
+        const ratio = cell(({ quiet, loaded }) => loaded / quiet);
+        return [name, cell(({ quiet }) => quiet), cell(({ loaded }) => loaded), ratio, String(failures)];
+      }),
+      notes: ['With 10,000 idle and 1,000 slow connections, the ratio should be at most 5. No hook should fail.'],
+    },
+  ],
+  plots: () => [],
+};

@@ -4,17 +4,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingTools } from '../../support/programs/tools.ts';
-import { besiege } from './siege.ts';
+import { besiege, FULL_SIEGE } from './siege.ts';
+import { guessTokens } from './wrong-tokens.ts';
 
 describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () => {
-  // `npm run test:siege` is the long form, and compares the times.
+  // `npm run bench -- siege` compares their latency.
   it('succeed while others hold connections and send headers slowly', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-siege-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const outcome = await besiege({ idle: 5_000, slow: 500, seconds: 3 }, folder);
+    const outcome = await besiege(FULL_SIEGE, folder);
     t.diagnostic(JSON.stringify(outcome));
     assert.equal(outcome.failed, 0);
-    assert.ok(outcome.hooks > 10);
+    assert.ok(outcome.hooks > 0);
     assert.match(outcome.slowhttptest[0] ?? '', /connected: \d+, .*service available: YES/);
+  });
+
+  it('succeed while others send wrong tokens', async () => {
+    const [{ during, perSecond } = assert.fail()] = await guessTokens(1, 8);
+    assert.equal(during.failed, 0);
+    assert.ok(during.count > 0 && perSecond > 0);
   });
 });

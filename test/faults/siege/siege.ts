@@ -25,6 +25,9 @@ export interface Outcome {
   readonly slowhttptest: readonly string[];
 }
 
+/** Of 11,000 idle connections, at least 10,000 are open at any time: the server closes each after 30 s. */
+export const FULL_SIEGE: Siege = { idle: 11_000, slow: 1_000, seconds: 20 };
+
 /** Between two hooks; milliseconds. */
 const PAUSE_MS = 5;
 

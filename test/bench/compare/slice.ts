@@ -1,0 +1,64 @@
+import { cpuMicroseconds } from '../machine.ts';
+import type { BenchServer } from '../servers.ts';
+import { type Answer, Wire } from '../wire.ts';
+
+export const CONNECTIONS = 64;
+
+interface Route {
+  readonly name: string;
+  readonly allocate: (wire: Wire, vm: string) => Promise<Answer>;
+  /** @param allocated the response to the allocation */
+  readonly release: (wire: Wire, vm: string, allocated: Answer) => Promise<Answer>;
+}
+
+const ROUTES: readonly Route[] = [
+  {
+    name: 'hot path',
+    allocate: (wire, vm_id) => wire.ask('POST', '/ip/allocate', { vm_id }),
+    release: (wire, vm) => wire.ask('DELETE', `/ip/release/${vm}`),
+  },
+  {
+    name: '/api/v1/allocations',
+    allocate: (wire, vm_id) => wire.ask('POST', '/allocations', { network: 'default', vm_id }),
+    release: (wire, _vm, { text }) =>
+      wire.ask('POST', `/allocations/${(JSON.parse(text) as { id: string }).id}/release`),
+  },
+];
+
+/** Microseconds of server CPU for one request, by kind of request. */
+export type Costs = Record<string, number>;
+
+/** On each route, allocates an address for each of these VMs, and then releases them all. */
+export async function measureSlice({ url, pid }: BenchServer, vms: readonly string[]): Promise<Costs> {
+  const wires = await Promise.all(Array.from({ length: CONNECTIONS }, () => Wire.open(new URL(url))));
+  const costOf = async (send: (wire: Wire, vm: string) => Promise<void>) => {
+    const waiting = vms.values();
+    const before = cpuMicroseconds(pid);
+    await Promise.all(
+      wires.map(async (wire) => {
+        for (const vm of waiting) await send(wire, vm);
+      }),
+    );
+    return (cpuMicroseconds(pid) - before) / vms.length;
+  };
+  try {
+    const costs: Costs = {};
+    for (const { name, allocate, release } of ROUTES) {
+      const allocated = new Map<string, Answer>();
+      costs[`${name}: allocate`] = await costOf(async (wire, vm) => {
+        allocated.set(vm, expect(await allocate(wire, vm), 201));
+      });
+      costs[`${name}: release`] = await costOf(async (wire, vm) => {
+        expect(await release(wire, vm, allocated.get(vm)!), 200, 204);
+      });
+    }
+    return costs;
+  } finally {
+    for (const wire of wires) wire.close();
+  }
+}
+
+function expect(answer: Answer, ...statuses: number[]): Answer {
+  if (statuses.includes(answer.status)) return answer;
+  throw new Error(`expected status ${statuses.join(' or ')}, but received ${answer.status}: ${answer.text}`);
+}
