@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { logged } from '../faults/serving.ts';
 import { startServer } from '../support/server.ts';
 
 /** In the process of the server: the clock begins in 1970, and is set when a file appears. */
@@ -42,7 +42,7 @@ describe('a server on a machine that boots in 1970', () => {
     assert.match(server.stdout(), /the clock of this machine is not set/);
 
     writeFileSync(isSet, '');
-    while (!server.stdout().includes('the clock is set: 2 ')) await sleep(50);
+    await logged(server, 'the clock is set: 2 ');
     const lists = await Promise.all(urls.map(async (each) => (await (await fetch(each)).json()) as Lease[]));
     const now = lists.flat();
     assert.deepEqual(

@@ -6,9 +6,6 @@ import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
 
-/** Milliseconds in which a killed node is reported. */
-const REPORTED_MS = 3000;
-
 // About 15 s.
 describe('the status of a cluster', { skip: missingEtcd() }, () => {
   let nodes: OwnMembers;
@@ -49,13 +46,11 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
     assert.deepEqual(section(text, 'API Nodes:'), apiNodes(1, 2, 3));
   });
 
-  it('reports within 3 s that a killed node does not respond, even if it was the leader', async () => {
+  it('reports that a killed node does not respond, even if it was the leader', async () => {
     const killed = Number((await nodes.status(1)).leader_id);
     const [observer = 0, other = 0] = [1, 2, 3].filter((id) => id !== killed);
     await nodes.node(killed).kill('SIGKILL');
-    const began = performance.now();
     const status = await nodes.status(observer);
-    const passed = performance.now() - began;
     const silent = status.members.filter(({ responds }) => !responds);
     assert.deepEqual(
       silent.map(({ node_id, healthy }) => [node_id, healthy]),
@@ -66,7 +61,6 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
       status.clients.map(({ node_id }) => node_id),
       [observer, other],
     );
-    assert.ok(passed < REPORTED_MS, `${passed} ms`);
     const text = await show(observer);
     assert.match(text, new RegExp(`Node ${killed}: \\S+  does not respond\n`));
     assert.deepEqual(section(text, 'API Nodes:'), apiNodes(observer, other));

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { MAIN, startServer } from '../support/server.ts';
+import { copyProgram } from '../setup/copy-program.ts';
+import { startServer } from '../support/server.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const PARENT = '00f067aa0ba902b7';
@@ -99,10 +100,9 @@ describe('--otlp', () => {
   it('names the package that is missing', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-alone-'));
     try {
-      cpSync(dirname(MAIN), join(folder, 'dist'), { recursive: true });
       const started = startServer({
         args: ['--memory', '--otlp', 'http://127.0.0.1:1'],
-        command: [process.execPath, join(folder, 'dist/main.js')],
+        command: [process.execPath, copyProgram(folder)],
       });
       await assert.rejects(started, /exited with 2: .*npm install @opentelemetry\/exporter-trace-otlp-http/s);
     } finally {

@@ -3,30 +3,28 @@ import { spawn } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Flaw } from './service.ts';
-import type { SUITES } from './suites.ts';
+import { SUITES } from './suites.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
-/** Generous, for a busy machine: the longest takes about a minute. */
+/** For a short run. Generous, for a busy machine: the longest takes about a minute. */
 const TIMEOUT_MS = 300_000;
-/** Debian packages of the commands. */
-export const TOOLS = { ip: 'iproute2', iptables: 'iptables', mount: 'mount', unshare: 'util-linux' };
+const NO_VIOLATIONS = /^duplicate: 0, lost: 0, two addresses: 0, undead: 0, not exhausted: 0, half: 0, early: 0$/m;
 
-export interface ShortForm {
-  readonly database: keyof typeof SUITES;
-  readonly skip: string | false;
+type Database = keyof typeof SUITES;
+
+/** Tests a cluster under every fault. */
+export function fullForm(database: Database): void {
+  describe(`a cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
+    it('allocates no address twice and loses none under any fault', (t) => assertSurvives(t, database));
+  });
 }
 
-/** The short form of `npm run test:faults`. */
-export function shortForm({ database, skip }: ShortForm): void {
-  describe(`a cluster on ${database}`, { skip }, () => {
-    it('allocates no address twice and loses none under any fault', { timeout: TIMEOUT_MS }, async (t) => {
-      const { code, output } = await suite(t, database);
-      assert.equal(code, 0, output);
-      assert.match(
-        output,
-        /^duplicate: 0, lost: 0, two addresses: 0, undead: 0, not exhausted: 0, half: 0, early: 0$/m,
-      );
-    });
+/** Tests a cluster under the faults that are marked as `short`. */
+export function shortForm(database: Database): void {
+  describe(`a cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
+    it('allocates no address twice and loses none under a sample of the faults', { timeout: TIMEOUT_MS }, (t) =>
+      assertSurvives(t, database, '--short'),
+    );
   });
 }
 
@@ -36,13 +34,13 @@ export function shortForm({ database, skip }: ShortForm): void {
  * @param signs how each flaw shows: in the usual requests, or only under a fault
  */
 export function flawedForms(
-  { database, skip }: ShortForm,
+  database: Database,
   signs: Readonly<Record<Flaw, readonly [only: string, sign: RegExp]>>,
 ): void {
-  describe(`a flawed cluster on ${database}`, { skip }, () => {
+  describe(`a flawed cluster on ${database}`, { skip: SUITES[database].missing() }, () => {
     for (const [flaw, [only, sign]] of Object.entries(signs)) {
       it(`fails the checks when its store has the flaw ${flaw}`, { timeout: TIMEOUT_MS }, async (t) => {
-        const { code, output } = await suite(t, database, '--flaw', flaw, '--only', only);
+        const { code, output } = await suite(t, database, '--short', '--flaw', flaw, '--only', only);
         assert.equal(code, 1, output);
         assert.match(output, sign);
       });
@@ -50,9 +48,15 @@ export function flawedForms(
   });
 }
 
+async function assertSurvives(t: TestContext, ...args: readonly string[]): Promise<void> {
+  const { code, output } = await suite(t, ...args);
+  assert.equal(code, 0, output);
+  assert.match(output, NO_VIOLATIONS);
+}
+
 function suite(t: TestContext, ...args: readonly string[]): Promise<{ code: number | null; output: string }> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, ['--import', 'tsx', MAIN, '--short', ...args], { signal: t.signal });
+    const child = spawn(process.execPath, ['--import', 'tsx', MAIN, ...args], { signal: t.signal });
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => (output += text));

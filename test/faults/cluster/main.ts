@@ -10,7 +10,7 @@ import { run } from './run.ts';
 import { FLAWS, type Flaw } from './service.ts';
 import { SUITES } from './suites.ts';
 
-const USAGE = `npm run test:faults -- [${Object.keys(SUITES).join('|')}] [--short] [--rounds 10] [--only late,clock] [--flaw ${Object.keys(FLAWS).join('|')}]`;
+const USAGE = `node --import tsx test/faults/cluster/main.ts [${Object.keys(SUITES).join('|')}] [--short] [--rounds 10] [--only late,clock] [--flaw ${Object.keys(FLAWS).join('|')}]`;
 
 /** The file where each round leaves its figures. */
 const ROWS = 'IPPOOL_ROWS';

@@ -1,7 +1,7 @@
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
-import { MAIN } from '../../support/server.ts';
+import { dirname, join } from 'node:path';
+import { copyProgram } from '../../setup/copy-program.ts';
 import type { NodeProgram } from './node.ts';
 
 const NETWORK = '10.9.0.0/25'; // only a number; not on any interface
@@ -49,8 +49,8 @@ export function programOf(flaw?: Flaw): ProgramOf {
  * segment would hide a flaw: a late record has no effect after it. Returns the path of its program.
  */
 function buildService(flaw?: Flaw): string {
-  const folder = join(tmpdir(), flaw ?? 'small');
-  cpSync(dirname(MAIN), folder, { recursive: true });
+  const main = copyProgram(join(tmpdir(), flaw ?? 'small'));
+  const folder = dirname(main);
   const left = new Set<Edit>(flaw ? [FLAWS[flaw]] : SMALL);
   for (const name of readdirSync(folder).filter((file) => file.endsWith('.js'))) {
     const path = join(folder, name);
@@ -63,5 +63,5 @@ function buildService(flaw?: Flaw): string {
   }
   if (left.size > 0)
     throw new Error(`The compiled service does not contain ${[...left].map(([place]) => place).join(', ')}`);
-  return join(folder, basename(MAIN));
+  return main;
 }

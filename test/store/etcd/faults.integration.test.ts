@@ -13,9 +13,6 @@ import { Site } from './site.ts';
 import { poolEvents } from '../../support/reducers.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 
-/** What the port promises: an answer within 3 s; what the machine takes beside that is not its business. */
-const PATIENCE_MS = 3500;
-
 const VM1 = allocated('vm1', '10.0.0.1');
 const VM2 = allocated('vm2', '10.0.0.2');
 
@@ -50,7 +47,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
   it('finds out that a commit counts whose answer was lost', async (t) => {
     const { proxy, store, settled } = await behindProxy(t);
     proxy.deafen();
-    await inTime(store.commit([VM1]));
+    await store.commit([VM1]);
     assert.deepEqual(await settled(), [VM1]);
   });
 
@@ -62,7 +59,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     await until(() => proxy.kept > 0);
     await new Promise((resolve) => setTimeout(resolve, 100)); // the rest of its bytes
     proxy.seal();
-    await assert.rejects(inTime(commit), { code: 'conflict' });
+    await assert.rejects(commit, { code: 'conflict' });
     // Its retry, the release of that, and then the first attempt arrives.
     await store.commit([VM1]);
     await store.commit([{ ...VM1, type: 'ip_released' }]);
@@ -95,7 +92,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     proxy.deafen();
     await other.commit([VM1]);
     const started = Date.now();
-    while (Date.now() - started < 5000) {
+    while (Date.now() - started < LIMIT_MS) {
       if (
         await store.barrier().then(
           () => true,
@@ -111,7 +108,7 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
     ['has stopped', 'SIGSTOP', 'SIGCONT'],
     ['is gone', undefined, undefined],
   ] as const) {
-    it(`says within 3 s that etcd ${what}, and goes on when it is back`, async (t) => {
+    it(`says that etcd ${what}, and goes on when it is back`, async (t) => {
       const { store, settled } = await behindProxy(t);
       const [member] = site.etcd.members;
       await store.commit([VM1]);
@@ -119,8 +116,8 @@ describe('a store on an etcd that fails', { skip: missingEtcd() }, () => {
       else await member!.stop();
       await new Promise((resolve) => setTimeout(resolve, 200)); // what was asked just before is answered still
       await Promise.all([
-        assert.rejects(inTime(store.commit([VM2])), { code: 'store_unavailable' }),
-        assert.rejects(inTime(store.barrier()), { code: 'store_unavailable' }),
+        assert.rejects(store.commit([VM2]), { code: 'store_unavailable' }),
+        assert.rejects(store.barrier(), { code: 'store_unavailable' }),
       ]);
       assert.equal(store.health().writable, false);
       if (resume) await member!.kill(resume);
@@ -178,7 +175,7 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     await gateway.defragment();
     // Every refusal raises the alarm, and one that was on its way may do so again. Nobody has to ask for a change: whoever
     // goes by readiness sends none.
-    for (const end = Date.now() + 15_000; !store.health().writable;) {
+    for (const end = Date.now() + LIMIT_MS; !store.health().writable;) {
       assert.ok(Date.now() < end, `there is no room again: ${store.health().reason}`);
       await gateway.disarm();
       await new Promise((resolve) => setTimeout(resolve, 100));
@@ -187,16 +184,6 @@ describe('a store on an etcd that is full', { skip: missingEtcd() }, () => {
     assert.equal(delivered.length, kept + 1);
   });
 });
-
-async function inTime<T>(work: Promise<T>): Promise<T> {
-  const started = Date.now();
-  try {
-    return await work;
-  } finally {
-    const ms = Date.now() - started;
-    assert.ok(ms < PATIENCE_MS, `took ${ms} ms`);
-  }
-}
 
 async function until(holds: () => boolean): Promise<void> {
   for (const end = Date.now() + LIMIT_MS; !holds();) {

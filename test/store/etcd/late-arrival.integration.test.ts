@@ -5,6 +5,7 @@ import { summaryOf } from '../../../src/migration/checksum.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { ClusterState } from '../../../src/migration/cluster-state.ts';
 import { createTestApp } from '../../support/app.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { ipOf, rejects, SCOPE, requestOf } from '../../support/service.ts';
 import { added } from '../replicated/events.ts';
@@ -69,7 +70,7 @@ describe('a commit that nobody waits for any more', { skip: missingEtcd() }, () 
     };
     /** Asks again, as a client does, for as long as it is told to. */
     const again = async (vm_id: string, count?: number): Promise<string> => {
-      for (const end = Date.now() + 15_000; ;) {
+      for (const end = Date.now() + LIMIT_MS; ;) {
         try {
           return await ask(here, vm_id, count);
         } catch (error) {

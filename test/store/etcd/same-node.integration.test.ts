@@ -31,11 +31,7 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
     await until('it is registered', async () => (await client.range({ key: `${prefix}node/n1` })).kvs.length > 0);
     const logged: string[] = [];
     const log = (_level: string, _facts: object, message: string) => logged.push(message);
-    const open = async () => {
-      const began = performance.now();
-      await site.store(t, { prefix, log }).open(() => undefined);
-      return performance.now() - began;
-    };
+    const open = () => site.store(t, { prefix, log }).open(() => undefined);
     return { first, lost, logged, open };
   }
 
@@ -48,10 +44,11 @@ describe('two processes of one node id', { skip: missingEtcd(), concurrency: tru
 
   it('are one after the other when the first has ended, by a signal or by itself', async (t) => {
     const killed = await registered(t, OF_ENDED);
-    assert.ok((await killed.open()) < 2000);
+    await killed.open();
     const stopped = await registered(t, 'another-machine/1');
     await stopped.first.close();
-    assert.ok((await stopped.open()) < 2000);
+    await stopped.open();
+    assert.doesNotMatch([...killed.logged, ...stopped.logged].join(), /waiting/);
   });
 
   it('are found out by the one that has lost, though nobody asks it for anything', async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -27,6 +28,7 @@ describe('a closed engine of PostgreSQL', { skip: missingPostgres() }, () => {
     await assert.rejects(late);
     await assert.rejects(engine.last());
     await assert.rejects(engine.view());
-    for (const end = Date.now() + 10_000; (await connections()) !== 0;) assert.ok(Date.now() < end, 'it is connected');
+    for (const end = Date.now() + LIMIT_MS; (await connections()) !== 0;)
+      assert.ok(Date.now() < end, 'it is connected');
   });
 });

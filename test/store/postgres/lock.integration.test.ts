@@ -2,11 +2,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
-
-/** Longer than the server lets anybody wait for the lock, or keep it without doing anything. */
-const LONG_MS = 8_000;
 
 describe('the lock that orders all changes', { skip: missingPostgres() }, () => {
   let site: Site;
@@ -32,7 +30,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     const ended = new Promise<boolean>((resolve) => {
       void frozen(t, schema).then((client) => client.on('end', () => resolve(true)));
     });
-    assert.ok(await Promise.race([ended, sleep(LONG_MS, false)]));
+    assert.ok(await Promise.race([ended, sleep(LIMIT_MS, false, { ref: false })]));
     await store.barrier();
   });
 
@@ -45,7 +43,7 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     await client.query(`SET LOCAL idle_in_transaction_session_timeout = 0`); // such as one that waits for its standby
     await assert.rejects(engine.change({ put: [['a', '1']] }), { failure: 'unknown' });
     const waiting = `SELECT FROM pg_stat_activity WHERE wait_event = 'advisory'`;
-    for (const end = Date.now() + LONG_MS; (await site.postgres.sql(waiting)).length > 0;) {
+    for (const end = Date.now() + LIMIT_MS; (await site.postgres.sql(waiting)).length > 0;) {
       assert.ok(Date.now() < end, 'the server still has its session');
       await sleep(50);
     }

@@ -1,17 +1,24 @@
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { cached } from '../../support/programs/cache.ts';
 import { POSTGRES_VERSIONS } from '../../support/programs/postgres-programs.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
 
-// npm run test:postgres-versions [-- 13 18]: what depends on the server, on every version that ippool supports. About half a
-// minute each.
+const RUNNER = fileURLToPath(new URL('../../run.mjs', import.meta.url));
+/** The tests whose result depends on the server. They take about half a minute for each version. */
+const FILES = ['conformance', 'judgement', 'migration', 'tables'].map(
+  (name) => `test/store/postgres/${name}.integration.test.ts`,
+);
 
-const FILES = ['conformance', 'judgement', 'migration', 'tables'].map((name) => `test/store/postgres/${name}.test.ts`);
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-
-const named = process.argv.slice(2);
-for (const major of named.length > 0 ? named : POSTGRES_VERSIONS) {
-  process.stdout.write(`PostgreSQL ${major}\n`);
-  const env = { ...process.env, POSTGRES_VERSION: major };
-  const { status } = spawnSync(process.execPath, ['test/run.mjs', ...FILES], { cwd: ROOT, env, stdio: 'inherit' });
-  if (status !== 0) process.exitCode = 1;
-}
+describe('the PostgreSQL store', () => {
+  for (const major of POSTGRES_VERSIONS) {
+    it(`works on PostgreSQL ${major}`, { skip: missingProgram(() => cached(`postgresql-${major}`)) }, () => {
+      // With NODE_TEST_CONTEXT, Node would refuse to start another test run.
+      const env = { ...process.env, NODE_TEST_CONTEXT: undefined, POSTGRES_VERSION: major };
+      const { status, stdout, stderr } = spawnSync(process.execPath, [RUNNER, ...FILES], { env, encoding: 'utf8' });
+      assert.equal(status, 0, stdout + stderr);
+    });
+  }
+});

@@ -1,0 +1,17 @@
+import { describe, it } from 'node:test';
+import { SEED } from '../../faults/random.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { checkVrfs } from './property.ts';
+import { onEtcd, onJournal } from './services.ts';
+
+// The whole service, with real stores and restarts. vrfs.faults.test.ts is the long form.
+
+describe('a service with two VRFs that have the same CIDRs', () => {
+  it('agrees with the model on a journal, also after restarts', async () => {
+    await checkVrfs({ open: onJournal, seeds: 2, seed: SEED, restarts: 300 });
+  });
+
+  it('agrees with the model on two nodes of an etcd', { skip: missingEtcd() }, async () => {
+    await checkVrfs({ open: onEtcd, seeds: 1, seed: SEED, restarts: 30 });
+  });
+});

@@ -1,0 +1,3 @@
+import { fullForm } from './forms.ts';
+
+fullForm('postgres');

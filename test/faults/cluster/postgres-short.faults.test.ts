@@ -1,0 +1,3 @@
+import { shortForm } from './forms.ts';
+
+shortForm('postgres');
