@@ -2,7 +2,7 @@
 # docker compose -f config/compose.postgres.yaml up -d      three nodes, a PostgreSQL, and nginx in front
 # curl -H 'Content-Type: application/json' -d '{"vm_id":"vm-1"}' http://127.0.0.1:8080/api/v1/ip/allocate
 #
-# The nodes survive the loss of any one of them. For the database, use the backups and the failover that you have for others:
+# The nodes survive the loss of any one of them. For the database, use your usual backups and failover;
 # see docs/operate/postgres.md.
 
 x-image: &image

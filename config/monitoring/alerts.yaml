@@ -8,7 +8,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} does not respond: no VM gets an address from it'
+          summary: '{{ $labels.instance }} is unreachable, so VMs cannot get addresses from it'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldown
 
       - alert: IppoolNetworkExhausted
@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'No free address in {{ $labels.cidr }}{{ $labels.tenant }}: new VMs get none'
+          summary: '{{ $labels.cidr }}{{ $labels.tenant }} has no free addresses'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
 
       - alert: IppoolNetworkNearlyExhausted
@@ -27,7 +27,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ $labels.tenant }} are free'
+          summary: 'Only {{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ $labels.tenant }} is free'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
       - alert: IppoolNetworkFullSoon
@@ -35,7 +35,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.cidr }} will be full in {{ $value | humanizeDuration }} if it goes on like this'
+          summary: '{{ $labels.cidr }} will be full in {{ $value | humanizeDuration }} at the current rate'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
 
       - alert: IppoolDiskFull
@@ -43,7 +43,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} cannot write to its data folder: it refuses all changes'
+          summary: '{{ $labels.instance }} cannot write to its data folder and is refusing changes'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldiskfull
 
       - alert: IppoolDiskNearlyFull
@@ -51,7 +51,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} are free'
+          summary: 'Only {{ $value | humanizePercentage }} of the disk on {{ $labels.instance }} is free'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldisknearlyfull
 
       - alert: IppoolSlowSync
@@ -68,7 +68,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} refuses requests, because it has too many'
+          summary: '{{ $labels.instance }} is overloaded and is refusing requests'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooloverloaded
 
       - alert: IppoolLeakSuspects
@@ -84,7 +84,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} cannot write to {{ $labels.store }}: it refuses all changes'
+          summary: '{{ $labels.instance }} cannot write to {{ $labels.store }} and is refusing changes'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnoquorum
 
       - alert: IppoolMemberDown
@@ -92,7 +92,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Member {{ $labels.member }} does not respond: the cluster may lose its quorum with the next one'
+          summary: 'Member {{ $labels.member }} is unreachable; another failure may cost the quorum'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolmemberdown
 
       - alert: IppoolLeaderChanges
@@ -107,7 +107,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The database of member {{ $labels.member }} has {{ $value | humanizePercentage }} of its quota'
+          summary: 'The database of member {{ $labels.member }} has used {{ $value | humanizePercentage }} of its quota'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldatabasenearlyfull
 
       - alert: IppoolCertificateExpires
@@ -123,5 +123,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Proposals that have left a provider half changed, and need an operator: {{ $value }}'
+          summary: 'Proposals that stopped partway and need an operator: {{ $value }}'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolproposalhalfdone

@@ -82,12 +82,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, network: nearly, cidr: 10.1.0.0/24 }
             exp_annotations:
-              summary: '5% of 10.1.0.0/24 are free'
+              summary: 'Only 5% of 10.1.0.0/24 is free'
               runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
       - alertname: IppoolNetworkFullSoon
         eval_time: 10h
         exp_alerts:
           - exp_labels: { severity: warning, network: soon, cidr: 10.2.0.0/24 }
             exp_annotations:
-              summary: '10.2.0.0/24 will be full in 10d 0h 0m 0s if it goes on like this'
+              summary: '10.2.0.0/24 will be full in 10d 0h 0m 0s at the current rate'
               runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon

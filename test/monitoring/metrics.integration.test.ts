@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { tableRows } from '../support/page.ts';
 import { missingPrometheus, promtool, startPrometheus } from '../support/programs/prometheus.ts';
 import { startSample } from '../web/sample-server.ts';
@@ -12,8 +13,6 @@ import { type Monitored, startMonitored } from './site.ts';
 
 const ALERTS = fileURLToPath(new URL('../../config/monitoring/alerts.yaml', import.meta.url));
 const DASHBOARD = new URL('../../config/monitoring/dashboard.json', import.meta.url);
-/** A few scrapes are enough; the rest is for a busy machine. */
-const LIVE_MS = 60_000;
 
 describe('the metrics of a running service', { skip: missingPrometheus() || missingEtcd() }, () => {
   let site: Monitored;
@@ -59,7 +58,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
     const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr] as const));
     assert.ok(queries.length > 30);
     let open = queries;
-    for (const late = Date.now() + LIVE_MS; open.length > 0 && Date.now() < late;) {
+    for (const late = Date.now() + LIMIT_MS; open.length > 0 && Date.now() < late;) {
       await site.use();
       const found = await Promise.all(open.map(([, expr]) => prometheus.query(asked(expr))));
       open = open.filter((_, index) => !found[index]?.some((value) => Number.isFinite(value)));
@@ -84,7 +83,7 @@ describe('the metrics of a running service', { skip: missingPrometheus() || miss
       const found = await Promise.all(all.map(prometheus.query));
       return [...all.filter((_, index) => found[index]?.length === 0), ...(await prometheus.openRules())];
     };
-    for (const late = Date.now() + LIVE_MS; (await missing()).length > 0 && Date.now() < late;) await setTimeout(100);
+    for (const late = Date.now() + LIMIT_MS; (await missing()).length > 0 && Date.now() < late;) await setTimeout(100);
     assert.deepEqual(await missing(), []);
     assert.deepEqual(await prometheus.query('ALERTS{cidr="10.41.0.0/22"}'), [], 'a network with room');
   });

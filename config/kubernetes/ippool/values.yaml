@@ -1,5 +1,5 @@
 # helm install ippool config/kubernetes/ippool --set image.repository=registry.example.com/ippool
-# docs/operate/kubernetes.md explains it. Secrets are named here, and never written here.
+# docs/operate/kubernetes.md explains it. Refer to Secrets by name; never put a secret in this file.
 
 image:
   repository: ippool
@@ -16,7 +16,7 @@ env: []
 replicas: 1
 volume:
   size: 1Gi
-  storageClass: '' # that of the cluster. It must be a block device: no NFS
+  storageClass: '' # the cluster's default; must be a block device, not NFS
 
 adminToken: # the first token
   secret: ippool-admin
@@ -40,7 +40,7 @@ postgres:
   secret: '' # Secret with the URL of the database
   key: url
 
-# With containers of your own here, ippool runs beside them in their pod, and only they reach it: at http://127.0.0.1:8080.
+# If you list containers here, ippool runs as a sidecar in their pod, and only they can reach it, at http://127.0.0.1:8080.
 hypervisor:
   containers: []
   volumes: []
@@ -53,7 +53,7 @@ resources:
   requests: { cpu: 100m, memory: 128Mi }
   limits: { memory: 1Gi }
 
-# For the Prometheus operator: a Secret whose key `token` is a token with the role viewer, and labels that it looks for.
+# For the Prometheus operator: a Secret with a viewer token under the key `token`, and the labels that the operator selects.
 serviceMonitor:
   token: ''
   labels: {}
@@ -64,5 +64,5 @@ service:
 antiAffinity: required
 nodeSelector: {}
 tolerations: []
-# Who may connect to ippool: a list of NetworkPolicyPeer. Empty: everybody who has a token.
+# Who may connect to ippool: a list of NetworkPolicyPeer. If it is empty, anyone may connect, but still needs a token.
 clients: []
