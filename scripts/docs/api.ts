@@ -100,7 +100,7 @@ function curl(example: Example): string {
   return [
     'curl',
     ...(method === 'GET' || (method === 'POST' && example.body) ? [] : ['-X', method]),
-    ...(example.body ? ['--json', `'${JSON.stringify(example.body)}'`] : []),
+    ...(example.body ? ["-H 'Content-Type: application/json' -d", `'${JSON.stringify(example.body)}'`] : []),
     path.includes('?') ? `'${url}'` : url,
   ].join(' ');
 }
