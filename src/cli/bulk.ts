@@ -1,6 +1,6 @@
 import type { BulkItem, BulkResponse } from '../api/schemas/allocations.ts';
 import { BULK_LIMIT } from '../api/limits.ts';
-import { ApiError, type Client } from '../client/client.ts';
+import { ApiError } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
 import { addressesOf, ALLOCATIONS } from './allocation.ts';
 import type { Context } from './command.ts';
@@ -22,12 +22,12 @@ type Outcome = Partial<BulkResponse['results'][number]> & { readonly line: numbe
 
 /** Allocates for each row of a file. Returns 1 if a row was refused; the other rows keep their addresses. */
 export async function allocateRows(context: Context, file: string): Promise<number> {
-  const { input, client, out } = context;
+  const { input, out } = context;
   const atomic = input.on('atomic');
   const place = { network: input.text('network') ?? input.text('cidr') ?? 'default', vrf: input.text('vrf') };
   const format = input.oneOf('format', ['csv', 'json']);
   const { allocations, lines, ignored } = await readImportFile(file, format, Date.now());
-  warnOfColumns(ignored, out.isJson);
+  warnOfColumns(out, ignored);
   if (allocations.length === 0) throw new PoolError('usage', `${file} has no rows`, { field: '--from' });
   if (atomic && allocations.length > BULK_LIMIT) {
     throw new PoolError('usage', `${file} has more than ${BULK_LIMIT} rows: too many for --atomic`, {
@@ -46,15 +46,16 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   });
   const bad = new Set(invalid.map(({ line }) => line));
   const good = rows.filter(({ line }) => !bad.has(line));
-  const sent = atomic && bad.size > 0 ? [] : await send(await client(), good, atomic);
+  const sent = atomic && bad.size > 0 ? [] : await send(context, good, atomic);
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);
   return report(context, file, outcomes, new Map(rows.map(({ line, item }) => [line, item.vm_id ?? ''])));
 }
 
-async function send(service: Client, rows: readonly Row[], atomic: boolean): Promise<Outcome[]> {
+async function send({ client, out }: Context, rows: readonly Row[], atomic: boolean): Promise<Outcome[]> {
+  const service = await client();
   const outcomes: Outcome[] = [];
   const size = atomic ? rows.length : SLICE;
-  const progress = await startProgress(process.stderr, rows.length, 'allocating');
+  const progress = await startProgress(out.stderr, rows.length, 'allocating');
   try {
     for (let i = 0; i < rows.length; i += size) {
       const slice = rows.slice(i, i + size);
@@ -89,7 +90,7 @@ async function report(
   for (const { line, refusal, error } of refused) {
     const why = refusal ?? (error ? `${error.error} (${error.code})` : 'no response');
     const vm = printable(vms.get(line) ?? '');
-    process.stderr.write(`${file}: line ${line}${vm && ` (${vm})`}: ${why}\n`);
+    out.note(`${file}: line ${line}${vm && ` (${vm})`}: ${why}`);
   }
   return refused.length > 0 ? EXIT_REFUSED : 0;
 }

@@ -6,40 +6,40 @@ import { COMMANDS } from './commands.ts';
 import { help, version } from './commands/help.ts';
 import { serve } from './commands/operate/serve.ts';
 import { exitCodeOf, printError } from './exit.ts';
+import { type Io, processIo } from './io.ts';
 import { findCommand, isHelp, unknownCommand } from './parse/find-command.ts';
 import { Input } from './parse/input.ts';
 import { programOf } from './parse/program.ts';
 import { runCommand } from './run-command.ts';
 
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
-export async function run(argv: readonly string[]): Promise<number> {
+export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
   try {
     const { command, rest, words } = findCommand(argv, COMMANDS);
-    if (command) return await runLine(command, rest);
-    if (argv.some(isHelp)) return await runLine(help, words);
+    if (command) return await runLine(command, rest, io);
+    if (argv.some(isHelp)) return await runLine(help, words, io);
     if (words.length > 0) throw unknownCommand(words, COMMANDS);
-    if (argv.some((word) => word === '-v' || word === '--version')) return await runLine(version, []);
-    return await runLine(serve, rest);
+    if (argv.some((word) => word === '-v' || word === '--version')) return await runLine(version, [], io);
+    return await runLine(serve, rest, io);
   } catch (error) {
-    printError(error, wantsJson(argv));
+    printError(io.stderr, error, { isJson: wantsJson(argv) });
     return exitCodeOf(error);
   }
 }
 
-async function runLine(command: Command, rest: readonly string[]): Promise<number> {
+async function runLine(command: Command, rest: readonly string[], io: Io): Promise<number> {
   const flags = flagsOf(command);
   const line = normalize(rest, command);
-  const program = programOf(command, line.includes('--help') ? flags : []);
-  const parsed = program.parse(['node', 'ippool', ...command.words.split(' '), ...line], {
+  if (line.includes('--help')) return runLine(help, command.words.split(' '), io);
+  const parsed = programOf(command).parse(['node', 'ippool', ...command.words.split(' '), ...line], {
     lazy: true,
     string: flags.filter(({ kind }) => kind !== 'switch').map(({ name }) => name),
     boolean: flags.filter(({ kind }) => kind === 'switch').map(({ name }) => name),
-  }) as LazyOutput | undefined;
-  if (parsed === undefined) return 0; // --help, which sade has printed
+  }) as LazyOutput;
   const { _: others, ...values } = parsed.args.at(-1) as unknown as Raw & { _: string[] };
   // Sade takes one word for each operand; one that is missing is undefined.
   const operands = [...(parsed.args.slice(0, -1) as (string | undefined)[]).flatMap((word) => word ?? []), ...others];
-  return runCommand(command, new Input(values, operands), COMMANDS);
+  return runCommand(command, new Input(values, operands), COMMANDS, io);
 }
 
 /** Also for a line that cannot be parsed. */

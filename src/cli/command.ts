@@ -40,6 +40,9 @@ export interface Command {
 export interface Context {
   readonly input: Input;
   readonly out: Output;
+  readonly env: NodeJS.ProcessEnv;
+  /** Reports an error that does not end the command. */
+  readonly printError: (error: unknown) => void;
   /** Connects when first called. */
   readonly client: () => Promise<Client>;
   /** All commands, for those that describe others. */

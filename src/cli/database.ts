@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Config } from '../config/config.ts';
+import type { Context } from './command.ts';
 import type { Flag } from './parse/flag.ts';
 import { defined, type Input } from './parse/input.ts';
 
@@ -25,11 +26,11 @@ export interface DataLocation {
 }
 
 /** The settings of `serve` for a database, with its other flags. */
-export async function configOf(input: Input, { kind, value }: DataLocation): Promise<Config> {
+export async function configOf({ input, env }: Context, { kind, value }: DataLocation): Promise<Config> {
   const { loadConfig } = await import('../config/load.ts');
   const settings = defined(Object.fromEntries(NODE_FLAGS.map(({ name }) => [name, input.text(name)])));
   const setting = kind === 'node' ? { cluster: join(value, 'cluster.json') } : { [kind]: value };
-  return loadConfig({ ...settings, ...setting }, undefined);
+  return loadConfig({ ...settings, ...setting }, undefined, env);
 }
 
 /** Names of the flags for each kind of place. */

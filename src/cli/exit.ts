@@ -1,6 +1,7 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
-import { printable } from './output/printable.ts';
+import type { Sink } from './output/output.ts';
+import { oneLine } from './output/printable.ts';
 
 /**
  * Exit codes, after sysexits.h where it has one. They depend on the fault alone, not on whether the command line, a data
@@ -36,13 +37,8 @@ export function exitCodeOf(error: unknown): number {
 }
 
 /** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
-export function printError(error: unknown, isJson = false): void {
-  process.stderr.write(isJson ? `${JSON.stringify(toBody(error))}\n` : `ippool: ${lineOf(error)}\n`);
-}
-
-/** Prints a warning on stderr: one line, or as JSON. */
-export function printWarning(text: string, isJson: boolean): void {
-  process.stderr.write(isJson ? `${JSON.stringify({ warning: text })}\n` : `Warning: ${oneLine(text)}\n`);
+export function printError(stderr: Sink, error: unknown, { isJson }: { readonly isJson: boolean }): void {
+  stderr.write(isJson ? `${JSON.stringify(toBody(error))}\n` : `ippool: ${lineOf(error)}\n`);
 }
 
 function toBody(error: unknown): object {
@@ -66,9 +62,4 @@ function lineOf(error: unknown): string {
   }
   if (error instanceof PoolError) return oneLine(error.message);
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // a bug
-}
-
-/** A message may quote a file, a path, or the name of a VM, with line breaks and escape sequences. */
-function oneLine(text: string): string {
-  return printable(text.replaceAll(/\s*[\r\n]\s*/g, ' '));
 }

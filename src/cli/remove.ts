@@ -2,7 +2,7 @@ import { ApiError } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
 import type { Flag } from './parse/flag.ts';
-import { exitCodeOf, printError } from './exit.ts';
+import { exitCodeOf } from './exit.ts';
 
 export const IGNORE_FLAG: Flag = {
   name: 'ignore-not-found',
@@ -36,7 +36,7 @@ interface Removal {
  * @returns the exit code of the first refusal
  */
 export async function removeEach(
-  { input, out }: Context,
+  { input, out, printError }: Context,
   [noun, done]: readonly [noun: string, done: 'deleted' | 'released' | 'revoked'],
   find: () => Promise<readonly Removal[]>,
 ): Promise<number> {
@@ -49,7 +49,7 @@ export async function removeEach(
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof PoolError)) throw error;
       if (ignoresMissing && MISSING.has(error.code)) return;
-      printError(error, out.isJson);
+      printError(error);
       code ||= exitCodeOf(error);
     }
   };

@@ -1,37 +1,43 @@
 import type { Command } from './command.ts';
 import type { Connection } from './connect/connection.ts';
-import { exitCodeOf, printError, printWarning } from './exit.ts';
-import type { Input } from './parse/input.ts';
+import { exitCodeOf, printError } from './exit.ts';
+import type { Io } from './io.ts';
 import { Output } from './output/output.ts';
 import { viewOf } from './output/view.ts';
+import type { Input } from './parse/input.ts';
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
-export async function runCommand(command: Command, input: Input, commands: readonly Command[]): Promise<number> {
-  // `ippool list | head` is not an error.
-  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => process.exit(code === 'EPIPE' ? 0 : 74));
+export async function runCommand(
+  command: Command,
+  input: Input,
+  commands: readonly Command[],
+  io: Io,
+): Promise<number> {
   const view = viewOf(input, command.flags);
-  const out = new Output(process.stdout, view);
-  let connection: Connection | undefined;
+  const out = new Output(io, view);
+  const report = (error: unknown) => printError(io.stderr, error, { isJson: out.isJson });
   const fatal = (error: unknown) => {
-    printError(error, out.isJson);
+    report(error);
     process.exit(exitCodeOf(error));
   };
   const warnings = new Set<string>();
-  const warn = (text: string) => {
-    if (!warnings.has(text)) printWarning(text, out.isJson);
+  const onWarning = (text: string) => {
+    if (!warnings.has(text)) out.warn(text);
     warnings.add(text);
   };
+  let connection: Connection | undefined;
   const client = async () => {
     const { connect } = await import('./connect/connection.ts');
-    const { missingFolder } = command;
-    const isUnchanged = missingFolder === 'create' && input.on('dry-run');
-    connection ??= await connect(input, isUnchanged ? 'empty' : missingFolder, fatal, warn);
+    const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');
+    const missingFolder = isUnchanged ? 'empty' : command.missingFolder;
+    connection ??= await connect(input, io, { missingFolder, fatal, onWarning });
     return connection.client;
   };
+  const context = { input, out, env: io.env, printError: report, client, commands };
   try {
-    if (!input.on('watch')) return await command.run({ input, out, client, commands });
+    if (!input.on('watch')) return await command.run(context);
     const { watch } = await import('./watch.ts');
-    return await watch((frame) => command.run({ input, out: frame, client, commands }), process.stdout, view);
+    return await watch((frame) => command.run({ ...context, out: frame }), context, view);
   } finally {
     await connection?.close();
   }

@@ -1,5 +1,5 @@
 import { DEFAULT_FILE } from '../config/cluster-file.ts';
-import { environment, setIn } from '../config/environment.ts';
+import { setIn } from '../config/environment.ts';
 import type { Raw } from '../config/setting-values.ts';
 import { PoolError } from '../errors.ts';
 
@@ -7,7 +7,7 @@ import { PoolError } from '../errors.ts';
  * Turns the flags of `serve` into settings: go-ipam's `--db` and `--address` become ours. With --cluster, --config names the
  * cluster file.
  */
-export function serveFlags(flags: Raw, env = environment()): Raw & { readonly config: string | undefined } {
+export function serveFlags(flags: Raw, env: NodeJS.ProcessEnv): Raw & { readonly config: string | undefined } {
   const { config, address, db, cluster, ...settings } = flags;
   if (config !== undefined && typeof config !== 'string') {
     throw new PoolError('usage', '--config must be one file', { field: '--config' });

@@ -2,7 +2,8 @@ import { setFlagsFromString } from 'node:v8';
 import { start } from '../compose/compose.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
-import { exitCodeOf, printError } from './exit.ts';
+import type { Context } from './command.ts';
+import { exitCodeOf } from './exit.ts';
 
 /**
  * Garbage that V8 accumulates before it collects, in percent of the live heap. Its default of up to 300 % costs a quarter
@@ -24,11 +25,12 @@ const IGNORED = ['SIGHUP', 'SIGUSR1'] as const;
  * @returns the exit code
  */
 export async function runServer(
+  { env, printError }: Context,
   flags: Raw,
   configFile: string | undefined,
   initialNetwork: Config['initialNetwork'],
 ): Promise<number> {
-  const config = { ...loadConfig(flags, configFile), initialNetwork };
+  const config = { ...loadConfig(flags, configFile, env), initialNetwork };
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
   // The young generation has at most 16 MiB: waking several threads for it costs more than they save.
   setFlagsFromString('--no-parallel-scavenge');

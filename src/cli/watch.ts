@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '../client/errors.ts';
-import { printError } from './exit.ts';
+import type { Context } from './command.ts';
 import { Output, type Sink } from './output/output.ts';
 import type { View } from './output/view.ts';
 
@@ -15,21 +15,26 @@ const REDRAW = '\u001B[H\u001B[J';
  *
  * @throws what the first run throws
  */
-export async function watch(run: (out: Output) => Promise<number>, stdout: Sink, view: View): Promise<never> {
+export async function watch(
+  run: (out: Output) => Promise<number>,
+  { out, printError }: Context,
+  view: View,
+): Promise<never> {
+  const { stdout, stderr } = out;
   let before: ReadonlySet<string> = new Set();
   for (let isFirst = true; ; isFirst = false) {
     const frame = new Frame(stdout);
     try {
-      await run(new Output(frame, view));
+      await run(new Output({ stdout: frame, stderr }, view));
       const lines = view.format === 'json' ? objectsOf(frame.text) : frame.text.trimEnd().split('\n');
       if (stdout.isTTY === true) {
         // The last line stays free for the cursor.
-        stdout.write(`${REDRAW}${lines.slice(0, Math.max(1, process.stdout.rows - 1)).join('\n')}\n`);
+        stdout.write(`${REDRAW}${lines.slice(0, Math.max(1, (stdout.rows ?? Infinity) - 1)).join('\n')}\n`);
       } else for (const line of lines) if (!before.has(withoutWidths(line))) stdout.write(`${line}\n`);
       before = new Set(lines.map(withoutWidths));
     } catch (error) {
       if (isFirst || !(error instanceof Unreachable)) throw error;
-      printError(error, view.format === 'json');
+      printError(error);
     }
     await sleep(INTERVAL_MS);
   }

@@ -39,7 +39,7 @@ async function written(
   const sink = Object.assign(new PassThrough({ highWaterMark: 16 }), terminal);
   let text = '';
   sink.on('data', (chunk: Buffer) => (text += chunk.toString()));
-  await use(new Output(sink, { format: 'table', ...view }));
+  await use(new Output({ stdout: sink, stderr: sink }, { format: 'table', ...view }));
   sink.end();
   return text;
 }

@@ -1,4 +1,3 @@
-import { environment } from '../../config/environment.ts';
 import { PoolError } from '../../errors.ts';
 import type { Receive } from '../../migration/backup.ts';
 import type { Context } from '../command.ts';
@@ -9,9 +8,10 @@ import { targetOf } from '../connect/target.ts';
 export const DATABASES = { etcd: 'etcd', postgres: 'postgres' } as const;
 
 /** Gets a backup from where the flags say: a data folder, a database, or the service. */
-export async function linesOf({ input, client }: Context, receive: Receive): Promise<void> {
+export async function linesOf(context: Context, receive: Receive): Promise<void> {
+  const { input, env, client } = context;
   const history = !input.on('without-history');
-  const { db } = targetOf(input.flags, environment());
+  const { db } = targetOf(input.flags, env);
   const folder = db === undefined ? [] : [{ kind: 'folder', value: db } as const];
   const [place, other] = [...folder, ...locationsOf(input, DATABASES)];
   const node = input.text('node-data');
@@ -27,7 +27,7 @@ export async function linesOf({ input, client }: Context, receive: Receive): Pro
   const how = { created: new Date().toISOString(), application: packageVersion(), withHistory: history };
   if (place?.kind === 'folder') return backupFolder(place.value, emptyReducers(), how, receive);
   const backUp = async (at: DataLocation) =>
-    withClusterState(await configOf(input, at), (cluster) => backupCluster(cluster, emptyReducers(), how, receive));
+    withClusterState(await configOf(context, at), (cluster) => backupCluster(cluster, emptyReducers(), how, receive));
   if (place) return backUp(place);
   return withLoneMember(node ?? '', input.text('etcd-binary') ?? 'etcd', (value) => backUp({ kind: 'etcd', value }));
 }

@@ -36,8 +36,7 @@ export const exporting: Command = {
     if (file === undefined) {
       for await (const part of text) await (format === 'csv' ? out.data(part) : out.write(part));
     } else await writeFile(file, text);
-    if (format === 'csv' && !isOfNetworks)
-      process.stderr.write(`CSV leaves out ${CSV_LEAVES_OUT}: back up with --format json\n`);
+    if (format === 'csv' && !isOfNetworks) out.note(`CSV leaves out ${CSV_LEAVES_OUT}: back up with --format json`);
     return 0;
   },
 };

@@ -1,8 +1,8 @@
 import { packageVersion } from '../../host/version.ts';
-import { type Command, flagsOf } from '../command.ts';
+import type { Command } from '../command.ts';
 import { commandNamed, unknownCommand } from '../parse/find-command.ts';
 import { overview } from '../help/overview.ts';
-import { programOf } from '../parse/program.ts';
+import { helpPage } from '../parse/program.ts';
 
 export const version: Command = {
   words: 'version',
@@ -27,9 +27,9 @@ export const help: Command = {
     const [noun, verb] = operands;
     const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun ?? '', commands);
     const group = commands.filter(({ words }) => noun === undefined || words.startsWith(`${noun} `));
-    if (command) programOf(command, flagsOf(command)).help(command.words);
+    if (command) await out.write(helpPage(command, out.columns));
     else if (group.length === 0 || verb !== undefined) throw unknownCommand(operands, commands);
-    else await out.write(overview(group));
+    else await out.write(overview(group, out.columns));
     return 0;
   },
 };

@@ -37,8 +37,8 @@ export const importing: Command = {
       import('../exchange/import-summary.ts'),
     ]);
     const source = await openImportFile(file, input.oneOf('format', FORMATS));
-    warnOfColumns(source.ignored, out.isJson);
-    const progress = await startProgress(process.stderr, 0, 'importing');
+    warnOfColumns(out, source.ignored);
+    const progress = await startProgress(out.stderr, 0, 'importing');
     const isDry = input.on('dry-run');
     const changed = [...source.changed];
     const leftOut = [...source.leftOut];

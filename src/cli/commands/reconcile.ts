@@ -66,7 +66,7 @@ export const reconcile: Command = {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
     if (response.unsafe !== undefined && !out.isJson) {
-      process.stderr.write(`Nothing was recorded: ${response.unsafe}\n`);
+      out.note(`Nothing was recorded: ${response.unsafe}`);
     }
     return 0;
   },

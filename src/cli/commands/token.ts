@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Token } from '../../api/schemas/tokens.ts';
-import { environment, setIn } from '../../config/environment.ts';
+import { setIn } from '../../config/environment.ts';
 import { minuteOf } from '../allocation.ts';
 import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
@@ -57,7 +57,7 @@ export const tokenCreate: Command = {
   ],
   examples: ['token create anna --role admin', 'token create hv-7 --role allocator --own --network vms'],
   missingFolder: 'create',
-  run: async ({ input, out, client }) => {
+  run: async ({ input, out, env, client }) => {
     const role = input.text('role');
     if (role === undefined) throw refused('role', 'is missing: viewer, auditor, allocator, operator, or admin');
     const request = defined({
@@ -69,7 +69,7 @@ export const tokenCreate: Command = {
       ...quotaOf(input),
       ...requestsOf(input),
       expires_at: endOf(input),
-      secret: secretOf(input),
+      secret: secretOf(input, env),
     });
     return show(await (await client()).tokens.create(request), 'created', input, out);
   },
@@ -141,11 +141,11 @@ function endOf(input: Input): string | undefined {
   return new Date(Date.now() + (input.seconds('expires') ?? 0) * 1000).toISOString();
 }
 
-function secretOf(input: Input): string | undefined {
+function secretOf(input: Input, env: NodeJS.ProcessEnv): string | undefined {
   const file = input.text('from-file');
   if (!input.on('from-env')) return file === undefined ? undefined : readFileSync(file, 'utf8').trim();
   if (file !== undefined) throw refused('from-file', 'cannot be combined with --from-env');
-  const secret = setIn(environment(), 'IPPOOL_TOKEN');
+  const secret = setIn(env, 'IPPOOL_TOKEN');
   if (secret === undefined) throw refused('from-env', 'needs a secret in IPPOOL_TOKEN');
   return secret;
 }

@@ -2,7 +2,6 @@ import type { Event } from '../../client/client.ts';
 import { secondOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
 import { newIn, summaryOf } from '../output/details.ts';
-import { printError } from '../exit.ts';
 import { printable } from '../output/printable.ts';
 
 /** `reservation_removed` */
@@ -28,7 +27,7 @@ export const watchEvents: Command = {
     { name: 'since', kind: 'text', help: 'Begin at this time: RFC 3339, or a date (default: now)' },
   ],
   examples: ['watch', 'watch -n vms --type ip_allocated,ip_released', 'watch --since 2026-01-27 --json'],
-  run: async ({ input, out, client }) => {
+  run: async ({ input, out, client, printError }) => {
     const filter = {
       network: input.text('network'),
       vrf: input.text('vrf'),
@@ -39,7 +38,7 @@ export const watchEvents: Command = {
     const service = await client();
     let isInterrupted = false;
     const onInterrupted = (error: unknown) => {
-      if (!isInterrupted) printError(error, out.isJson); // once, however long it lasts
+      if (!isInterrupted) printError(error); // once, however long it lasts
       isInterrupted = true;
     };
     for await (const event of service.watch({ ...filter, onInterrupted })) {

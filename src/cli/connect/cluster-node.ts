@@ -4,7 +4,6 @@ import { Unreachable } from '../../client/errors.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { clientTls } from './client-tls.ts';
 import { DEFAULT_FILE, readClusterFile } from '../../config/cluster-file.ts';
-import { environment } from '../../config/environment.ts';
 import { nodeFolder } from '../../config/node-folder.ts';
 import { notedApiUrl } from '../../etcd-member/api-url.ts';
 import type { Context } from '../command.ts';
@@ -22,7 +21,7 @@ export interface ConnectedNode {
  *
  * @throws ApiError, Unreachable; PoolError `usage` for a cluster.json that cannot be read
  */
-export async function connectNode({ input, client }: Context): Promise<ConnectedNode> {
+export async function connectNode({ input, env, client }: Context): Promise<ConnectedNode> {
   const isDefault = input.text('server') === undefined && input.text('db') === undefined && existsSync(DEFAULT_FILE);
   const path = input.text('config') ?? (isDefault ? DEFAULT_FILE : undefined);
   if (path === undefined) return withStatus(await client());
@@ -31,8 +30,8 @@ export async function connectNode({ input, client }: Context): Promise<Connected
   const name = `node ${file.node_id} of cluster ${file.cluster_id}`;
   const url = notedApiUrl(folder) ?? (file.api_addr === '' ? undefined : `http://${file.api_addr}`);
   if (url === undefined) throw new Unreachable(name, `it has never served from ${folder} on this machine`);
-  const { token, actor } = targetOf(input.flags, environment());
-  const fetch = nodeFetch(undefined, clientTls(input.flags, environment()));
+  const { token, actor } = targetOf(input.flags, env);
+  const fetch = nodeFetch(undefined, clientTls(input.flags, env));
   const node = await withStatus(new Client({ server: url, token, actor, fetch }));
   const { node_id, cluster_id } = node.status;
   if (String(node_id) === String(file.node_id) && String(cluster_id) === String(file.cluster_id)) return node;

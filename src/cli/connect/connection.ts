@@ -1,10 +1,12 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
-import { environment, setIn } from '../../config/environment.ts';
+import { setIn } from '../../config/environment.ts';
 import { PoolError } from '../../errors.ts';
 import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
+import type { Io } from '../io.ts';
+import type { Sink } from '../output/output.ts';
 import type { Input } from '../parse/input.ts';
 import { targetOf } from './target.ts';
 
@@ -13,26 +15,31 @@ export interface Connection {
   close(): Promise<void>;
 }
 
+interface ConnectOptions {
+  readonly missingFolder: Command['missingFolder'];
+  /** Called when the process must end at once, because the disk failed. */
+  readonly fatal: (error: unknown) => void;
+  /** Receives the warnings in responses. */
+  readonly onWarning: (text: string) => void;
+}
+
 /** After this time without a lock, the user sees why nothing happens. */
 const NOTICE_MS = 1000;
 
 /**
  * Connects to the service, or opens a data folder in this process.
  *
- * @param fatal called when the process must end at once, because the disk failed
- * @param onWarning receives the warnings in responses
  * @throws PoolError `usage`, `data_mismatch`, or the reason why the folder cannot be opened
  */
 export async function connect(
   input: Input,
-  missingFolder: Command['missingFolder'],
-  fatal: (error: unknown) => void,
-  onWarning: (text: string) => void,
+  { env, stderr }: Io,
+  { missingFolder, fatal, onWarning }: ConnectOptions,
 ): Promise<Connection> {
-  const { server, db, token, actor } = targetOf(input.flags, environment());
-  const traceparent = callersTrace(environment());
+  const { server, db, token, actor } = targetOf(input.flags, env);
+  const traceparent = callersTrace(env);
   if (db === undefined) {
-    const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(input.flags, environment()));
+    const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(input.flags, env));
     return {
       client: new Client({ server, token, actor, traceparent, fetch, onWarning }),
       close: () => Promise.resolve(),
@@ -44,17 +51,20 @@ export async function connect(
       dir: db,
     });
   }
-  const [{ openFolder }, { fetchOf }] = await Promise.all([import('../../compose/compose.ts'), import('./in-process.ts')]);
+  const [{ openFolder }, { fetchOf }] = await Promise.all([
+    import('../../compose/compose.ts'),
+    import('./in-process.ts'),
+  ]);
   const isTemporary = isMissing && missingFolder === 'empty'; // a command that reads creates nothing
-  const { handle, close } = await withNotice(db, () => openFolder(isTemporary ? undefined : db, fatal));
+  const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));
   const fetch = fetchOf((request, response) => void handle(request, response));
   return { client: new Client({ server: 'http://localhost', actor, traceparent, fetch, onWarning }), close };
 }
 
 /** Tells a person that another process uses the folder, which `open` waits for. */
-async function withNotice<T>(db: string, open: () => Promise<T>): Promise<T> {
+async function withNotice<T>(stderr: Sink, db: string, open: () => Promise<T>): Promise<T> {
   const notice = setTimeout(() => {
-    if (process.stderr.isTTY) process.stderr.write(`Waiting for another ippool that uses ${db} …\n`);
+    if (stderr.isTTY === true) stderr.write(`Waiting for another ippool that uses ${db} …\n`);
   }, NOTICE_MS);
   return open().finally(() => clearTimeout(notice));
 }

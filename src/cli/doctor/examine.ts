@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import type { Config } from '../../config/config.ts';
-import { environment, setIn } from '../../config/environment.ts';
+import { setIn } from '../../config/environment.ts';
 import { loadConfig, type Raw } from '../../config/load.ts';
 import { oldestNode } from '../../host/version.ts';
 import { clientTls } from '../connect/client-tls.ts';
@@ -30,9 +30,12 @@ const TIMEOUT_MS = 5000;
  * @param input the flags of `serve`, and those of `doctor`
  * @throws PoolError `usage` when `serve` would not accept the settings
  */
-export async function examine({ backups, server, cacert, token, ...flags }: Raw): Promise<Diagnosis[]> {
-  const { config: file, ...settings } = serveFlags(flags);
-  const config = loadConfig(settings, file);
+export async function examine(
+  { backups, server, cacert, token, ...flags }: Raw,
+  env: NodeJS.ProcessEnv,
+): Promise<Diagnosis[]> {
+  const { config: file, ...settings } = serveFlags(flags, env);
+  const config = loadConfig(settings, file, env);
   const now = () => Date.now();
   const isShared = (config.etcd ?? config.postgres) !== undefined;
   const dir = config.memory || isShared || !existsSync(config.data) ? undefined : config.data;
@@ -44,14 +47,13 @@ export async function examine({ backups, server, cacert, token, ...flags }: Raw)
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
     ...(isShared ? await checkDatabase(config, now) : []),
     ...checkCertificates(config, now()),
-    ...(await checkService({ client: clientOf({ server, cacert, token }, config), dir, now: now() })),
+    ...(await checkService({ client: clientOf({ server, cacert, token }, config, env), dir, now: now() })),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
   ];
 }
 
 /** A client of the service that has these settings, unless a flag or IPPOOL_SERVER names another one. */
-function clientOf(flags: Raw, { socket, host, port, tls }: Config): Client {
-  const env = environment();
+function clientOf(flags: Raw, { socket, host, port, tls }: Config, env: NodeJS.ProcessEnv): Client {
   const given = defined(flags);
   const isNamed = (flags.server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
   const own = socket === undefined ? `${tls ? 'https' : 'http'}://${urlHost(host)}:${port}` : `unix:${resolve(socket)}`;

@@ -8,7 +8,7 @@ const LEVEL_WIDTH = 'warning'.length;
 
 /** One line for each finding, with what to do below it. @param open how many need something to be done */
 export async function printFindings(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
-  const { stdout } = out;
+  const { stdout, columns } = out;
   const color = colors.createColors(stdout.isTTY === true && colors.isColorSupported);
   const paint: Readonly<Record<Level, (text: string) => string>> = {
     ok: color.green,
@@ -18,7 +18,6 @@ export async function printFindings(out: Output, findings: readonly Diagnosis[],
   };
   const width = Math.max(...findings.map(({ about }) => about.length));
   const indent = LEVEL_WIDTH + width + 4;
-  const columns = stdout.isTTY === true ? stdout.columns : Infinity;
   for (const { about, level, what, remedy } of findings) {
     const name = `${paint[level](level.padEnd(LEVEL_WIDTH))}  ${about.padEnd(width)}`;
     await out.line(`${name}  ${wrap(printable(what), indent, columns)}`);

@@ -1,5 +1,5 @@
 import { suggestionFor } from '../../api/suggestion.ts';
-import { printWarning } from '../exit.ts';
+import type { Output } from '../output/output.ts';
 import { COLUMNS } from './columns.ts';
 import type { CsvRow } from './csv.ts';
 
@@ -63,8 +63,8 @@ export function plainHeadings(columns: readonly string[], known: readonly string
 }
 
 /** Names the columns of a file that have no effect. */
-export function warnOfColumns(ignored: readonly string[], isJson: boolean): void {
-  if (ignored.length > 0) printWarning(`Columns without effect: ${ignored.join(', ')}`, isJson);
+export function warnOfColumns(out: Output, ignored: readonly string[]): void {
+  if (ignored.length > 0) out.warn(`Columns without effect: ${ignored.join(', ')}`);
 }
 
 function bare(name: string): string {

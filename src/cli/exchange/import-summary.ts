@@ -51,7 +51,7 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
   const changed = summary.changed.filter((row) => !isLeftOut(row));
   if (out.isJson) await out.json({ dry_run: isDry, ...counts, unchanged, changed, left_out: leftOut, refused });
   else if (isDry) await out.list(linesOf(counts, changed, leftOut, refused), ROWS);
-  for (const { line, reason, code } of refused) process.stderr.write(`${file}: line ${line}: ${reason} (${code})\n`);
+  for (const { line, reason, code } of refused) out.note(`${file}: line ${line}: ${reason} (${code})`);
   if (!out.isJson) {
     for (const { line, reason } of changed) await out.line(`Changed line ${line}: ${reason}`);
     for (const { line, reason } of leftOut) await out.line(`Left out line ${line}: ${reason}`);
@@ -62,7 +62,7 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
       totals.imported === 0
         ? `Nothing was imported: ${rows}`
         : `Imported up to there: ${rows}. Correct the file and import it again: what is there stays as it is`;
-    process.stderr.write(`ippool: ${text}\n`);
+    out.note(`ippool: ${text}`);
     return EXIT_REFUSED;
   }
   if (!out.isJson) await out.line(sentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported'));

@@ -2,7 +2,7 @@ import { type Command, CONNECTION_FLAGS } from '../command.ts';
 import { wrap } from './wrap.ts';
 
 /** The list of commands that `ippool --help` prints, or `ippool help network` for one group, in the layout of sade's help. */
-export function overview(all: readonly Command[]): string {
+export function overview(all: readonly Command[], columns: number): string {
   const commands = all.filter(({ isHidden }) => isHidden !== true);
   const noun = commands.every(({ words }) => nounOf(words) === nounOf(commands[0]?.words ?? ''))
     ? nounOf(commands[0]?.words ?? '')
@@ -12,7 +12,7 @@ export function overview(all: readonly Command[]): string {
     ...[...commands.map(({ words }) => words), ...flags.map(([name]) => name)].map(({ length }) => length),
   );
   const section = (title: string, rows: readonly (readonly [name: string, help: string])[]) =>
-    `\n  ${title}\n${rows.map(([name, help]) => `    ${name.padEnd(width)}  ${wrap(help, width + 6)}\n`).join('')}`;
+    `\n  ${title}\n${rows.map(([name, help]) => `    ${name.padEnd(width)}  ${wrap(help, width + 6, columns)}\n`).join('')}`;
   return [
     `\n  Usage\n    $ ippool ${noun === undefined ? '<command>' : `${noun} <verb>`} [options]\n`,
     ...[...new Set(commands.map(({ group }) => group))].map((group) =>

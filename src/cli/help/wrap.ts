@@ -5,9 +5,9 @@ const SHORTEST = 20;
  * Breaks a text between words, so that help fits a terminal.
  *
  * @param indent columns before the text, and before each of its further lines
- * @param columns of the terminal; a pipe has none, and gets one line
+ * @param columns the width to wrap at; `Infinity` keeps the text on one line
  */
-export function wrap(text: string, indent: number, columns = process.stdout.columns || Infinity): string {
+export function wrap(text: string, indent: number, columns: number): string {
   const room = Math.max(SHORTEST, columns - indent);
   const lines: string[] = [];
   for (const word of text.match(/\s*\S+/g) ?? []) {

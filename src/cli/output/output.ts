@@ -1,24 +1,32 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
-import { printable } from './printable.ts';
+import { oneLine, printable } from './printable.ts';
 import type { Listed } from './table.ts';
 import type { View } from './view.ts';
 
-/** Standard output, or a file. */
+/** A stream to print to. A terminal also has a size. */
 export interface Sink extends Writable {
   readonly isTTY?: boolean;
   readonly columns?: number | undefined;
+  readonly rows?: number | undefined;
+}
+
+export interface Streams {
+  readonly stdout: Sink;
+  readonly stderr: Sink;
 }
 
 type Items<T> = AsyncIterable<T> | Iterable<T>;
 
-/** Standard output in the format that the user chose. */
+/** Prints in the format that the user chose. */
 export class Output {
   readonly stdout: Sink;
+  readonly stderr: Sink;
   readonly #view: View;
 
-  constructor(stdout: Sink, view: View) {
+  constructor({ stdout, stderr }: Streams, view: View) {
     this.stdout = stdout;
+    this.stderr = stderr;
     this.#view = view;
   }
 
@@ -29,6 +37,22 @@ export class Output {
   /** Whether a list is a table for people, so that more text may follow it. */
   get isTable(): boolean {
     return this.#view.format === 'table' || this.#view.format === 'wide';
+  }
+
+  /** The width of the terminal; `Infinity` for a pipe, or if the terminal does not report it. */
+  get columns(): number {
+    const { columns = 0 } = this.stdout;
+    return columns > 0 ? columns : Infinity;
+  }
+
+  /** Prints a warning on stderr: one line, or as JSON. */
+  warn(text: string): void {
+    this.note(this.isJson ? JSON.stringify({ warning: text }) : `Warning: ${oneLine(text)}`);
+  }
+
+  /** Prints a line on stderr, where it does not mix with the result. */
+  note(text: string): void {
+    this.stderr.write(`${text}\n`);
   }
 
   async write(text: string): Promise<void> {

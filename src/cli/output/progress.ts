@@ -1,3 +1,5 @@
+import type { Sink } from './output.ts';
+
 /** The progress of a long operation. */
 export interface Progress {
   advance(count: number, what?: string): void;
@@ -12,12 +14,12 @@ const MAX_BAR = 40;
 const TEXT_WIDTH = 46;
 
 /** Draws a bar on stderr if that is a terminal, and nothing otherwise. @param total 0 if it is not known: only counts then */
-export async function startProgress(stderr: NodeJS.WriteStream, total: number, what: string): Promise<Progress> {
-  if (!stderr.isTTY) return SILENT;
+export async function startProgress(stderr: Sink, total: number, what: string): Promise<Progress> {
+  if (stderr.isTTY !== true) return SILENT;
   const { default: cliProgress } = await import('cli-progress'); // CommonJS: the bundle has no named exports of it
   const format =
     total === 0 ? '{what}: {value} rows' : '{what} {bar} {percentage}% | {value}/{total} | {eta_formatted}';
-  const barsize = Math.max(MIN_BAR, Math.min(MAX_BAR, stderr.columns - TEXT_WIDTH));
+  const barsize = Math.max(MIN_BAR, Math.min(MAX_BAR, (stderr.columns ?? 0) - TEXT_WIDTH));
   const bar = new cliProgress.SingleBar(
     { stream: stderr, format, barsize, clearOnComplete: true, hideCursor: true },
     cliProgress.Presets.shades_classic,

@@ -1,7 +1,6 @@
-import { environment } from '../../../config/environment.ts';
 import type { Resource, ResourceKind } from '../../../drift/resource.ts';
 import type { Command } from '../../command.ts';
-import { EXIT_REFUSED, printWarning } from '../../exit.ts';
+import { EXIT_REFUSED } from '../../exit.ts';
 import { type Input, missing, refused } from '../../parse/input.ts';
 import { settingsOf } from './provider.ts';
 import { changesOf } from './sync.ts';
@@ -30,11 +29,13 @@ export const observe: Command = {
     { name: 'dry-run', kind: 'switch', help: 'Print the request as JSON, and send nothing' },
   ],
   examples: ['observe --name dhcp1 /var/lib/misc/dnsmasq.leases', 'observe --name kvm7 --type libvirt'],
-  run: async ({ input, out, client }) => {
+  run: async ({ input, out, env, client }) => {
     const provider = input.text('name');
     if (provider === undefined) throw missing('the provider with --name', 'observe --name kvm7 --type libvirt');
     const type = input.text('type');
-    const { listings, problems } = await (type === undefined ? fromFiles(input) : fromProvider(provider, type, input));
+    const { listings, problems } = await (type === undefined
+      ? fromFiles(input)
+      : fromProvider(provider, type, input, env));
     const request = {
       provider,
       listings: listings.map(({ isComplete, ...listing }) => ({
@@ -42,7 +43,7 @@ export const observe: Command = {
         complete: isComplete && !input.on('partial'),
       })),
     };
-    for (const problem of problems) printWarning(problem, out.isJson);
+    for (const problem of problems) out.warn(problem);
     if (input.on('dry-run')) await out.json(request);
     else {
       const sync = await (await client()).discovery.push(request);
@@ -69,8 +70,8 @@ async function fromFiles(input: Input): Promise<Reading> {
   return { listings, problems: [] };
 }
 
-async function fromProvider(name: string, type: string, input: Input): Promise<Reading> {
+async function fromProvider(name: string, type: string, input: Input, env: NodeJS.ProcessEnv): Promise<Reading> {
   if (input.operands.length > 0) throw refused('type', 'takes no files: report those under another --name');
   const { readProvider } = await import('../../../compose/local-provider.ts');
-  return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: environment() });
+  return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: env });
 }

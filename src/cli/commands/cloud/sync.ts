@@ -3,6 +3,7 @@ import type { Client, Sync } from '../../../client/client.ts';
 import { PoolError } from '../../../errors.ts';
 import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
+import type { Output } from '../../output/output.ts';
 import { type Progress, startProgress } from '../../output/progress.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
@@ -45,7 +46,7 @@ export const providerSync: Command = {
   run: async ({ input, out, client }) => {
     const { providers } = await client();
     const begun = await providers.sync(input.operand ?? '');
-    const sync = input.on('detach') ? begun : await endOf(providers, begun);
+    const sync = input.on('detach') ? begun : await endOf(providers, begun, out);
     const { status, counts, problems } = sync;
     await out.value(sync, `Sync ${sync.sync} of ${sync.provider} (${status})`, [
       ['Listings', `${counts.listed} of ${counts.listings}`],
@@ -60,13 +61,13 @@ export const providerSync: Command = {
 };
 
 /** Waits for the end of a sync, and shows its progress. */
-async function endOf(providers: Client['providers'], begun: Sync): Promise<Sync> {
+async function endOf(providers: Client['providers'], begun: Sync, out: Output): Promise<Sync> {
   let [sync, shown] = [begun, 0];
   let progress: Progress | undefined;
   try {
     for (let ms: number = FIRST_POLL_MS; sync.status === 'running'; ms = Math.min(2 * ms, POLL_INTERVAL_MS)) {
       const { listings, listed } = sync.counts;
-      if (listings > 0) progress ??= await startProgress(process.stderr, listings, 'Reading');
+      if (listings > 0) progress ??= await startProgress(out.stderr, listings, 'Reading');
       progress?.advance(listed - shown);
       shown = listed;
       await sleep(ms);

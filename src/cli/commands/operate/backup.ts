@@ -3,7 +3,6 @@ import type { WrittenBackup } from '../../backup/write.ts';
 import { linesOf } from '../../backup/source.ts';
 import type { Command, Context } from '../../command.ts';
 import { NODE_FLAGS } from '../../database.ts';
-import { printError } from '../../exit.ts';
 import { refused } from '../../parse/input.ts';
 import { sizeText } from '../../output/size.ts';
 import { factsOf } from '../../output/summary.ts';
@@ -73,14 +72,14 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
     if (keep !== undefined) await prune(folder, file, keep, now());
   };
   if (every === undefined) return write();
-  const { isJson } = context.out;
+  const { out, printError } = context;
   await repeat(write, {
     every: every * 1000,
     last: (await seriesIn(folder)).at(-1)?.time,
     now,
     failed: (error, retry) => {
-      printError(error, isJson);
-      if (!isJson) process.stderr.write(`The next attempt is in ${Math.ceil(retry / 1000)} s\n`);
+      printError(error);
+      if (!out.isJson) out.note(`The next attempt is in ${Math.ceil(retry / 1000)} s`);
     },
   });
 }

@@ -16,13 +16,13 @@ const MISSING =
 type Work = (parts: typeof Parts, ...schema: Parameters<Parameters<typeof Parts.withSchema>[1]>) => Promise<unknown>;
 
 /** Works on the database that the flags or the settings name, and prints the state of its schema afterwards. */
-async function runOn({ input, out }: Context, work: Work = () => Promise.resolve()): Promise<number> {
+async function runOn({ input, out, env }: Context, work: Work = () => Promise.resolve()): Promise<number> {
   const [{ loadConfig }, parts] = await Promise.all([
     import('../../../config/load.ts'),
     import('../../../compose/postgres-node.ts'),
   ]);
   const names = ['postgres', 'postgres-schema'] as const;
-  const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined);
+  const config = loadConfig(defined(Object.fromEntries(names.map((name) => [name, input.text(name)]))), undefined, env);
   if (config.postgres === undefined) throw new PoolError('usage', MISSING, { field: '--postgres' });
   const newest = parts.NEWEST;
   return parts.withSchema(config, async (session, schema, own) => {

@@ -15,13 +15,13 @@ export const doctor: Command = {
   ],
   examples: ['doctor --data /var/lib/ippool --backups /var/backups/ippool', 'doctor --json'],
   isLocal: true,
-  run: async ({ input, out }) => {
+  run: async ({ input, out, env }) => {
     const [{ examine }, { printFindings }] = await Promise.all([
       import('../../doctor/examine.ts'),
       import('../../doctor/print.ts'),
     ]);
     const { json: _, ...flags } = input.flags;
-    const findings = await examine(flags);
+    const findings = await examine(flags, env);
     const open = findings.filter(({ level }) => level === 'warning' || level === 'problem').length;
     if (out.isJson) await out.json({ healthy: open === 0, findings });
     else await printFindings(out, findings, open);

@@ -30,7 +30,7 @@ export const install: Command = {
     }
     const { default: unit } = await import('../../../../config/ippool.service');
     await out.write(unit);
-    process.stderr.write(STEPS); // not in the file that the unit is written to
+    out.stderr.write(STEPS); // not in the file that the unit is written to
     return 0;
   },
 };

@@ -24,7 +24,8 @@ export const migrate: Command = {
     'migrate --from-postgres postgresql://ippool@db.example.com/ippool --to ippool-data',
   ],
   isLocal: true,
-  run: async ({ input, out }) => {
+  run: async (context) => {
+    const { input, out } = context;
     const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
     if (from?.kind === to?.kind || !from || !to) throw usage();
     const [{ emptyReducers, withClusterState }, { toCluster, fromCluster, betweenClusters }] = await Promise.all([
@@ -33,7 +34,7 @@ export const migrate: Command = {
     ]);
     const registry = emptyReducers();
     const clusterAt = async <T>(place: DataLocation, work: (cluster: ClusterState) => Promise<T>): Promise<T> =>
-      withClusterState(await configOf(input, place), work);
+      withClusterState(await configOf(context, place), work);
     const summary = await (from.kind === 'folder'
       ? clusterAt(to, (cluster) => toCluster(from.value, cluster, registry))
       : clusterAt(from, (cluster) =>

@@ -31,7 +31,8 @@ export const restore: Command = {
   ],
   examples: ['restore ippool.backup.gz --db ippool-data', 'restore ippool.backup.gz --dry-run'],
   isLocal: true,
-  run: async ({ input, out }) => {
+  run: async (context) => {
+    const { input, out } = context;
     const { operand: named = '' } = input;
     const isDry = input.on('dry-run');
     const [place, other] = locationsOf(input, { folder: 'db', node: 'node-data', ...DATABASES });
@@ -62,7 +63,7 @@ export const restore: Command = {
         : undefined;
       const restoreTo = async (target: DataLocation): Promise<void> => {
         if (target.kind === 'folder') return restoreFolder(loaded, target.value, now, keepIn);
-        const config = await configOf(input, target);
+        const config = await configOf(context, target);
         const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
       };

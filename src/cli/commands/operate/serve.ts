@@ -1,8 +1,7 @@
 import { SETTINGS } from '../../../config/settings.ts';
 import type { Cidr } from '../../../net/cidr.ts';
-import type { Command } from '../../command.ts';
+import type { Command, Context } from '../../command.ts';
 import type { Completed, Flag } from '../../parse/flag.ts';
-import type { Input } from '../../parse/input.ts';
 
 /** Flags that are not settings of the same name. */
 const OTHER_FLAGS: readonly Flag[] = [
@@ -40,9 +39,9 @@ export const serve: Command = {
   ],
   examples: ['serve --network 10.1.0.0/16 --data /var/lib/ippool', 'serve --memory'],
   isLocal: true,
-  run: async ({ input }) => {
+  run: async (context) => {
     const { DEFAULT_NETWORK } = await import('../../../config/config.ts');
-    return runWith(input, DEFAULT_NETWORK);
+    return runWith(context, DEFAULT_NETWORK);
   },
 };
 
@@ -52,11 +51,14 @@ export const server: Command = {
   words: 'server',
   help: 'Run the service as go-ipam does: the first network is yours to add',
   examples: ['server --host 0.0.0.0 --port 8080 --db ipam-data', 'server --cluster --config node1-data/cluster.json'],
-  run: ({ input }) => runWith(input, undefined),
+  run: (context) => runWith(context, undefined),
 };
 
-async function runWith({ flags }: Input, initialNetwork: Cidr | undefined): Promise<number> {
-  const [{ serveFlags }, { runServer }] = await Promise.all([import('../../serve-flags.ts'), import('../../server.ts')]);
-  const { config, ...settings } = serveFlags(flags);
-  return runServer(settings, config, initialNetwork);
+async function runWith(context: Context, initialNetwork: Cidr | undefined): Promise<number> {
+  const [{ serveFlags }, { runServer }] = await Promise.all([
+    import('../../serve-flags.ts'),
+    import('../../server.ts'),
+  ]);
+  const { config, ...settings } = serveFlags(context.input.flags, context.env);
+  return runServer(context, settings, config, initialNetwork);
 }
