@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { runCli } from '../../support/cli.ts';
-import { startServer } from '../../support/server.ts';
+import { runCli } from '../support/cli.ts';
+import { startServer } from '../support/server.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'ippool-cluster-'));
 after(() => rmSync(cwd, { recursive: true }));
