@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
 import {
   chmodSync,
   existsSync,
@@ -8,17 +9,18 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  watch,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { prune } from '../../src/cli/backup/series.ts';
 import { runCli } from '../support/cli.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { MAIN, startServer } from '../support/server.ts';
 import { FIXTURE } from '../store/backup/fixture.ts';
+import { ippool } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-backup-'));
 after(() => rmSync(dir, { recursive: true }));
@@ -29,19 +31,19 @@ const modeOf = (path: string) => (statSync(path).mode & 0o777).toString(8);
 describe('ippool backup', () => {
   it('writes a file that only its owner can read, and replaces an older one', async () => {
     const [db, file] = [join(dir, 'one'), join(dir, 'one.gz')];
-    await runCli(['restore', FIXTURE, '--db', db]);
+    await ippool(['restore', FIXTURE, '--db', db]);
     writeFileSync(file, 'older');
     chmodSync(file, 0o666);
-    const { code, stderr } = await runCli(['backup', file, '--db', db]);
+    const { code, stderr } = await ippool(['backup', file, '--db', db]);
     assert.deepEqual([code, stderr], [0, '']);
     assert.equal(modeOf(file), '600');
-    assert.match((await runCli(['restore', file, '--dry-run'])).stdout, /^\S+ is sound:\n/);
+    assert.match((await ippool(['restore', file, '--dry-run'])).stdout, /^\S+ is sound:\n/);
   });
 
   it('leaves an older file as it is when there is no service, or no space', async () => {
     const file = join(dir, 'kept.gz');
     writeFileSync(file, 'older');
-    const away = await runCli(['backup', file, '--server', 'http://127.0.0.1:1']);
+    const away = await ippool(['backup', file, '--server', 'http://127.0.0.1:1']);
     assert.equal(away.code, 3);
     const line = `ulimit -f 1; "$@"`; // of 512 or 1024 bytes
     const words = ['backup', file, '--db', join(dir, 'one')];
@@ -57,7 +59,7 @@ describe('ippool backup', () => {
   it('does not replace what is no file, such as a device', async () => {
     const pipe = join(dir, 'device');
     execFileSync('mkfifo', [pipe]);
-    const { code, stderr } = await runCli(['backup', pipe, '--db', join(dir, 'one')]);
+    const { code, stderr } = await ippool(['backup', pipe, '--db', join(dir, 'one')]);
     assert.equal(code, 2);
     assert.match(stderr, /device is not a regular file/);
     assert.ok(statSync(pipe).isFIFO());
@@ -81,36 +83,36 @@ describe('ippool restore', () => {
     const server = await startServer({ args: ['--data', db] });
     t.after(() => server.kill('SIGKILL'));
     for (const more of [[], ['--replace']]) {
-      const locked = await runCli(['restore', FIXTURE, '--db', db, ...more]);
+      const locked = await ippool(['restore', FIXTURE, '--db', db, ...more]);
       assert.deepEqual([locked.code, locked.stdout], [75, '']);
     }
     await server.stop();
     const before = readdirSync(db);
-    const refused = await runCli(['restore', FIXTURE, '--db', db]);
+    const refused = await ippool(['restore', FIXTURE, '--db', db]);
     assert.equal(refused.code, 78);
     assert.match(refused.stderr, /^ippool: \S+used already contains data: nothing was changed\. .*--replace\n$/);
     assert.deepEqual(readdirSync(db), before);
-    assert.equal((await runCli(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
+    assert.equal((await ippool(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
     const kept = readdirSync(db).find((name) => name.startsWith('before-restore-')) ?? assert.fail();
-    assert.match((await runCli(['journal', 'verify', join(db, kept)])).stdout, /: sound; /);
+    assert.match((await ippool(['journal', 'verify', join(db, kept)])).stdout, /: sound; /);
   });
 
   it('can be repeated after it was interrupted: no server starts on half of a backup', async () => {
     const db = join(dir, 'half');
-    assert.equal((await runCli(['restore', FIXTURE, '--db', db])).code, 0);
+    assert.equal((await ippool(['restore', FIXTURE, '--db', db])).code, 0);
     for (const name of readdirSync(db)) if (name.startsWith('snapshot-')) rmSync(join(db, name)); // written last
     assert.equal((await runCli(['serve', '--data', db, '--port', '0'])).code, 65);
     rmSync(join(db, readdirSync(db).find((name) => name.startsWith('journal-')) ?? assert.fail()));
     assert.notEqual((await runCli(['serve', '--data', db, '--port', '0'])).code, 0);
-    assert.equal((await runCli(['restore', FIXTURE, '--db', db])).code, 78);
-    assert.equal((await runCli(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
-    assert.match((await runCli(['journal', 'verify', db])).stdout, /: sound; .* 7 allocations/);
+    assert.equal((await ippool(['restore', FIXTURE, '--db', db])).code, 78);
+    assert.equal((await ippool(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
+    assert.match((await ippool(['journal', 'verify', db])).stdout, /: sound; .* 7 allocations/);
   });
 
   it('changes nothing if the backup is damaged, and says where and what to do', async () => {
     const [file, db] = [join(dir, 'cut.gz'), join(dir, 'never')];
     writeFileSync(file, readFileSync(FIXTURE).subarray(0, 1200));
-    const { code, stdout, stderr } = await runCli(['restore', file, '--db', db]);
+    const { code, stdout, stderr } = await ippool(['restore', file, '--db', db]);
     assert.deepEqual([code, stdout, existsSync(db)], [65, '', false]);
     assert.match(
       stderr,
@@ -136,14 +138,14 @@ describe('a folder of backups', () => {
       ['--keep', '2'],
       ['--every', '1d'],
     ]) {
-      const { code, stderr } = await runCli(['backup', FIXTURE, ...flags, '--db', join(dir, 'one')]);
+      const { code, stderr } = await ippool(['backup', FIXTURE, ...flags, '--db', join(dir, 'one')]);
       assert.equal(code, 74);
       assert.match(stderr, /^ippool: Cannot write backups to \S+: a file exists at this path\. Name a folder\n$/);
     }
   });
 
   it('gets one at each interval; a failure is reported, deletes nothing, and is followed by another attempt', async (t) => {
-    const folder = join(dir, 'every');
+    const folder = mkdtempSync(join(dir, 'every-'));
     const db = join(dir, 'served');
     const first = await startServer({ args: ['--data', db] });
     t.after(() => first.kill('SIGKILL'));
@@ -153,14 +155,17 @@ describe('a folder of backups', () => {
     ]);
     t.after(() => child.kill('SIGKILL'));
     let errors = '';
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text));
-    const backups = () => (existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.gz')) : []);
+    const changes = new EventEmitter();
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      errors += text;
+      changes.emit('change');
+    });
+    const watcher = watch(folder, () => changes.emit('change'));
+    t.after(() => watcher.close());
+    const backups = () => readdirSync(folder).filter((name) => name.endsWith('.gz'));
     const until = async (isSo: () => boolean) => {
-      const began = Date.now();
-      while (!isSo()) {
-        assert.ok(Date.now() - began < LIMIT_MS, errors);
-        await sleep(50);
-      }
+      const signal = AbortSignal.timeout(LIMIT_MS);
+      while (!isSo()) await once(changes, 'change', { signal });
     };
     await until(() => backups().length === 2);
     await first.stop();
@@ -171,6 +176,6 @@ describe('a folder of backups', () => {
     const second = await startServer({ args: ['--data', db], port: Number(new URL(first.url).port) });
     t.after(() => second.kill('SIGKILL'));
     await until(() => backups().length === 2 && !left.some((name) => backups().includes(name)));
-    assert.equal((await runCli(['restore', folder, '--dry-run'])).code, 0, 'the newest one');
+    assert.equal((await ippool(['restore', folder, '--dry-run'])).code, 0, 'the newest one');
   });
 });

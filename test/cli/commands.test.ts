@@ -3,8 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { AuditEntry, NetworkAllocation, Tenure } from '../../src/client/client.ts';
-import { runCli } from '../support/cli.ts';
-import { dir, json, output, server } from './served.ts';
+import { ippool } from './in-process.ts';
+import { served } from './served.ts';
+
+const { dir, json, output, server } = served();
 
 describe('ippool allocate, list, and release', () => {
   it('give the same VM the same address again, and find it by every filter', async () => {
@@ -31,7 +33,7 @@ describe('ippool allocate, list, and release', () => {
   it('allocate a range, and release it by its first address or its id', async () => {
     const range = await json<NetworkAllocation>('allocate', '-k', '3');
     const inside = range.ip.replace(/\d+$/, (last) => String(Number(last) + 1));
-    assert.equal((await runCli(['release', inside, '--server', server.url])).code, 1);
+    assert.equal((await ippool(['release', inside, '--server', server.url])).code, 1);
     await output('release', range.id);
     await output('allocate', '--ip', range.ip, '-k', '3');
     await output('release', range.ip);
@@ -92,11 +94,11 @@ describe('ippool reconcile', () => {
     assert.match(await output('list', '-n', 'hosts'), /h-1 [^]*h-2 /);
     writeFileSync(join(dir, 'empty.txt'), '# no VM\n');
     const empty = ['reconcile', '--live', 'empty.txt', '--server', server.url];
-    const dry = await runCli(empty, { cwd: dir });
+    const dry = await ippool(empty, { cwd: dir });
     assert.equal(dry.code, 0, dry.stderr);
     assert.match(dry.stdout, / 0 released\n$/);
     assert.match(dry.stderr, /^Nothing was recorded: live is empty: .*--force/);
-    const { code, stderr } = await runCli([...empty, '--apply'], { cwd: dir });
+    const { code, stderr } = await ippool([...empty, '--apply'], { cwd: dir });
     assert.equal(code, 1);
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
   });

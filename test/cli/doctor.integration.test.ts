@@ -19,9 +19,9 @@ import { checkSpace, checkSync } from '../../src/cli/doctor/disk.ts';
 import { checkClock, checkVersions } from '../../src/cli/doctor/machine.ts';
 import type { Diagnosis } from '../../src/cli/doctor/diagnosis.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
-import { runCli } from '../support/cli.ts';
 import { startServer } from '../support/server.ts';
 import { FIXTURE } from '../store/backup/fixture.ts';
+import { ippool } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-doctor-'));
 after(() => rmSync(dir, { recursive: true }));
@@ -32,7 +32,7 @@ const OF_MACHINE = 'Sync time';
 const NOBODY = ['--port', '1'];
 
 async function examine(...args: string[]) {
-  const { code, stdout, stderr } = await runCli(['doctor', '--json', ...args]);
+  const { code, stdout, stderr } = await ippool(['doctor', '--json', ...args]);
   assert.equal(stderr, '');
   const { healthy, findings } = JSON.parse(stdout) as { healthy: boolean; findings: Diagnosis[] };
   assert.equal(code, healthy ? 0 : 1);
@@ -45,7 +45,7 @@ async function examine(...args: string[]) {
 /** A new folder with the data of the fixture. */
 async function folder(): Promise<string> {
   const db = join(mkdtempSync(join(dir, 'data-')), 'data');
-  assert.equal((await runCli(['restore', FIXTURE, '--db', db])).code, 0);
+  assert.equal((await ippool(['restore', FIXTURE, '--db', db])).code, 0);
   return db;
 }
 
@@ -114,7 +114,7 @@ describe('ippool doctor', () => {
   it('finds tokens that expire, in the data folder and at the service', async (t) => {
     const db = join(dir, 'tokens');
     const create = async (...words: string[]) => {
-      const { code, stdout, stderr } = await runCli(['token', 'create', ...words, '--json', '--db', db]);
+      const { code, stdout, stderr } = await ippool(['token', 'create', ...words, '--json', '--db', db]);
       assert.equal(code, 0, stderr);
       return (JSON.parse(stdout) as { secret: string }).secret;
     };
@@ -160,7 +160,7 @@ describe('ippool doctor', () => {
   it('prints a line for each finding, with what to do below it', async () => {
     const db = await folder();
     chmodSync(db, 0o755);
-    const { code, stdout } = await runCli(['doctor', '--data', db, ...NOBODY]);
+    const { code, stdout } = await ippool(['doctor', '--data', db, ...NOBODY]);
     assert.equal(code, 1);
     assert.match(stdout, /^ok {7}Node\.js {6}v\d+/);
     assert.match(stdout, /\nwarning {2}Data folder {2}other users can read .*\n {22}→ chmod 700 .*\n/);

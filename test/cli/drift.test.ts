@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 it('ippool drift imports a site, shows how it changes, and fails for CI until that is ignored', async (t) => {
-  const server = await startServer({ args: ['--memory'] });
-  t.after(() => server.kill('SIGKILL'));
+  const server = await startService();
+  t.after(() => server.stop());
   const { discovery, drift } = new Client({ server: server.url });
   const output = async (words: string, expected = 0): Promise<string> => {
-    const { code, stdout, stderr } = await runCli(words.split(' '), { env: { IPPOOL_SERVER: server.url } });
+    const { code, stdout, stderr } = await ippool(words.split(' '), { env: { IPPOOL_SERVER: server.url } });
     assert.equal(code, expected, `${words}: ${stderr}`);
     return stdout + stderr;
   };

@@ -74,3 +74,28 @@ describe('ippool webhook', () => {
     assert.equal(await output('webhook', 'list'), 'No webhooks found.\n');
   });
 });
+
+describe('ippool list --watch', () => {
+  it('prints new rows into a pipe', async (t) => {
+    const watch = spawnCli(['list', '-w', '-o', 'csv', '--vm-prefix', 'seen-'], { IPPOOL_SERVER: server.url });
+    t.after(() => watch.kill());
+    await watch.printed(/^ip,/m);
+    for (const vm of ['seen-1', 'seen-2']) {
+      await output('allocate', '--vm', vm);
+      await watch.printed(new RegExp(`,${vm},`));
+    }
+    assert.equal(watch.stdout().match(/seen-1/g)?.length, 1);
+  });
+});
+
+describe('ippool audit --follow', () => {
+  it('shows the last entries, then new ones, each once and oldest first', async (t) => {
+    for (const vm of ['f-1', 'f-2', 'f-3']) await output('allocate', '--vm', vm);
+    const follow = spawnCli(['audit', '-f', '-l', '2'], { IPPOOL_SERVER: server.url });
+    t.after(() => follow.kill());
+    await follow.printed(/f-3/);
+    await output('allocate', '--vm', 'f-4');
+    await follow.printed(/f-4/);
+    assert.deepEqual(follow.stdout().match(/f-\d/g), ['f-2', 'f-3', 'f-4']);
+  });
+});

@@ -3,21 +3,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { runCli } from '../support/cli.ts';
-import { type Server, startServer } from '../support/server.ts';
+import { ippool, type Service, startService } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-exit-'));
-let server: Server;
+let server: Service;
 
 before(async () => {
-  const network = ['--network', '10.80.0.0/30'];
-  await (await startServer({ args: ['--data', join(dir, 'data'), ...network] })).stop();
-  server = await startServer({ args: ['--memory', ...network] });
+  const network = '10.80.0.0/30';
+  await (await startService({ data: join(dir, 'data'), network })).stop();
+  server = await startService({ memory: true, network });
   writeFileSync(join(dir, 'empty.csv'), '');
   writeFileSync(join(dir, 'taken.csv'), 'ip,vm_id\n192.0.2.1,vm-1\n');
 });
 after(async () => {
-  await server.kill('SIGKILL');
+  await server.stop();
   rmSync(dir, { recursive: true });
 });
 
@@ -45,7 +44,7 @@ describe('a fault has the same exit code and message from a service and from a d
         ['--server', server.url],
         ['--db', 'data'],
       ];
-      const [remote, local] = await Promise.all(places.map((place) => runCli([...line.split(' '), ...place], { cwd: dir }))); // prettier-ignore
+      const [remote, local] = await Promise.all(places.map((place) => ippool([...line.split(' '), ...place], { cwd: dir }))); // prettier-ignore
       assert.deepEqual(remote, local);
       assert.equal(remote?.code, exit, remote?.stderr);
     });

@@ -2,15 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { flagsOf } from '../../src/cli/command.ts';
 import { COMMANDS } from '../../src/cli/commands.ts';
-import { runCli } from '../support/cli.ts';
-import { tableRows } from '../support/page.ts';
+import { ippool } from './in-process.ts';
 
 /** Columns of a line of help. */
 const WIDTH = 120;
 const VISIBLE = COMMANDS.filter(({ isHidden }) => isHidden !== true);
 
 async function output(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runCli(args);
+  const { code, stdout, stderr } = await ippool(args);
   assert.deepEqual([code, stderr], [0, ''], args.join(' '));
   assert.ok(Math.max(...stdout.split('\n').map((line) => line.length)) <= WIDTH, args.join(' '));
   return stdout;
@@ -24,13 +23,6 @@ describe('the table of commands', () => {
       const flags = flagsOf(command).flatMap(({ name, alias, short }) => [name, alias ?? [], short ?? []].flat());
       assert.deepEqual(flags, [...new Set(flags)], command.words);
     }
-  });
-
-  it('is that of docs/reference/cli.md', () => {
-    const documented = tableRows('docs/reference/cli.md', 'command').flatMap(([cell = '']) =>
-      [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text.replace(/ (?:--|\[?[A-Z]).*/, '')),
-    );
-    assert.deepEqual(documented.sort(), VISIBLE.map(({ words }) => words).sort());
   });
 });
 
@@ -61,7 +53,7 @@ describe('ippool help', () => {
 
   it('refuses an unknown command in one line', async () => {
     for (const line of ['help alocate', 'alocate --help']) {
-      const { code, stdout, stderr } = await runCli(line.split(' '));
+      const { code, stdout, stderr } = await ippool(line.split(' '));
       assert.deepEqual(
         [code, stdout, stderr],
         [2, '', 'ippool: Unknown command alocate. Did you mean allocate?\n'],

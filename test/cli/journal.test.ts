@@ -3,8 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, unlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 interface Exported {
   readonly networks: readonly { id: string; cidr: string }[];
@@ -20,7 +19,7 @@ describe('ippool journal', () => {
   before(async () => {
     root = await mkdtemp(join(tmpdir(), 'ippool-offline-'));
     const served = join(root, 'served');
-    const server = await startServer({ args: ['--data', served, '--compact-bytes', '3000'] });
+    const server = await startService({ data: served, 'compact-bytes': '3000' });
     const call = (method: string, path: string, body?: object) =>
       fetch(`${server.url}/api/v1/ip/${path}`, {
         method,
@@ -50,7 +49,7 @@ describe('ippool journal', () => {
       .at(-1) ?? '';
 
   async function exported(): Promise<Exported> {
-    const { code, stdout, stderr } = await runCli(['journal', 'export', dir]);
+    const { code, stdout, stderr } = await ippool(['journal', 'export', dir]);
     assert.equal(code, 0, stderr);
     return JSON.parse(stdout) as Exported;
   }
@@ -62,7 +61,7 @@ describe('ippool journal', () => {
   }
 
   it('finds nothing wrong with a sound folder, and changes nothing', async () => {
-    const { code, stdout } = await runCli(['journal', 'verify', dir]);
+    const { code, stdout } = await ippool(['journal', 'verify', dir]);
     assert.equal(code, 0, stdout);
     assert.match(stdout, /sound; \d+ files, \d+ records, 20 allocations/);
     assert.deepEqual(await contentsOf(dir), sound);
@@ -88,7 +87,7 @@ describe('ippool journal', () => {
     const second = (lines[0]?.length ?? 0) + 1;
     await damage(journal, (bytes) => (bytes[second + 30] = (bytes[second + 30] ?? 0) ^ 1));
     await damage(newest('snapshot'), (bytes) => (bytes[200] = (bytes[200] ?? 0) ^ 1));
-    const { code, stdout } = await runCli(['journal', 'verify', dir]);
+    const { code, stdout } = await ippool(['journal', 'verify', dir]);
     assert.equal(code, 65);
     assert.match(stdout, new RegExp(`DAMAGE {2}${journal} at byte ${second} `));
     assert.match(stdout, new RegExp(`DAMAGE {2}${newest('snapshot')} at byte \\d+ {2}\\[crc\\]`));
@@ -98,10 +97,10 @@ describe('ippool journal', () => {
     await damage(newest('journal'), () => undefined);
     const torn = Buffer.concat([sound.get(newest('journal')) ?? Buffer.alloc(0), Buffer.from('{"seq":9')]);
     await writeFile(join(dir, newest('journal')), torn);
-    const verified = await runCli(['journal', 'verify', dir]);
+    const verified = await ippool(['journal', 'verify', dir]);
     assert.equal(verified.code, 0);
     assert.match(verified.stdout, /note .*\[torn\]/);
-    const repaired = await runCli(['journal', 'repair', dir]);
+    const repaired = await ippool(['journal', 'repair', dir]);
     assert.equal(repaired.code, 0);
     assert.deepEqual(await readFile(join(dir, newest('journal'))), sound.get(newest('journal')));
     assert.equal((await readdir(dir)).filter((name) => name.includes('.torn-')).length, 1);
@@ -114,14 +113,14 @@ describe('ippool journal', () => {
     for (const name of files.filter((name) => seqOf(name) === seqOf(older))) {
       await damage(name, (bytes) => (bytes[200] = (bytes[200] ?? 0) ^ 1));
     }
-    const noted = await runCli(['journal', 'verify', dir]);
+    const noted = await ippool(['journal', 'verify', dir]);
     assert.equal(noted.code, 0, noted.stdout);
     assert.match(noted.stdout, new RegExp(`^note .*${older} at byte `, 'm'));
     assert.doesNotMatch(noted.stdout, /DAMAGE/);
-    await (await startServer({ args: ['--data', dir] })).stop();
+    await (await startService({ data: dir })).stop();
 
     await damage(newest('snapshot'), (bytes) => (bytes[200] = (bytes[200] ?? 0) ^ 1));
-    const broken = await runCli(['journal', 'verify', dir]);
+    const broken = await ippool(['journal', 'verify', dir]);
     assert.equal(broken.code, 65);
     assert.match(broken.stdout, new RegExp(`^DAMAGE .*${older} at byte `, 'm'));
   });
@@ -134,11 +133,11 @@ describe('ippool journal', () => {
     it(`makes up for a ${how} newest snapshot from the generation before, without loss`, async () => {
       const whole = await exported();
       await breakIt();
-      const { code, stdout } = await runCli(['journal', 'repair', dir]);
+      const { code, stdout } = await ippool(['journal', 'repair', dir]);
       assert.equal(code, 0, stdout);
       assert.doesNotMatch(stdout, /LOST/);
       assert.deepEqual((await exported()).allocations, whole.allocations);
-      assert.equal((await runCli(['journal', 'verify', dir])).code, 0);
+      assert.equal((await ippool(['journal', 'verify', dir])).code, 0);
     });
   }
 
@@ -152,34 +151,34 @@ describe('ippool journal', () => {
     await damage(journal, (bytes) => (bytes[begin + 30] = (bytes[begin + 30] ?? 0) ^ 1));
     const broken = await contentsOf(dir);
 
-    const refused = await runCli(['journal', 'repair', dir]);
+    const refused = await ippool(['journal', 'repair', dir]);
     assert.equal(refused.code, 65);
     assert.deepEqual(await contentsOf(dir), broken, 'nothing was changed');
 
-    const accepted = await runCli(['journal', 'repair', '--accept-loss', dir]);
+    const accepted = await ippool(['journal', 'repair', '--accept-loss', dir]);
     assert.equal(accepted.code, 0, accepted.stderr);
     assert.match(accepted.stdout, new RegExp(`LOST {2}${journal} at byte ${begin}`));
     const after = (await exported()).allocations.map(({ vm_id }) => vm_id).sort();
     // The one release that cannot be read any more is forgotten: its VM holds the address again.
     assert.deepEqual(after, [...whole.allocations.map(({ vm_id }) => vm_id), lost.event.vm_id].sort());
-    const again = await startServer({ args: ['--data', dir] });
+    const again = await startService({ data: dir });
     await again.stop();
   });
 
   it('refuses a folder that a server holds, and a path that is none', async () => {
-    const server = await startServer({ args: ['--data', dir] });
+    const server = await startService({ data: dir });
     for (const verb of ['verify', 'repair', 'set-time', 'export']) {
-      const { code, stderr } = await runCli(['journal', verb, dir]);
+      const { code, stderr } = await ippool(['journal', verb, dir]);
       assert.equal(code, 75, verb);
       assert.match(stderr, /in use by another ippool \(process \d+\)/);
     }
     await server.stop();
     const empty = join(root, 'nowhere');
     for (const verb of ['verify', 'repair', 'set-time', 'export']) {
-      assert.equal((await runCli(['journal', verb, empty])).code, 78, verb);
+      assert.equal((await ippool(['journal', verb, empty])).code, 78, verb);
     }
     await assert.rejects(stat(empty), 'nothing was created');
-    assert.equal((await runCli(['journal', 'verify'])).code, 2);
+    assert.equal((await ippool(['journal', 'verify'])).code, 2);
   });
 });
 

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { FORMAT_VERSION } from '../../src/store/journal/codec/format.ts';
-import { runCli } from '../support/cli.ts';
+import { ippool } from './in-process.ts';
 
 describe('ippool migrate status', () => {
   const status = async (folder: string) => {
-    const { code, stdout } = await runCli(['migrate', 'status', folder, '--json']);
+    const { code, stdout } = await ippool(['migrate', 'status', folder, '--json']);
     return code === 0 ? (JSON.parse(stdout) as { version: number; newest: number }) : code;
   };
 
@@ -26,7 +26,7 @@ describe('ippool migrate status', () => {
     assert.equal(await status(folder), 78);
     writeFileSync(join(folder, 'journal-0.jsonl'), '{"v":99,"journal":"ippool","base":0}\n');
     assert.deepEqual(await status(folder), { folder, version: 99, newest: FORMAT_VERSION });
-    assert.match((await runCli(['migrate', 'status', folder])).stdout, /newer/);
+    assert.match((await ippool(['migrate', 'status', folder])).stdout, /newer/);
     writeFileSync(join(folder, 'journal-0.jsonl'), 'text');
     assert.equal(await status(folder), 65);
   });

@@ -11,8 +11,10 @@ import type {
   NetworkStats,
   ReconcileResponse,
 } from '../../src/client/client.ts';
-import { runCli } from '../support/cli.ts';
-import { dir, json, output, server } from './served.ts';
+import { ippool } from './in-process.ts';
+import { served } from './served.ts';
+
+const { dir, json, output, server } = served();
 
 describe('ippool network', () => {
   it('adds, changes, lists, shows, and deletes', async () => {
@@ -57,7 +59,7 @@ describe('ippool network', () => {
     const table = await carve('--hosts', '50', '--name', 'racks', '-k', '2', '-g', 'first');
     assert.match(table, /^10\.57\.0\.0\/26 +network +racks-1 .*\n10\.57\.0\.64\/26 +network +racks-2 /m);
     assert.equal(await carve('--length', '24', '-q'), '10.57.1.0/24\n');
-    const { code, stderr } = await runCli(['carve', 'region', '-l', '16', '--server', server.url], { cwd: dir });
+    const { code, stderr } = await ippool(['carve', 'region', '-l', '16', '--server', server.url], { cwd: dir });
     assert.notEqual(code, 0);
     assert.match(stderr, /No \/16 is free in 10\.57\.0\.0\/16; the largest free blocks: 10\.57\.128\.0\/17, /);
     await output('network', 'delete', 'region', 'racks-1', 'racks-2', '10.57.1.0/24');
@@ -73,7 +75,7 @@ describe('ippool network', () => {
     assert.match(await output('plan', file, '--format', 'csv'), /^10\.0\.8\.0\/21,network,,customer,/m);
     const wrong = join(dir, 'plan.yaml');
     writeFileSync(wrong, 'supernet: 10.0.0.0/24\nrequirements: [{ name: web, min_hosts: 300 }]\n');
-    const { code, stdout } = await runCli(['plan', wrong, '--server', server.url], { cwd: dir });
+    const { code, stdout } = await ippool(['plan', wrong, '--server', server.url], { cwd: dir });
     assert.equal(code, 1);
     assert.match(stdout, /^web \(\/23\) has no room; a \/24 still fits\nWith one more free \/23 in 10\.0\.0\.0\/24, /m);
     const small = join(dir, 'small.yaml');
@@ -86,7 +88,7 @@ describe('ippool network', () => {
     await output('plan', 'discard', kept?.id ?? '');
     await output('network', 'delete', 'lab', 'bench');
     writeFileSync(wrong, 'requirements: [');
-    assert.equal((await runCli(['plan', wrong, '--server', server.url], { cwd: dir })).code, 2);
+    assert.equal((await ippool(['plan', wrong, '--server', server.url], { cwd: dir })).code, 2);
   });
 
   it('splits a network, and shows what changes before', async () => {
@@ -162,7 +164,7 @@ describe('ippool network', () => {
       ['delete', 'shared'],
     ]) {
       const args = ['network', ...line, '--if-match', etag];
-      const { code, stderr } = await runCli(args, { env: { IPPOOL_SERVER: server.url } });
+      const { code, stderr } = await ippool(args, { env: { IPPOOL_SERVER: server.url } });
       assert.equal(code, 1);
       assert.match(stderr, /^ippool: Nothing was changed[^\n]+\(precondition_failed\)\n$/);
     }
@@ -191,10 +193,10 @@ describe('ippool network add', () => {
 
   it('accepts a loopback network only with --special', async () => {
     const line = ['network', 'add', '127.0.0.0/24', '--server', server.url];
-    const { code, stderr } = await runCli(line, { cwd: dir });
+    const { code, stderr } = await ippool(line, { cwd: dir });
     assert.notEqual(code, 0);
     assert.match(stderr, /--special/);
-    const special = await runCli([...line, '--special'], { cwd: dir });
+    const special = await ippool([...line, '--special'], { cwd: dir });
     assert.equal(special.code, 0);
     assert.match(special.stderr, /^Warning: 127\.0\.0\.0\/24 .*loopback/);
     await output('network', 'delete', '127.0.0.0/24');
@@ -221,7 +223,7 @@ describe('a command with --vrf', () => {
       ['release', '10.54.0.1'],
     ];
     for (const line of lookups) {
-      const { code, stderr } = await runCli([...line, '--server', server.url], { cwd: dir });
+      const { code, stderr } = await ippool([...line, '--server', server.url], { cwd: dir });
       assert.equal(code, 1, line.join(' '));
       assert.match(stderr, /--vrf[^]*\(ambiguous_vrf\)\n$/, line.join(' '));
     }

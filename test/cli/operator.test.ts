@@ -1,29 +1,12 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
+import { describe, it } from 'node:test';
 import type { NetworkAllocation, Reservation } from '../../src/client/client.ts';
-import { type Finished, runCli } from '../support/cli.ts';
-import { type Server, startServer } from '../support/server.ts';
-import { spawnCli } from '../support/spawn-cli.ts';
+import { ippool } from './in-process.ts';
+import { served } from './served.ts';
+
+const { json, output, run, server } = served('10.60.0.0/24');
 
 // What an operator does with single allocations and reservations.
-
-let server: Server;
-before(async () => {
-  server = await startServer({ args: ['--memory', '--network', '10.60.0.0/24'] });
-});
-after(() => server.kill('SIGKILL'));
-
-const run = (...args: string[]): Promise<Finished> => runCli(args, { env: { IPPOOL_SERVER: server.url } });
-
-async function output(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(...args);
-  assert.deepEqual([code, stderr], [0, ''], args.join(' '));
-  return stdout;
-}
-
-async function json<T>(...args: string[]): Promise<T> {
-  return JSON.parse(await output(...args, '--json')) as T;
-}
 
 describe('ippool allocate --quiet', () => {
   it('prints every address of a range', async () => {
@@ -94,7 +77,7 @@ describe('ippool release', () => {
       ['http://127.0.0.1:2', 3],
       [`${server.url}/elsewhere`, 1],
     ] as const) {
-      assert.equal((await runCli(['release', '10.0.0.1', '--ignore-not-found', '--server', url])).code, exit, url);
+      assert.equal((await ippool(['release', '10.0.0.1', '--ignore-not-found', '--server', url])).code, exit, url);
     }
   });
 });
@@ -150,31 +133,6 @@ describe('ippool pool', () => {
     await Promise.all(['a', 'b', 'c'].map((name) => output('pool', 'add', name, '--share', '1')));
     assert.equal((await json<unknown[]>('pool', 'list')).length, 3);
     await output('pool', 'delete', 'a', 'b', 'c');
-  });
-});
-
-describe('ippool list --watch', () => {
-  it('prints new rows into a pipe', async (t) => {
-    const watch = spawnCli(['list', '-w', '-o', 'csv', '--vm-prefix', 'seen-'], { IPPOOL_SERVER: server.url });
-    t.after(() => watch.kill());
-    await watch.printed(/^ip,/m);
-    for (const vm of ['seen-1', 'seen-2']) {
-      await output('allocate', '--vm', vm);
-      await watch.printed(new RegExp(`,${vm},`));
-    }
-    assert.equal(watch.stdout().match(/seen-1/g)?.length, 1);
-  });
-});
-
-describe('ippool audit --follow', () => {
-  it('shows the last entries, then new ones, each once and oldest first', async (t) => {
-    for (const vm of ['f-1', 'f-2', 'f-3']) await output('allocate', '--vm', vm);
-    const follow = spawnCli(['audit', '-f', '-l', '2'], { IPPOOL_SERVER: server.url });
-    t.after(() => follow.kill());
-    await follow.printed(/f-3/);
-    await output('allocate', '--vm', 'f-4');
-    await follow.printed(/f-4/);
-    assert.deepEqual(follow.stdout().match(/f-\d/g), ['f-2', 'f-3', 'f-4']);
   });
 });
 

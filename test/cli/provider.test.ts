@@ -3,19 +3,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 describe('ippool provider', () => {
   it('adds, tests, syncs, lists, and removes a provider', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-provider-'));
-    const server = await startServer({ args: ['--data', folder] });
+    const server = await startService({ data: folder });
     t.after(async () => {
-      await server.kill('SIGKILL');
+      await server.stop();
       rmSync(folder, { recursive: true });
     });
     const output = async (words: string, expected = 0): Promise<string> => {
-      const { code, stdout, stderr } = await runCli(words.split(' '), { env: { IPPOOL_SERVER: server.url } });
+      const { code, stdout, stderr } = await ippool(words.split(' '), { env: { IPPOOL_SERVER: server.url } });
       assert.equal(code, expected, `${words}: ${stderr}`);
       return stdout + stderr;
     };

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { output, server } from './served.ts';
+import { served } from './served.ts';
+
+const { output, server } = served();
 
 it('ippool proposes subnets for plans, networks, and drift, each only with --apply', async () => {
   const { networks, plans } = new Client({ server: server.url });

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Client } from '../../src/client/client.ts';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 it('ippool recommendation lists, dismisses, and applies only on demand', async (t) => {
-  const server = await startServer({ args: ['--memory'] });
-  t.after(() => server.kill('SIGKILL'));
+  const server = await startService();
+  t.after(() => server.stop());
   const client = new Client({ server: server.url });
-  const run = (...args: string[]) => runCli(['recommendation', ...args, '--server', server.url]);
+  const run = (...args: string[]) => ippool(['recommendation', ...args, '--server', server.url]);
   const full = async (cidr: string) => {
     const { id } = await client.networks.add({ cidr });
     await client.allocations.create({ network: id, count: 13 });

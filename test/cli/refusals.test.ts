@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 /** Nothing listens there. */
 const NO_SERVER = { IPPOOL_SERVER: 'http://127.0.0.1:2' };
 
 async function refused(args: readonly string[], exit: number, env: Readonly<Record<string, string>> = NO_SERVER) {
-  const { code, stdout, stderr } = await runCli(args, { env });
+  const { code, stdout, stderr } = await ippool(args, { env });
   assert.deepEqual([code, stdout], [exit, ''], `${args.join(' ')}: ${stderr}`);
   assert.match(stderr, /^ippool: [^\n]+\n$/);
   return stderr;
@@ -53,13 +52,7 @@ describe('exit code 2 means a wrong command line:', () => {
     ['export --format xml', /--format/],
     ['server -a nowhere', /--address/],
   ];
-  for (let i = 0; i < lines.length; i += 4) {
-    const some = lines.slice(i, i + 4);
-    it(some.map(([line]) => line).join('; '), async () => {
-      const errors = await Promise.all(some.map(([line]) => refused(line.split(' '), 2)));
-      for (const [j, [, names]] of some.entries()) assert.match(errors[j] ?? '', names);
-    });
-  }
+  for (const [line, names] of lines) it(line, async () => assert.match(await refused(line.split(' '), 2), names));
 
   it('an actor that does not fit into a header', async () => {
     assert.match(await refused(['list', '--actor', 'Zoë'], 2), /--actor/);
@@ -75,8 +68,8 @@ describe('exit code 3 means no service:', () => {
 
 describe('exit code 1 means that the service refuses,', () => {
   it('with its code', async (t) => {
-    const server = await startServer({ args: ['--memory'] });
-    t.after(() => server.kill('SIGKILL'));
+    const server = await startService();
+    t.after(() => server.stop());
     const env = { IPPOOL_SERVER: server.url };
     assert.match(await refused(['allocate', '-c', '10.0.0.0/8'], 1, env), /\(network_not_found\)\n$/);
     assert.match(await refused(['network', 'add', '172.16.0.0/16'], 1, env), /\(network_overlap\)\n$/);
@@ -87,8 +80,8 @@ describe('exit code 1 means that the service refuses,', () => {
   });
 
   it('and the code of the fault, wherever it is found', async (t) => {
-    const server = await startServer({ args: ['--memory'] });
-    t.after(() => server.kill('SIGKILL'));
+    const server = await startService();
+    t.after(() => server.stop());
     const env = { IPPOOL_SERVER: server.url };
     assert.match(await refused(['release', '172.16.0.999'], 2, env), /"172\.16\.0\.999"/);
     assert.match(await refused(['allocate', '--ip', 'x'], 2, env), /ip/);
@@ -98,8 +91,8 @@ describe('exit code 1 means that the service refuses,', () => {
 
 describe('an error with --json', () => {
   it('is one JSON object on stderr, with the code of the API', async (t) => {
-    const server = await startServer({ args: ['--memory'] });
-    t.after(() => server.kill('SIGKILL'));
+    const server = await startService();
+    t.after(() => server.stop());
     const lines: readonly [line: string, exit: number, code: string][] = [
       ['network delete none --json', 1, 'network_not_found'],
       ['--json release 172.16.0.9', 1, 'allocation_not_found'],
@@ -108,7 +101,7 @@ describe('an error with --json', () => {
       ['list --json --server http://127.0.0.1:2', 3, 'unreachable'],
     ];
     for (const [line, exit, expected] of lines) {
-      const { code, stdout, stderr } = await runCli(line.split(' '), { env: { IPPOOL_SERVER: server.url } });
+      const { code, stdout, stderr } = await ippool(line.split(' '), { env: { IPPOOL_SERVER: server.url } });
       const body = JSON.parse(stderr) as { error: string; code: string };
       assert.deepEqual([code, body.code, typeof body.error], [exit, expected, 'string'], line);
       assert.match(stdout, /^$|"(deleted|released)": \[\]/, line);

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Network } from '../../src/client/client.ts';
-import { json, output } from './served.ts';
+import { served } from './served.ts';
+
+const { json, output } = served();
 
 it('ippool network merges, resizes, moves, and restores a network', async (t) => {
   const place = async () => {

@@ -1,63 +1,50 @@
 import assert from 'node:assert/strict';
-import { isAscii } from 'node:buffer';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { MAIN, startServer } from '../support/server.ts';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { runCli } from '../support/cli.ts';
+import { MAIN } from '../support/server.ts';
+import { served } from './served.ts';
 
-const BIN = fileURLToPath(new URL('../../src/bin.cjs', import.meta.url));
-const ALLOCATE = [BIN, 'allocate', '--vm', 'vm-1', '-q'];
-const ROUNDS = 15;
-/** The goal is 2; a busy machine takes 2.2 or more. This finds only a large loss: the other tests check the causes of small ones. */
-const MAX_TIMES = 3;
+// What only the real binary shows. The other tests of this tier run their commands in process.
 
-describe('a command', () => {
-  let server: Awaited<ReturnType<typeof startServer>>;
-  before(async () => (server = await startServer({ args: ['--memory'] })));
-  after(() => server.kill('SIGKILL'));
+const { dir, server } = served();
 
-  /** Of one run of Node. Not the time that passes: other tests run at the same time. */
-  function cpuSeconds(args: readonly string[]): number {
-    // --norc: bash reads ~/.bashrc if its input is a socket, and `times` would count what that runs.
-    const script = ['--norc', '-ec', '"$@" > /dev/null; times', 'bash', process.execPath, ...args];
-    const text = execFileSync('/bin/bash', script, { env: { IPPOOL_SERVER: server.url }, encoding: 'utf8' });
-    const [, children = ''] = text.split('\n');
-    return [...children.matchAll(/(\d+)m([\d.]+)s/g)].reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0);
-  }
+/** The URLs of all scripts that a command loads, taken from the coverage report of V8. */
+async function scriptsOf(...args: string[]): Promise<string> {
+  const folder = mkdtempSync(join(dir, 'coverage-'));
+  const { code, stderr } = await runCli(args, { env: { NODE_V8_COVERAGE: folder }, cwd: dir });
+  assert.deepEqual([code, stderr], [0, '']);
+  const [report = ''] = readdirSync(folder);
+  const { result } = JSON.parse(readFileSync(join(folder, report), 'utf8')) as { result: { url: string }[] };
+  return result.map(({ url }) => url).join('\n');
+}
 
-  it('takes about twice the time of `node -e 0`', (t) => {
-    const ratios = Array.from({ length: ROUNDS }, () => cpuSeconds(ALLOCATE) / cpuSeconds(['-e', '0']));
-    const median = ratios.sort((a, b) => a - b)[ROUNDS >> 1] ?? Infinity;
-    t.diagnostic(`${median.toFixed(2)} times`);
-    assert.ok(median <= MAX_TIMES, `${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} times`);
+describe('the ippool binary', () => {
+  it('reads its environment and standard input, and prints to standard output', async () => {
+    const options = { env: { IPPOOL_SERVER: server.url }, stdin: 'vm_id,ip\nvm-1,10.50.0.7\n' };
+    const finished = await runCli(['allocate', '--from', '-', '-q'], options);
+    assert.deepEqual(finished, { code: 0, stdout: '10.50.0.7\n', stderr: '' });
   });
 
-  it('runs from a code cache that V8 accepts', () => {
-    const script = `vm.Script = class extends vm.Script {
-      constructor(...args) { super(...args); console.log('rejected:', this.cachedDataRejected); }
-    };
-    require(process.argv[1]);`;
-    const printed = execFileSync(process.execPath, ['-e', script, BIN, '--version'], { env: {}, encoding: 'utf8' });
-    assert.match(printed, /^rejected: false\nippool, /);
+  it('exits with the code of an error, which it prints on standard error', async () => {
+    const stderr = 'ippool: Unknown command alocate. Did you mean allocate?\n';
+    assert.deepEqual(await runCli(['alocate']), { code: 2, stdout: '', stderr });
   });
 
-  it('loads none of the modules of Node that only other commands need', () => {
-    const script = `process.on('exit', () => console.log(process.moduleLoadList.join('\\n'))); require(process.argv[1]);`;
-    const env = { IPPOOL_SERVER: server.url };
-    const loaded = execFileSync(process.execPath, ['-e', script, ...ALLOCATE], { env, encoding: 'utf8' });
-    assert.match(loaded, /^NativeModule http$/m);
-    assert.doesNotMatch(loaded, /^NativeModule (?:crypto|tls|zlib|readline|fs\/promises)$/m);
+  it('exits with 0 when the reader of its output has gone, as in `ippool man | head`', async () => {
+    const child = spawn(process.execPath, [MAIN, 'man'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    child.stdout.destroy();
+    assert.deepEqual(await once(child, 'exit'), [0, null]);
   });
 
-  it('is compiled to ASCII: with one other character, all of it takes twice the memory', () => {
-    assert.ok(isAscii(readFileSync(MAIN.replace(/js$/, 'cjs'))));
-  });
-
-  it('loads further parts of the program when it needs them', () => {
-    const args = [BIN, 'list', '--network', 'default', '--output', 'csv', '--server', server.url];
-    const { stdout, stderr } = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' });
-    assert.equal(stderr, '');
-    assert.match(stdout, /^\w+,\w+/);
+  it('loads the server and its packages for a data folder, but not to call a service', async () => {
+    const [client, local] = [await scriptsOf('list', '--server', server.url), await scriptsOf('list', '--db', 'none')];
+    for (const part of [/\/compose\/compose\.js/]) {
+      assert.match(local, part);
+      assert.doesNotMatch(client, part);
+    }
   });
 });

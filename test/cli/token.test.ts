@@ -4,39 +4,40 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { crc32 } from 'node:zlib';
-import { runCli } from '../support/cli.ts';
-import { startServer } from '../support/server.ts';
+import { ippool, startService } from './in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-token-'));
 after(() => rmSync(dir, { recursive: true }));
 
 describe('ippool token', () => {
-  it('restores access for whoever has the folder', async (t) => {
+  it('restores access for anyone who can read the data folder', async () => {
     const db = join(dir, 'lost');
-    const on = async (...args: string[]) => runCli(['token', ...args, '--db', db]);
+    const on = async (...args: string[]) => ippool(['token', ...args, '--db', db]);
     const secret = (await on('create', 'root', '--role', 'admin', '-q')).stdout.trim();
     assert.match(secret, /^ipp_[\w-]{43}[0-9a-f]{8}$/);
     assert.equal(Number.parseInt(secret.slice(-8), 16), crc32(secret.slice(0, -8)));
     const again = (await on('create', 'again', '--role', 'admin', '-q')).stdout.trim();
-    await runCli(['tenant', 'set', 'acme', '--vrf', 'blue', '--db', db]);
+    await ippool(['tenant', 'set', 'acme', '--vrf', 'blue', '--db', db]);
     const tenant = (await on('create', 'acme-1', '--role', 'viewer', '--tenant', 'acme', '-q')).stdout.trim();
-    const server = await startServer({ args: ['--data', db, '--network', '10.1.0.0/24'] });
-    t.after(() => server.kill('SIGKILL'));
-    const list = (env: Record<string, string>) => runCli(['list', '--server', server.url], { env });
-    assert.equal((await list({})).code, 1);
-    assert.equal((await list({ IPPOOL_TOKEN: again })).code, 0);
-    const networks = await runCli(['network', 'list', '--server', server.url], { env: { IPPOOL_TOKEN: tenant } });
-    assert.deepEqual([networks.code, networks.stdout], [0, 'No networks found.\n']);
-    await server.stop();
+    const server = await startService({ data: db, network: '10.1.0.0/24' });
+    try {
+      const list = (env: Record<string, string>) => ippool(['list', '--server', server.url], { env });
+      assert.equal((await list({})).code, 1);
+      assert.equal((await list({ IPPOOL_TOKEN: again })).code, 0);
+      const networks = await ippool(['network', 'list', '--server', server.url], { env: { IPPOOL_TOKEN: tenant } });
+      assert.deepEqual([networks.code, networks.stdout], [0, 'No networks found.\n']);
+    } finally {
+      await server.stop();
+    }
     assert.equal((await on('revoke', 'acme-1', 'root', 'again')).code, 0);
     assert.match((await on('list')).stdout, /nobody needs one/);
   });
 
   it('rotates a secret, and accepts the old one only for the grace period', async (t) => {
-    const server = await startServer({ args: ['--memory'] });
-    t.after(() => server.kill('SIGKILL'));
+    const server = await startService();
+    t.after(() => server.stop());
     const secretOf = async (env: Record<string, string>, ...args: string[]) =>
-      (await runCli(['token', ...args, '-q', '--server', server.url], { env })).stdout.trim();
+      (await ippool(['token', ...args, '-q', '--server', server.url], { env })).stdout.trim();
     const statusOf = async (secret: string) =>
       (await fetch(`${server.url}/api/v1/networks`, { headers: { Authorization: `Bearer ${secret}` } })).status;
     const first = await secretOf({}, 'create', 'root', '--role', 'admin');
@@ -53,11 +54,11 @@ describe('ippool token', () => {
     writeFileSync(file, `${secret}\n`);
     const create = ['token', 'create', 'root', '--role', 'admin', '--db', db, '-q'];
     for (let times = 0; times < 2; times++) {
-      const { code, stdout } = await runCli([...create, '--from-env'], { env: { IPPOOL_TOKEN: secret } });
+      const { code, stdout } = await ippool([...create, '--from-env'], { env: { IPPOOL_TOKEN: secret } });
       assert.deepEqual([code, stdout], [0, `${secret}\n`]);
     }
-    assert.equal((await runCli([...create, '--from-file', file])).code, 0);
+    assert.equal((await ippool([...create, '--from-file', file])).code, 0);
     writeFileSync(file, 'too short');
-    assert.equal((await runCli([...create, '--from-file', file])).code, 2);
+    assert.equal((await ippool([...create, '--from-file', file])).code, 2);
   });
 });

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { runCli } from '../support/cli.ts';
+import { ippool } from './in-process.ts';
 
 const STALE = '110 - "Response is Stale"';
 
@@ -21,7 +21,7 @@ async function start(t: TestContext, warning: string | string[]) {
   await once(server, 'listening');
   t.after(() => server.close());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return (...args: string[]) => runCli(args, { env: { IPPOOL_SERVER: url } });
+  return (...args: string[]) => ippool(args, { env: { IPPOOL_SERVER: url } });
 }
 
 describe('a warning of the service', () => {
@@ -41,7 +41,7 @@ describe('a warning of the service', () => {
   it('is also printed with --db', async (t) => {
     const db = await mkdtemp(join(tmpdir(), 'ippool-warnings-'));
     t.after(() => rm(db, { recursive: true }));
-    const { code, stderr } = await runCli(['network', 'add', '169.254.0.0/16', '--db', db]);
+    const { code, stderr } = await ippool(['network', 'add', '169.254.0.0/16', '--db', db]);
     assert.equal(code, 0);
     assert.match(stderr, /^Warning: 169\.254\.0\.0\/16 overlaps [^\n]+\n$/);
   });

@@ -195,8 +195,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         () => 'it ends',
       );
       assert.equal((await send('a', 'root', 'DELETE', 'tokens/watcher')).status, 204);
-      // 5 s are promised, of which a busy machine makes more.
-      assert.equal(await Promise.race([end, delay(60_000, 'it goes on', { ref: false })]), 'it ends');
+      assert.equal(await Promise.race([end, delay(LIMIT_MS, 'it goes on', { ref: false })]), 'it ends');
       assert.equal((await send('b', 'watcher', 'GET', 'audit')).status, 401);
     });
 

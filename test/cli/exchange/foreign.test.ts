@@ -4,25 +4,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
-import { runCli } from '../../support/cli.ts';
-import { type Server, startServer } from '../../support/server.ts';
+import { ippool, type Service, startService } from '../in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-foreign-'));
-let server: Server;
+let server: Service;
 let client: Client;
 
 before(async () => {
-  server = await startServer({ args: ['--memory', '--network', '10.60.0.0/24'] });
+  server = await startService({ memory: true, network: '10.60.0.0/24' });
   client = new Client({ server: server.url });
 });
 after(async () => {
   rmSync(dir, { recursive: true });
-  await server.kill('SIGKILL');
+  await server.stop();
 });
 
 async function run(name: string, text: string | Buffer, ...args: string[]) {
   writeFileSync(join(dir, name), text);
-  return runCli(['import', name, ...args, '--server', server.url], { cwd: dir });
+  return ippool(['import', name, ...args, '--server', server.url], { cwd: dir });
 }
 
 async function held(cidr: string) {
@@ -178,8 +177,8 @@ describe('ippool import of a spreadsheet', () => {
   it('lets a VM claim an address that was imported without one', async () => {
     assert.equal((await run('printer.csv', 'ip,description\n10.60.0.77,printer\n')).code, 0);
     const args = ['allocate', '--ip', '10.60.0.77', '--vm', 'vm-77', '-q', '--server', server.url];
-    assert.equal((await runCli(args)).code, 1);
-    assert.deepEqual(await runCli([...args, '--claim']), { code: 0, stdout: '10.60.0.77\n', stderr: '' });
+    assert.equal((await ippool(args)).code, 1);
+    assert.deepEqual(await ippool([...args, '--claim']), { code: 0, stdout: '10.60.0.77\n', stderr: '' });
   });
 
   const refusals: readonly (readonly [name: string, content: string | Buffer, message: RegExp])[] = [

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
-import { runCli } from '../../support/cli.ts';
-import { startServer } from '../../support/server.ts';
+import { ippool, startService } from '../in-process.ts';
 
 const METADATA = {
   ...{ role: 'vms', purpose: '=cmd|calc', environment: "'+prod", tier: 'prd', region: 'eu-west-1', site: 'ams,1' },
@@ -17,10 +16,10 @@ const METADATA = {
 it('networks and containers are the same after an export to CSV and an import into another service', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-networks-'));
   const start = async () => {
-    const server = await startServer({ args: ['--memory', '--network', '10.40.0.0/24'] });
-    t.after(() => server.kill('SIGKILL'));
+    const server = await startService({ memory: true, network: '10.40.0.0/24' });
+    t.after(() => server.stop());
     const run = async (...args: string[]) => {
-      const { code, stderr } = await runCli([...args, '--server', server.url], { cwd: dir });
+      const { code, stderr } = await ippool([...args, '--server', server.url], { cwd: dir });
       assert.equal(code, 0, stderr);
     };
     return { run, networks: new Client({ server: server.url }).networks };

@@ -1,21 +1,19 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { runCli } from '../../support/cli.ts';
-import { MAIN } from '../../support/server.ts';
 import { exportOf } from '../../service/round-trip/round-trip.ts';
 import { randomState } from '../../service/round-trip/random-state.ts';
+import { ippool } from '../in-process.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-restore-'));
 after(() => rmSync(dir, { recursive: true }));
 const read = (name: string) => readFileSync(join(dir, name), 'utf8');
 
 async function run(...args: string[]) {
-  const result = await runCli(args, { cwd: dir });
+  const result = await ippool(args, { cwd: dir });
   assert.equal(result.code, 0, result.stderr);
   return result;
 }
@@ -39,23 +37,17 @@ describe('ippool import of an export', () => {
     );
   });
 
-  it('reads it in other lines, and from standard input', async () => {
+  it('reads it with other line breaks', async () => {
     const pretty = JSON.stringify(JSON.parse(read('again.json')), undefined, 2);
     writeFileSync(join(dir, 'pretty.json'), pretty);
     await run('import', 'pretty.json', '--db', 'pretty');
     assert.equal((await run('journal', 'export', 'pretty')).stdout, read('again.json'));
-    const { code, stderr } = await runCli(['import', '-', '--db', 'piped'], { cwd: dir, stdin: read('again.json') });
-    assert.equal(code, 0, stderr);
-    assert.equal((await run('journal', 'export', 'piped')).stdout, read('again.json'));
   });
 
-  it('recognizes it without an extension, and in a pipe that has a name', async () => {
+  it('recognizes it without an extension', async () => {
     writeFileSync(join(dir, 'backup'), `\uFEFF${read('again.json')}`);
     await run('import', 'backup', '--db', 'unnamed');
     assert.equal((await run('journal', 'export', 'unnamed')).stdout, read('again.json'));
-    const line = `"${process.execPath}" "${MAIN}" import <(cat again.json) --db substituted`;
-    execFileSync('bash', ['-c', line], { cwd: dir });
-    assert.equal((await run('journal', 'export', 'substituted')).stdout, read('again.json'));
   });
 
   it('creates no folder in a dry run', async () => {
@@ -67,7 +59,7 @@ describe('ippool import of an export', () => {
   it('refuses half of a file, and changes nothing', async () => {
     const half = read('again.json').split('\n').slice(0, 5).join('\n');
     writeFileSync(join(dir, 'half.json'), half);
-    const { code, stderr } = await runCli(['import', 'half.json', '--db', 'half'], { cwd: dir });
+    const { code, stderr } = await ippool(['import', 'half.json', '--db', 'half'], { cwd: dir });
     assert.equal(code, 2);
     assert.match(stderr, /half\.json ends in the middle/);
   });
