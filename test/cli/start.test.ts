@@ -42,7 +42,8 @@ describe('the ippool binary', () => {
 
   it('loads the server and its packages for a data folder, but not to call a service', async () => {
     const [client, local] = [await scriptsOf('list', '--server', server.url), await scriptsOf('list', '--db', 'none')];
-    for (const part of [/\/compose\/compose\.js/]) {
+    for (const name of ['koa', 'pino', 'typebox']) {
+      const part = new RegExp(`/node_modules/${name}/`);
       assert.match(local, part);
       assert.doesNotMatch(client, part);
     }

@@ -16,7 +16,7 @@ const TEXT_WIDTH = 46;
 /** Draws a bar on stderr if that is a terminal, and nothing otherwise. @param total 0 if it is not known: only counts then */
 export async function startProgress(stderr: Sink, total: number, what: string): Promise<Progress> {
   if (stderr.isTTY !== true) return SILENT;
-  const { default: cliProgress } = await import('cli-progress'); // CommonJS: the bundle has no named exports of it
+  const { default: cliProgress } = await import('cli-progress'); // CommonJS, without named exports
   const format =
     total === 0 ? '{what}: {value} rows' : '{what} {bar} {percentage}% | {value}/{total} | {eta_formatted}';
   const barsize = Math.max(MIN_BAR, Math.min(MAX_BAR, (stderr.columns ?? 0) - TEXT_WIDTH));

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
 import { runCli } from '../../support/cli.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { NOBODY, Postgres } from '../../support/programs/postgres.ts';
-import { MAIN, startServer } from '../../support/server.ts';
+import { startServer } from '../../support/server.ts';
+import { copyProgram } from '../../setup/copy-program.ts';
 
 /** The superuser of the tests may always log in; everybody else needs a password, and the role `secure` TLS, too. */
 const ACCESS = [
@@ -101,10 +102,8 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await refuses(url.replace(/,\[.*\d\//, '/'), /standby/);
   });
 
-  it('needs no package beside ippool', () => {
-    cpSync(dirname(MAIN), join(folder, 'dist'), { recursive: true });
-    writeFileSync(join(folder, 'package.json'), '{"type":"module","version":"0.0.0"}');
-    const words = [join(folder, 'dist/main.js'), 'db', 'status', '--postgres', postgres.url];
+  it('needs no optional package', () => {
+    const words = [copyProgram(join(folder, 'program')), 'db', 'status', '--postgres', postgres.url];
     assert.match(execFileSync(process.execPath, words, { encoding: 'utf8' }), /version/);
   });
 
