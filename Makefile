@@ -1,20 +1,20 @@
-# The commands of go-ipam's README and of its guide to clusters. Each calls what package.json and config/ have.
+# The commands of go-ipam's README and of its guide to clusters. Each target calls an npm script or an example.
 .PHONY: build test test-cli test-integration test-race bench coverage cluster-3-node
 
 # ./ipam is the command under the name of go-ipam.
 build:
-	node scripts/setup.mjs
+	npm run build
 	ln -sf src/bin.cjs ipam
 
 test:
 	npm test
 
 test-cli:
-	npm test -- $$(find test/cli -name '*.test.ts')
+	npm test -- test/cli
 
-# With real clusters, files, and tools.
+# Needs the programs that `npm run test:setup` installs.
 test-integration:
-	npm test -- test/etcd-member/all.ts test/store/etcd/all.ts test/config-files/all.ts
+	npm run test:integration
 
 # JavaScript has no data races. These tests run requests in every order, and many at once.
 test-race:

@@ -5,6 +5,15 @@ import type { Tier } from './tiers.ts';
  * Together they should take about five minutes on two cores.
  */
 export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>> = {
-  integration: ['test/support/programs/etcd.integration.test.ts'],
-  faults: [],
+  integration: [
+    'test/store/etcd/conformance.integration.test.ts',
+    'test/store/postgres/conformance.integration.test.ts',
+    'test/web/console.integration.test.ts',
+    'test/config-files/vm-hook.integration.test.ts',
+    'test/compatibility/hook.integration.test.ts',
+    'test/provider/aws/provider.integration.test.ts',
+    'test/provider/neighbor/provider.integration.test.ts',
+    'test/http/limits/redis.integration.test.ts',
+  ],
+  faults: ['test/faults/cluster/etcd-short.faults.test.ts', 'test/faults/powercut.faults.test.ts'],
 };
