@@ -61,6 +61,7 @@ class Session {
   }
 
   #execute(line: string): Promise<Result> {
+    if (line in this.results) throw new Error(`The session runs ${line} twice, which would overwrite its result`);
     return this.#run(line.replaceAll(/\$([A-Z]+)/g, (text, name: string) => this.#values.get(name) ?? text));
   }
 }
@@ -109,8 +110,8 @@ async function networks(ippool: Session) {
     'network carve site --length 24 -k 2',
     'network add 10.1.0.0/24 --name old --gateway 10.1.0.1',
     'network add 10.2.0.0/24 --name new',
-    'network add 10.0.8.0/29 --name small',
-    'allocate -n small -k 6',
+    'network add 10.0.8.0/26 --name small',
+    'allocate -n small -k 62',
     'allocate -n old --vm vm-old',
     'network update web -d shop',
     'network show web',
@@ -177,7 +178,7 @@ async function discovery(ippool: Session) {
 
 async function operation(ippool: Session) {
   writeFileSync('import.csv', 'network,ip,vm_id\n172.16.0.0/24,172.16.0.77,vm-77\n');
-  await ippool.text('import import.csv', 'tenant set acme --vrf green', 'webhook add $SERVER/hook', 'backup backup.gz');
+  await ippool.text('import import.csv', 'tenant set acme --vrf green', 'webhook add $SERVER/hook');
   await ippool.define('WEBHOOK', 'webhook list -o name');
   await ippool.list('tenant list', 'webhook list', 'webhook failed $WEBHOOK', 'audit', 'job list', 'verify --online');
   await ippool.csv('export --format csv');
@@ -201,5 +202,5 @@ async function tokens(ippool: Session) {
   await ippool.define('TOKEN', 'token create anna --role admin -q');
   await ippool.text('token create hv-7 --role allocator --token $TOKEN', 'token rotate hv-7 --token $TOKEN');
   await ippool.list('token list --token $TOKEN');
-  await ippool.failure('list --json');
+  await ippool.failure('network show default --json');
 }
