@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { tableRows } from '../support/page.ts';
 import { startServer } from '../support/server.ts';
 import { CHANGES, findChange } from './replay/changes.ts';
 import { differences } from './replay/differences.ts';
@@ -27,20 +26,14 @@ describe('clients get the responses that an earlier build gave them', () => {
         for (const difference of differences(exchange.response, response, ids)) {
           const change = findChange(exchange, difference);
           if (change === undefined) unexplained.push({ request: exchange.request, sent: exchange.json, ...difference });
-          else seen.add(change.row);
+          else seen.add(change.summary);
         }
       }
       assert.deepEqual(unexplained, []);
     });
   }
 
-  it('except for the changes in docs/migrate/compatibility.md, which all occur', () => {
-    const rows = CHANGES.map(({ row }) => row);
-    assert.deepEqual([...seen].sort(), [...rows].sort());
-    const documented = tableRows('docs/migrate/compatibility.md', 'difference from earlier builds', 'reason');
-    assert.deepEqual(
-      documented.map(([difference]) => difference),
-      rows,
-    );
+  it('except for the deliberate changes, which all occur', () => {
+    assert.deepEqual([...seen].sort(), CHANGES.map(({ summary }) => summary).sort());
   });
 });

@@ -3,8 +3,9 @@ import type { Exchange } from './exchange.ts';
 
 /** A deliberate change since the recording. */
 interface Change {
-  /** Its row in docs/migrate/compatibility.md, which has the reason. */
-  readonly row: string;
+  readonly summary: string;
+  /** Why the response differs from the recording. */
+  readonly reason: string;
   /** Only after a request with this JSON. */
   readonly sent?: RegExp;
   /** What differs: the place in the response, and the JSON there before and now; `undefined` if there was nothing. */
@@ -13,28 +14,33 @@ interface Change {
 
 export const CHANGES: readonly Change[] = [
   {
-    row: 'After a stop, a VM gets its previous address again',
+    summary: 'After a stop, a VM gets its previous address again',
+    reason: 'Firewall rules and DNS entries stay valid. `--sticky 0` turns it off.',
     differences: [
       [/^body\.\d+\.sticky_seconds$/, /^0$/, /^86400$/],
       [/^body\.(details\.)?ip$/, /^"172\.16\.0\.4"$/, /^"172\.16\.0\.2"$/],
     ],
   },
   {
-    row: 'A `hostname` may be any printable text',
+    summary: 'A `hostname` may be any printable text',
+    reason: 'The Rust ippool accepted any printable text.',
     sent: /"hostname":"two words"/,
     differences: [[/^status$/, /^400$/, /^201$/]],
   },
   {
-    row: 'An unknown name in a request causes a `Warning` header',
+    summary: 'An unknown name in a request causes a `Warning` header',
+    reason: 'A typo should be noticed.',
     sent: /"image":/,
     differences: [[/^headers\.warning$/, /^undefined$/, /^"299 - .*image/]],
   },
   {
-    row: 'The `details` in the audit log are text',
+    summary: 'The `details` in the audit log are text',
+    reason: "go-ipam's clients decode text. `?details=object` returns the object.",
     differences: [[/^body\.\d+\.details$/, /^\{"network":/, /^"(Allocated|Released|Created network) /]],
   },
   {
-    row: 'Some errors have another text',
+    summary: 'Some errors have another text',
+    reason: 'Programs read `code`. The texts of the Rust ippool are unchanged.',
     differences: [
       // The texts of the Rust ippool stay.
       [/^body\.error$/, /^"(?!(IP not found|No available IPs in pool|Invalid IP address)"$)/, /^".+"$/],
