@@ -1,5 +1,5 @@
-// Takes pictures of every page of the console, light, dark, and narrow: `npm run screenshots` into docs/images/console, and
-// `npm run screenshots -- FOLDER` elsewhere.
+// `npm run screenshots` updates the screenshots that the manual shows, in docs/images.
+// `npm run screenshots -- FOLDER` captures every page of the console for review: light, dark, and narrow.
 import { join } from 'node:path';
 import { Client } from '../../src/client/client.ts';
 import { openPage, startChromium } from '../support/programs/chromium.ts';
@@ -12,21 +12,30 @@ const LOOKS = {
   dark: { colorScheme: 'dark', width: 1366, height: 768 },
   narrow: { colorScheme: 'light', width: 360, height: 740 },
 } as const;
-/** The light pictures that README.md shows, and their files. Only these are in the package. */
-const IN_README: Readonly<Record<string, string>> = { overview: 'console.png', networks: 'networks.png' };
+/** The pages that the manual shows, and their files. */
+const IN_MANUAL: Readonly<Record<string, string>> = { overview: 'console.png', networks: 'networks.png' };
 
-const [folder = 'docs/images'] = process.argv.slice(2);
+const [reviewFolder] = process.argv.slice(2);
 const browser = await startChromium();
 
+/** Where a screenshot goes; undefined if it is not wanted. */
+function pathOf(name: string, look: string): string | undefined {
+  if (reviewFolder !== undefined) return join(reviewFolder, `${name}-${look}.png`);
+  const file = look === 'light' ? IN_MANUAL[name] : undefined;
+  return file === undefined ? undefined : join('docs/images', file);
+}
+
 async function take(name: string, url: string, selectors: readonly string[]): Promise<void> {
+  if (pathOf(name, 'light') === undefined) return;
   const { page, problems } = await openPage(browser, url);
   for (const selector of selectors) await page.locator(selector).first().waitFor();
   for (const [look, { colorScheme, ...size }] of Object.entries(LOOKS)) {
+    const path = pathOf(name, look);
+    if (path === undefined) continue;
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize(size);
     await page.waitForTimeout(500); // maps and charts are drawn again
-    const file = (look === 'light' ? IN_README[name] : undefined) ?? `console/${name}-${look}.png`;
-    await page.screenshot({ path: join(folder, file) });
+    await page.screenshot({ path });
   }
   await page.close();
   if (problems.length > 0) process.stderr.write(`${name}: ${problems.join(', ')}\n`);
