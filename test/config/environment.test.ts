@@ -32,7 +32,7 @@ describe('the environment of the service', () => {
   });
 
   it('may contain the variables of DotMac; each that ippool does not need is named with the reason', () => {
-    const documented = tableRows('docs/migrate/compatibility.md', 'variable', 'reason').flatMap(([cell = '']) =>
+    const documented = tableRows('docs/migrate/dotmac.md', 'variable', 'reason').flatMap(([cell = '']) =>
       [...cell.matchAll(/`(IPAM_\w+)`/g)].map(([, name = '']) => name),
     );
     assert.notEqual(documented.length, 0);

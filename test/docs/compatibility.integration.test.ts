@@ -62,7 +62,7 @@ const RUST: Readonly<Record<string, Check>> = {
   'A request without `vm_id`': async (site) => assert.equal((await allocate(site, {})).status, 400),
   '`allocations` and the other words': async (site) =>
     assert.equal((await allocate(site, { vm_id: 'allocations' })).status, 400),
-  'A VM id has at most 128': async (site) => {
+  'A VM ID has at most 128': async (site) => {
     assert.equal((await allocate(site, { vm_id: 'a._:@-+~{}' })).status, 201);
     for (const vm_id of ['a b', 'é', 'a'.repeat(129)]) assert.equal((await allocate(site, { vm_id })).status, 400);
   },
@@ -134,7 +134,7 @@ const GO: Readonly<Record<string, Check>> = {
     await run('cluster', 'init', '--data-dir', dir, '--single-node');
     assert.match((await run('serve', '--cluster', '--config', join(dir, 'cluster.json'))).stderr, /etcd-server/);
   },
-  'The data are a journal': async (_, t) => {
+  'Data is stored in a journal': async (_, t) => {
     const data = folderOf(t);
     await (await openFolder(data, (error) => assert.fail(error))).close();
     assert.ok(readdirSync(data).some((name) => /^journal-.*\.jsonl$/.test(name)));
@@ -152,11 +152,11 @@ const METAL: Readonly<Record<string, Check>> = {
       assert.ok(refused.text.includes(right), refused.text);
     }
   },
-  'A network may have all of its container': async (site) => {
+  'A network can fill its container': async (site) => {
     await site.add('10.1.0.0/16', { kind: 'container', name: 'vpc' });
     assert.equal((await site.post('/networks/vpc/children', { prefix_length: 16 })).status, 201);
   },
-  'An IPv6 network gives single addresses and prefixes': async (site) => {
+  'An IPv6 network provides both addresses and prefixes': async (site) => {
     const { id: network } = await site.add('fd00::/48');
     const prefix = await site.give({ network, vm_id: 'a', prefix_length: 64 });
     const { ip } = await site.give({ network, vm_id: 'b' });
@@ -174,13 +174,13 @@ const METAL: Readonly<Record<string, Check>> = {
   },
 };
 
-for (const [header, checks] of [
-  ['difference from the Rust ippool', RUST],
-  ['difference from go-ipam', GO],
-  ["difference from metal-stack's go-ipam", METAL],
+for (const [page, header, checks] of [
+  ['docs/migrate/rust-ippool.md', 'difference from the Rust ippool', RUST],
+  ['docs/migrate/go-ipam.md', 'difference from go-ipam', GO],
+  ['docs/migrate/go-ipam.md', "difference from metal-stack's go-ipam", METAL],
 ] as const) {
-  describe(`each ${header} in docs/migrate/compatibility.md`, () => {
-    const rows = tableRows('docs/migrate/compatibility.md', header, 'reason').map(([difference = '']) => difference);
+  describe(`each ${header} in ${page}`, () => {
+    const rows = tableRows(page, header, 'reason').map(([difference = '']) => difference);
     const beginnings = Object.keys(checks).sort((a, b) => b.length - a.length);
 
     it('has a check, and each check has a row', () => {

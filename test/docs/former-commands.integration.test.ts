@@ -7,7 +7,7 @@ import { Machine, missingMachine, quoted } from '../support/programs/machine.ts'
 import { tableRows } from '../support/page.ts';
 import { GuideCommands } from './guide-commands.ts';
 
-// The commands in test/docs/guides, word for word, on machines that have only ippool. About 30 s.
+// The commands in test/docs/guides, word for word, on machines that have only ippool.
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const API = 'http://localhost:8080/api/v1';
@@ -108,10 +108,10 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
     for (const flag of guides.flags) assert.match(help, new RegExp(`--${flag}\\b`));
   });
 
-  it('have no other commands than those that docs/migrate/compatibility.md lists with the reason', () => {
-    const listed = tableRows('docs/migrate/compatibility.md', 'command', 'reason').flatMap(([cell = '']) =>
-      [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text),
-    );
+  it('have no other commands than those that the migration pages list', () => {
+    const listed = ['rust-ippool', 'go-ipam', 'dotmac']
+      .flatMap((product) => tableRows(`docs/migrate/${product}.md`, 'command', 'in ippool'))
+      .flatMap(([cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text));
     const isOf = (command: string) => (text: string) => `${command} `.startsWith(`${text} `);
     assert.deepEqual(
       guides.untried.filter((command) => !listed.some(isOf(command))),
