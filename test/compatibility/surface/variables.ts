@@ -9,6 +9,6 @@ const FLAGS = [{}, { postgres: 'postgres://localhost/ippool' }, { 'postgres-sche
 export async function readServerVariables(root: string): Promise<void> {
   const { loadConfig } = await importSource<typeof LoadModule>(root, 'config/load.ts');
   const { serveFlags } = await importSource<typeof ServeFlagsModule>(root, 'cli/serve-flags.ts');
-  for (const flags of FLAGS) loadConfig(flags, undefined);
-  serveFlags({ cluster: true });
+  for (const flags of FLAGS) loadConfig(flags, undefined, process.env, 'ippool');
+  serveFlags({ cluster: true }, process.env);
 }
