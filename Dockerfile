@@ -13,7 +13,7 @@ FROM ${BUSYBOX} AS busybox
 
 FROM ${BASE} AS system
 COPY --from=busybox /bin/busybox /busybox
-COPY scripts/container/system.mjs scripts/container/elf.mjs scripts/container/files.mjs /layout/
+COPY scripts/container/system.mjs scripts/container/files.mjs /layout/
 RUN node /layout/system.mjs /image
 
 FROM ${BASE} AS build
@@ -28,7 +28,7 @@ COPY src ./src
 RUN node scripts/container/app.mjs /image && install -d -m 0700 /data/ippool
 
 FROM scratch
-# Two layers: an upgrade of ippool transfers only the second, of 1 MB.
+# Two layers: an upgrade of ippool transfers only the second, which is small.
 COPY --from=system /image/ /
 COPY --from=build /image/ /
 # Before VOLUME, so that a new named volume gets this owner. A bind mount needs `chown 10001:10001` on the host.

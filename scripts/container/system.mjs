@@ -6,7 +6,6 @@ import { lookup } from 'node:dns/promises';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { blankAddonNames, loadedParts } from './elf.mjs';
 import { componentOf, ownerIn, resetTimes, writeBom } from './files.mjs';
 
 const [, , root = ''] = process.argv;
@@ -28,15 +27,7 @@ writeFileSync(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n');
 copy('/etc/os-release', '/etc/os-release');
 
 const libraries = await loadedLibraries();
-const node = join(root, 'usr/bin/node');
-const program = readFileSync(process.execPath);
-blankAddonNames(
-  program,
-  libraries.map((path) => readFileSync(path)),
-);
-writeFileSync(node, loadedParts(program), { mode: 0o755 });
-// A build fails if this Node does not work without what was removed.
-execFileSync(node, ['--version'], { env: { LD_BIND_NOW: '1' }, stdio: 'pipe' });
+copy(process.execPath, '/usr/bin/node');
 const license = join(dirname(process.execPath), '../LICENSE');
 if (existsSync(license)) document('node', license);
 

@@ -3,7 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const COMMAND_MS = 240_000;
+/** Only ends a command that hangs: on a busy machine, the build takes many minutes. */
+const COMMAND_MS = 1_200_000;
 
 /** The part of a container image that a runtime reads. */
 export interface ImageConfig {

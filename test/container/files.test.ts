@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-
-// JavaScript without declarations: the image is laid out before TypeScript is installed.
-const { ownerIn } = (await import(new URL('../../scripts/container/files.mjs', import.meta.url).href)) as {
-  ownerIn: (found: string) => string | undefined;
-};
+import { ownerIn } from '../../scripts/container/files.mjs';
 
 describe('ownerIn', () => {
   const rows: readonly [found: string, owner: string | undefined][] = [

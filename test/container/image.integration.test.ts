@@ -3,18 +3,15 @@ import { execFile } from 'node:child_process';
 import { chmod, chown, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { readCompose } from '../support/compose-file.ts';
 import { type Exit, type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { boxed, environmentOf, inBox, type Restrictions } from './box.ts';
 import { type Buildah, createBuildah, type ImageConfig } from './buildah.ts';
-import { buildImage, measureImage, SOURCE } from './build.ts';
+import { buildImage, SOURCE } from './build.ts';
 
-/** A failure means that something large got in. A Rust image has 32 MB: most of ours is Node. */
-const MOST = { disk: 120e6, compressed: 45e6 };
-/** The build takes 40 s on two quiet cores, most of it npm. */
-const TIMEOUT_MS = 280_000;
 /** As in config/compose.yaml. */
 const STOP_MS = 10_000;
 
@@ -28,7 +25,7 @@ const tools = {
 };
 const skip = missingTools(tools) || (process.getuid?.() !== 0 && 'mounting needs root');
 
-describe('the image of the Dockerfile', { skip, timeout: TIMEOUT_MS }, () => {
+describe('the image of the Dockerfile', { skip }, () => {
   let buildah: Buildah;
   let image: ImageConfig;
   /** Root folder of a container of it. */
@@ -81,10 +78,9 @@ describe('the image of the Dockerfile', { skip, timeout: TIMEOUT_MS }, () => {
     }
   });
 
-  it('is small', async (t) => {
-    const { disk, compressed } = await measureImage(root);
-    t.diagnostic(`${disk} bytes on disk, ${compressed} compressed`);
-    assert.ok(disk <= MOST.disk && compressed <= MOST.compressed, `${disk}, ${compressed}`);
+  it('has the binary of Node unchanged, so that its published checksum matches', async () => {
+    const base = await readFile(join(buildah.folder, 'base/root/usr/bin/node'));
+    assert.ok(base.equals(await readFile(join(root, 'usr/bin/node'))));
   });
 
   it('tells scanners what is in it', async () => {
@@ -92,8 +88,8 @@ describe('the image of the Dockerfile', { skip, timeout: TIMEOUT_MS }, () => {
       await Promise.all(
         ['ippool', 'system'].map(async (name) => {
           const text = await readFile(join(root, `var/lib/db/sbom/${name}.cdx.json`), 'utf8');
-          const bom = JSON.parse(text) as { bomFormat: string; components: { purl: string }[] };
-          assert.equal(bom.bomFormat, 'CycloneDX');
+          assert.equal(await new Validation.JsonStrictValidator(Spec.Version.v1dot5).validate(text), null);
+          const bom = JSON.parse(text) as { components: { purl: string }[] };
           return bom.components.map(({ purl }) => purl);
         }),
       )
