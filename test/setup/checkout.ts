@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -5,15 +6,19 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Run, spawnRun } from './run.ts';
 
-const SOURCE = fileURLToPath(new URL('../..', import.meta.url));
+export const SOURCE = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A copy of the files that git tracks, with their current content, as in a fresh clone. */
+/** A new repository of the files that git tracks, with their current content, as in a fresh clone. */
 export interface Checkout {
   readonly dir: string;
   /** For other files of a test; removed with the checkout. */
   readonly beside: string;
   /** Starts a command in the checkout. */
   spawn(command: string, args: readonly string[], env?: Readonly<Record<string, string>>): Run;
+  /** Runs a command in the checkout or another folder, and returns its stdout. Fails unless it exits with 0. */
+  succeed(command: string, args: readonly string[], cwd?: string): Promise<string>;
+  /** Starts a command in `beside`, outside the checkout. */
+  spawnBeside(command: string, args: readonly string[]): Run;
   /** Kills all remaining processes, and deletes everything. */
   remove(): Promise<void>;
 }
@@ -26,14 +31,25 @@ export function cloneCheckout(): Checkout {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
     cpSync(join(SOURCE, path), join(dir, path));
   }
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
+  for (const args of [['init'], ['add', '--all'], [...author, 'commit', '--message=Copy']]) {
+    execFileSync('git', args, { cwd: dir, env: { PATH: process.env.PATH }, stdio: ['ignore', 'ignore', 'pipe'] });
+  }
   const runs: Run[] = [];
+  const start = (command: string, args: readonly string[], cwd: string, env = {}) => {
+    const run = spawnRun(command, args, { cwd, env });
+    runs.push(run);
+    return run;
+  };
   return {
     dir,
     beside,
-    spawn(command, args, env = {}) {
-      const run = spawnRun(command, args, { cwd: dir, env });
-      runs.push(run);
-      return run;
+    spawn: (command, args, env) => start(command, args, dir, env),
+    spawnBeside: (command, args) => start(command, args, beside),
+    async succeed(command, args, cwd = dir) {
+      const run = start(command, args, cwd);
+      assert.equal((await run.exited).code, 0, run.stderr());
+      return run.stdout();
     },
     async remove() {
       await Promise.all(runs.map((run) => run.end('SIGKILL')));

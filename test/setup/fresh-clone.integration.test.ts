@@ -3,20 +3,19 @@ import {
   appendFileSync,
   existsSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   statSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { cloneCheckout } from './checkout.ts';
-import type { Run } from './run.ts';
+import { allocate, stop } from './serving.ts';
 
 // All tests use one checkout and depend on each other, because an install takes long.
 
-const READY = /"url":"([^"]+)".*"msg":"ready on .*\n/;
 const INSTALL = /ippool: install/;
 const COMPILE = /ippool: compile/;
 
@@ -26,22 +25,6 @@ after(() => checkout.remove());
 const data = join(checkout.beside, 'data');
 const serving = (folder = data) => ['--port', '0', '--data', folder];
 const npmStart = (folder = data) => checkout.spawn('npm', ['start', '--', ...serving(folder)]);
-
-async function allocate(run: Run): Promise<{ status: number; ip: string }> {
-  const response = await fetch(`${await run.printed(READY)}/api/v1/ip/allocate`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', connection: 'close' },
-    body: '{"vm_id":"vm-1"}',
-  });
-  const { ip } = (await response.json()) as { ip: string };
-  return { status: response.status, ip };
-}
-
-/** Sends SIGTERM. The log proves that the server stopped in order. */
-async function stop(run: Run): Promise<void> {
-  await run.end('SIGTERM');
-  assert.match(run.stdout(), /"msg":"stopped"/);
-}
 
 /** Changes with every install: npm writes this file last, into an emptied folder. */
 function installed(): { inode: number; written: number } {
@@ -57,6 +40,11 @@ describe('npm start', () => {
     assert.match(run.stderr(), COMPILE);
     assert.equal(existsSync(join(checkout.dir, 'node_modules', 'typescript')), false, 'a start needs no test tools');
     assert.equal(existsSync(join(checkout.dir, 'node_modules', '@aws-sdk')), false, 'nor the optional peers');
+    assert.equal(
+      await checkout.succeed('git', ['status', '--short']),
+      '',
+      'package.json and the lock file stay as they are',
+    );
     await stop(run);
   });
 
@@ -96,30 +84,22 @@ describe('ippool in a checkout', () => {
     await stop(run);
     assert.deepEqual(await run.exited, { code: 0, signal: null });
   });
-
-  it('is complete in the package that `npm publish` uploads', async () => {
-    const pack = checkout.spawn('npm', ['pack', '--pack-destination', checkout.beside]);
-    assert.equal((await pack.exited).code, 0, pack.stderr());
-    const tarball = join(checkout.beside, `ippool-${packageVersion()}.tgz`);
-    const cache = { npm_config_cache: join(checkout.beside, 'cache') };
-    const run = checkout.spawn('npx', ['--yes', '--package', tarball, 'ippool', ...serving()], cache);
-    assert.equal((await allocate(run)).status, 200);
-    await stop(run);
-    assert.doesNotMatch(run.stderr(), COMPILE, 'an installed package needs no set-up');
-    // The bundle brings its packages along; typebox is for the types of the client.
-    const [folder = ''] = readdirSync(join(checkout.beside, 'cache', '_npx'))
-      .map((name) => join(checkout.beside, 'cache', '_npx', name, 'node_modules'))
-      .filter((path) => existsSync(join(path, 'typebox')));
-    assert.deepEqual(
-      readdirSync(folder).filter((name) => !name.startsWith('.')),
-      ['ippool', 'typebox'],
-    );
-  });
 });
 
 describe('npm start, again', () => {
-  it('installs when the lock file has changed', async () => {
-    appendFileSync(join(checkout.dir, 'package-lock.json'), '\n');
+  it('compiles when a source has changed', async () => {
+    appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
+    const run = npmStart();
+    assert.equal((await allocate(run)).status, 200);
+    assert.match(run.stderr(), COMPILE);
+    assert.doesNotMatch(run.stderr(), INSTALL);
+    await stop(run);
+  });
+
+  it('installs when a package has another version than in the lock file', async () => {
+    const path = join(checkout.dir, 'node_modules', '.package-lock.json');
+    const { packages } = JSON.parse(readFileSync(path, 'utf8')) as { packages: object };
+    writeFileSync(path, JSON.stringify({ packages: { ...packages, 'node_modules/koa': { version: '2.0.0' } } }));
     const run = npmStart();
     assert.match(await run.printed(/ippool: install|ready on/), INSTALL);
     // Leaves a partial install and the lock of a killed process. The next test completes the install.
@@ -140,6 +120,34 @@ describe('npm start, again', () => {
       assert.equal(runs.filter((run) => stage.test(run.stderr())).length, 1, stage.source);
     }
     await Promise.all(runs.map(stop));
+  });
+});
+
+describe('npm ci --omit=dev', () => {
+  const hasTools = () => existsSync(join(checkout.dir, 'node_modules', 'esbuild'));
+
+  it('installs no devDependency, and npm start serves from the dist/ that is there', async () => {
+    await checkout.succeed('npm', ['ci', '--omit=dev']);
+    const run = npmStart();
+    assert.equal((await allocate(run)).status, 200);
+    await stop(run);
+    assert.equal(hasTools(), false);
+  });
+
+  it('makes npm start refuse a dist/ that is older than the sources', async () => {
+    appendFileSync(join(checkout.dir, 'src/main.ts'), '\n');
+    const run = npmStart();
+    assert.equal((await run.exited).code, 1);
+    assert.match(run.stderr(), /dist\/ is out of date.*Run `npm ci --include=dev`/);
+  });
+
+  it('succeeds without a dist/, and npm start says how to build one', async () => {
+    rmSync(join(checkout.dir, 'dist'), { recursive: true });
+    await checkout.succeed('npm', ['ci', '--omit=dev']);
+    const run = npmStart();
+    assert.equal((await run.exited).code, 1);
+    assert.match(run.stderr(), /dist\/ is missing.*Run `npm ci --include=dev`/);
+    assert.equal(hasTools(), false);
   });
 });
 

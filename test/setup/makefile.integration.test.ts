@@ -16,7 +16,7 @@ describe('the Makefile', { skip: missingTools({ make: 'make' }) }, () => {
     it(`make ${target} calls what exists`, () => {
       const recipe = execFileSync('make', ['--dry-run', target], { cwd: ROOT, encoding: 'utf8' });
       const named = [...recipe.matchAll(/\bnpm (?:run )?([\w:]+)/g)].map(([, script = '']) => script);
-      const files = [...recipe.matchAll(/(?:src|test|examples)\/[\w./-]+/g)].map(([file]) => file);
+      const files = [...recipe.matchAll(/(?:src|scripts|test|examples)\/[\w./-]+/g)].map(([file]) => file);
       assert.notEqual(named.length + files.length, 0, recipe);
       for (const script of named) assert.ok(script in scripts, script);
       for (const file of files) assert.ok(existsSync(join(ROOT, file)), file);
