@@ -34,7 +34,6 @@ import { ChangeLog } from './change-log.ts';
 import { openToCallers } from './callers.ts';
 import { logClock, logReady } from './startup-log.ts';
 import { listenForScrapes, metricsOf } from './metrics.ts';
-import { signingIn } from './oidc.ts';
 import { spansTo } from './tracing.ts';
 import { openableStore } from './stores.ts';
 import { sweepExpired } from './sweep.ts';
@@ -172,7 +171,9 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     random: Math.random,
     ...serviceOptions(config, cluster),
   });
-  const signIn = config.oidc && signingIn(config.oidc, { tokens, useCase: cases.tokens, now: time, log });
+  const signIn =
+    config.oidc &&
+    (await import('./oidc.ts')).signingIn(config.oidc, { tokens, useCase: cases.tokens, now: time, log });
   // Loaded only when needed: a sidecar on loopback has no limits.
   const { profile } = config.limits;
   const limited =

@@ -27,7 +27,7 @@ export async function createLog(level: LevelWithSilent, format?: 'json' | 'text'
     },
   };
   if (format === 'json' || (!format && !process.stdout.isTTY)) return pino(options, stdout);
-  const { default: pinoPretty } = await import('pino-pretty'); // CommonJS: the bundle has no named exports of it
+  const { default: pinoPretty } = await import('pino-pretty'); // CommonJS, without named exports
   const pretty = pinoPretty.prettyFactory({
     colorize: pinoPretty.isColorSupported,
     translateTime: 'SYS:HH:MM:ss',

@@ -11,9 +11,8 @@ import {
   WWWAuthenticateChallengeError,
 } from 'openid-client';
 import { PoolError } from '../errors.ts';
+import { CALLBACK } from './callback.ts';
 import type { Provider } from './provider.ts';
-
-export const CALLBACK = '/login/callback';
 
 /** What the browser keeps while its user signs in. */
 export interface Attempt {

@@ -52,7 +52,9 @@ describe('the compiled server', () => {
     const loaded = packagesIn(server.stderr());
     assert.ok(loaded.includes('koa'), server.stderr());
     assert.deepEqual(
-      loaded.filter((name) => /^(@grpc|@opentelemetry|pg$|ioredis|prom-client|pino-pretty|yaml)/.test(name)),
+      loaded.filter((name) =>
+        /^(@grpc|@opentelemetry|pg$|ioredis|prom-client|pino-pretty|yaml|jose|openid-client)/.test(name),
+      ),
       [],
     );
   });

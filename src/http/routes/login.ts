@@ -1,7 +1,8 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { PoolError } from '../../errors.ts';
-import { type Attempt, CALLBACK, type Login } from '../../oidc/login.ts';
+import { CALLBACK } from '../../oidc/callback.ts';
+import type { Attempt, Login } from '../../oidc/login.ts';
 import type { Authenticator } from '../../oidc/authenticator.ts';
 import type { Tokens } from '../../service/access/tokens.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
