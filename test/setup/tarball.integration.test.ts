@@ -30,7 +30,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
   });
 
   it('has the packages that commands load on demand', async () => {
-    const words = ['list', '--data', 'ippool-data', '--output', 'csv'];
+    const words = ['list', '--db', 'ippool-data', '--output', 'csv'];
     assert.match(await checkout.succeed(join(prefix, 'bin/ippool'), words, checkout.beside), /172\.16\.0\.2.*vm-1/);
   });
 
