@@ -1,28 +1,66 @@
+import { defineConfig } from 'eslint/config';
 import tseslint from 'typescript-eslint';
+import { rules } from './scripts/lint/rules.js';
 
-export default tseslint.config(
-  { ignores: ['dist/', 'node_modules/'] },
+const SOURCE = 'src/**/*.{ts,tsx}';
+
+/** Turns a rule of scripts/lint/rules.js on for src/, except in these paths below it. */
+const except = (rule, ...paths) => ({
+  files: [SOURCE],
+  ignores: paths.map((path) => `src/${path}`),
+  rules: { [`ippool/${rule}`]: 'error' },
+});
+
+export default defineConfig(
   {
-    files: ['src/**/*.ts', 'src/web/**/*.tsx', 'test/**/*.ts'],
+    ignores: [
+      'dist/',
+      'coverage/',
+      // Scripts that are not linted.
+      'src/bin.cjs',
+      'scripts/{build,bundle,setup}.mjs',
+      'scripts/container/{app,files,system}.mjs',
+      'scripts/web/bundle.mjs',
+      'test/run.mjs',
+      'test/bench/http/raw.mjs',
+      'test/bench/restart/{holds,koa,lines}.mjs',
+      'test/faults/siege/guesser.mjs',
+    ],
+  },
+  {
+    files: ['**/*.{ts,tsx,js,mjs,cjs}'],
+    extends: [tseslint.configs.strict],
+    plugins: { ippool: { rules } },
+  },
+  {
+    // Tests need no types, so only the source is linted with them.
+    files: [SOURCE, 'scripts/**/*.ts'],
     extends: [tseslint.configs.strictTypeChecked],
     languageOptions: { parserOptions: { project: ['./tsconfig.json', './src/web/tsconfig.json'] } },
     rules: {
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
-      '@typescript-eslint/consistent-type-imports': 'error',
-      // A scope is an argument of every use case, whether it is needed yet or not.
-      '@typescript-eslint/no-unused-vars': ['error', { ignoreRestSiblings: true }],
     },
   },
   {
-    // node:test's describe/it return promises that the runner itself awaits.
-    files: ['test/**/*.ts'],
     rules: {
-      '@typescript-eslint/no-floating-promises': [
-        'error',
-        { allowForKnownSafeCalls: [{ from: 'package', package: 'node:test', name: ['describe', 'it', 'test'] }] },
-      ],
-      '@typescript-eslint/no-non-null-assertion': 'off',
+      '@typescript-eslint/consistent-type-imports': 'error',
+      '@typescript-eslint/no-unused-vars': ['error', { ignoreRestSiblings: true }],
     },
   },
+  { files: ['test/**'], rules: { '@typescript-eslint/no-non-null-assertion': 'off' } },
+
+  // The clock, the random source, and the environment are parameters, so that tests can replace them.
+  except('no-environment', 'config/environment.ts'),
+  except('no-date-now', 'compose/**', 'cli/**'),
+  except('no-new-date', 'cli/**', 'web/**'),
+  except('no-performance', 'http/**', 'webhooks/**', 'compose/**', 'web/**'),
+  except('no-random', 'compose/**'),
+  except('no-console'),
+  // A tenant must not see the networks and allocations of another.
+  except('no-unfiltered-lookup', 'pool/**', 'service/core/visibility.ts'),
+  except('no-unfiltered-vrf', 'pool/**', 'service/core/own-blocks.ts'),
+  except('no-module-state'),
+  except('no-module-write'),
+  { files: ['src/{net,collections,pool,api,service}/**/*.ts'], rules: { 'ippool/no-start-error': 'error' } },
 );

@@ -1,0 +1,127 @@
+/**
+ * What each part of src/ may import, from the lowest layer to the highest. A part may always import itself.
+ *
+ * - `imports`: folders (with a slash) and files below src/; `../` leaves src/
+ * - `packages`: names of packages, or a scope
+ * - `node`: whether it may import Node's own modules
+ */
+export const LAYERS = {
+  // layer 0
+  'net/': { imports: [] },
+  'errors.ts': { imports: [] },
+  'claim.ts': { imports: [] },
+  'collections/': { imports: [], packages: ['flatqueue'] },
+  // layer 1
+  'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
+  'access/': { imports: ['errors.ts', 'claim.ts'] },
+  'system/': { imports: ['errors.ts', 'claim.ts'] },
+  'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
+  'api/': { imports: ['net/', 'errors.ts'], packages: ['typebox'] },
+  // the machine and its settings
+  'host/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
+  'config/': {
+    imports: ['errors.ts', 'net/', 'pool/', 'access/', 'host/version.ts'],
+    packages: ['croner'],
+    node: true,
+  },
+  // layer 2
+  'store/': {
+    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'host/flock.ts'],
+    packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
+    node: true,
+  },
+  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
+  'provider/': {
+    imports: ['net/', 'errors.ts', 'drift/resource.ts', 'drift/action.ts'],
+    packages: ['@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
+    node: true,
+  },
+  // layer 3
+  'service/': {
+    imports: [
+      ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
+      ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
+      ...['store/position.ts', 'store/membership.ts'],
+    ],
+    packages: ['async-mutex'],
+  },
+  'oidc/': { imports: ['access/', 'errors.ts'], packages: ['jose', 'openid-client'], node: true },
+  // layer 4
+  'http/': {
+    imports: ['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'host/flock.ts'],
+    packages: [
+      'koa',
+      '@koa/cors',
+      '@koa/router',
+      'koa-bodyparser',
+      'helmet',
+      '@hapi/bourne',
+      'rate-limiter-flexible',
+      'prom-client',
+      '@opentelemetry/api',
+    ],
+    node: true,
+  },
+  'webhooks/': { imports: ['net/', 'api/', 'service/', 'errors.ts'], node: true },
+  'integration/': {
+    imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts'],
+    packages: ['koa', '@koa/router', 'typebox'],
+    node: true,
+  },
+  'client/': { imports: ['api/'], node: true },
+  'etcd-member/': { imports: ['errors.ts', 'config/', 'store/'], node: true },
+  'migration/': { imports: ['errors.ts', 'pool/', 'store/'], node: true },
+  // layer 5, and the wiring
+  'web/': { imports: ['net/', 'access/', 'api/', 'client/'], packages: ['preact', 'uplot'] },
+  'compose/': {
+    imports: [
+      ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
+      ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
+      ...['etcd-member/', 'migration/'],
+    ],
+    packages: ['pino', 'ioredis', '@opentelemetry'],
+    node: true,
+  },
+  'cli/': {
+    imports: [
+      ...['net/', 'client/', 'api/', 'etcd-member/', 'migration/', 'compose/', 'config/', 'host/', 'errors.ts'],
+      ...['drift/resource.ts', 'provider/canonical.ts', 'provider/present.ts', '../config/ippool.service'],
+    ],
+    packages: [
+      'sade',
+      'fast-string-truncated-width',
+      'picocolors',
+      'cli-progress',
+      'csv-parse',
+      'csv-stringify',
+      'light-my-request',
+      'yaml',
+    ],
+    node: true,
+  },
+  'main.ts': { imports: ['cli/'] },
+};
+
+/** The files that a part may import from a neighbor in its own layer. */
+export const NEIGHBORS = {
+  // The routes of webhooks show deliveries and check targets.
+  'http/': ['webhooks/deliveries.ts', 'webhooks/target.ts'],
+  // A webhook receives an event in the same form as the event stream.
+  'webhooks/': ['http/streams/event-streams.ts', 'http/views/event-view.ts'],
+};
+
+/** Which other rooms of src/service/ each room may import, from the lowest to the highest. use-cases.ts imports them all. */
+export const ROOMS = {
+  core: [],
+  access: ['core'],
+  allocations: ['core'],
+  cluster: ['core'],
+  transfer: ['core'],
+  history: ['core', 'allocations'],
+  ovn: ['core', 'allocations'],
+  networks: ['core', 'transfer'],
+  reports: ['core', 'networks'],
+  search: ['core', 'allocations', 'networks'],
+  cloud: ['core', 'allocations', 'networks'],
+  planning: ['core', 'allocations', 'networks', 'cloud'],
+};
