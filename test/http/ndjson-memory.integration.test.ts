@@ -37,8 +37,9 @@ describe(`a stream of ${ROWS} rows`, () => {
     ];
     const begun = resident();
     let most = begun;
-    for (let looked = 0; looked < 60; looked++) {
-      await new Promise((resolve) => setTimeout(resolve, 50));
+    // Each request gives the server turns in which it could write more of the list.
+    for (let request = 0; request < 1500; request++) {
+      await (await fetch(`${server.url}/livez`)).text();
       most = Math.max(most, resident());
     }
     assert.ok(most - begun < GROWTH_MB, `from ${begun} to ${most} MB while nobody reads`);

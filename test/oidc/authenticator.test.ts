@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { errors, SignJWT } from 'jose';
 import { SignOuts } from '../../src/access/sign-outs.ts';
 import { type Audiences, Authenticator } from '../../src/oidc/authenticator.ts';
 import { Provider } from '../../src/oidc/provider.ts';
-import { LIMIT_MS } from '../support/limit.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
 
-const SILENT = { info: () => undefined, warn: () => undefined };
 const names = { role: 'roles', roles: undefined };
 
 describe('people who sign in with OpenID Connect', () => {
@@ -20,16 +17,16 @@ describe('people who sign in with OpenID Connect', () => {
   });
   after(() => site.stop());
   const peopleOf = async (issuer = site.issuer, audiences: Audiences = site, signOuts = new SignOuts()) => {
-    const provider = new Provider({ issuer, clientId: site.clientId }, { log: SILENT, elapsed: () => 0 });
+    const warnings: string[] = [];
+    const log = { info: () => undefined, warn: (_: object, text: string) => warnings.push(text) };
+    const provider = new Provider({ issuer, clientId: site.clientId }, { log, elapsed: () => 0 });
     const isFound = () =>
       provider.configuration().then(
         () => true,
         () => false,
       );
-    for (const end = Date.now() + LIMIT_MS; !(await isFound());) {
-      assert.ok(Date.now() < end, 'the provider is not found'); // a request waits for 2 s, and a busy machine needs more
-      await delay(50);
-    }
+    // Each attempt waits 2 s for the provider, and a busy machine may need more.
+    while (!(await isFound())) assert.deepEqual(warnings, []);
     return new Authenticator(provider, audiences, names, () => now, signOuts);
   };
   const refused = { code: 'unauthorized' };

@@ -3,7 +3,9 @@ import type { RequestListener } from 'node:http';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Provider } from '../../src/oidc/provider.ts';
+import { settled } from '../support/manual-store.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
+import { isPending } from '../support/service.ts';
 
 /** A hook gives up after it; milliseconds. */
 const HOOK_MS = 3_000;
@@ -115,13 +117,23 @@ describe('the OpenID Connect provider', () => {
     'has no such issuer': (_, response) => response.writeHead(404).end(),
   };
   for (const [what, listener] of Object.entries(faults)) {
-    it(`delays no request for long if it ${what}`, async () => {
-      site.replace(listener);
-      const provider = providerOf();
+    it(`delays no request for long if it ${what}`, async (t) => {
       const { token } = await signed('any');
-      const begun = performance.now();
-      await assert.rejects(verify(provider, token), { code: 'login_unavailable' });
-      assert.ok(performance.now() - begun < HOOK_MS);
+      const asked = new Promise<void>((resolve) => {
+        site.replace((request, response) => {
+          resolve();
+          listener(request, response);
+        });
+      });
+      const provider = providerOf();
+      await asked;
+      t.mock.timers.enable({ apis: ['setTimeout'] });
+      const refused = assert.rejects(verify(provider, token), { code: 'login_unavailable' });
+      await settled();
+      t.mock.timers.tick(HOOK_MS - 1);
+      t.mock.timers.reset();
+      assert.equal(await isPending(refused), false);
+      await refused;
     });
   }
 

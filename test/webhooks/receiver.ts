@@ -1,7 +1,9 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
+import { LIMIT_MS } from '../support/limit.ts';
 
 /** What a receiver is sent; the members of an event, and those of a ping. */
 export interface Received {
@@ -19,6 +21,7 @@ export async function startReceiver(
   respond: (event: Received, response: ServerResponse) => unknown = (_, response) => response.writeHead(204).end(),
 ) {
   const received: Received[] = [];
+  const events = new EventEmitter<{ received: [] }>();
   const server = createServer((request, response) => {
     let body = '';
     request.setEncoding('utf8').on('data', (text: string) => (body += text));
@@ -37,6 +40,7 @@ export async function startReceiver(
       }
       received.push(event);
       respond(event, response);
+      events.emit('received');
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -45,12 +49,10 @@ export async function startReceiver(
     server.closeAllConnections();
   });
   const { port } = server.address() as AddressInfo;
-  /** Resolves when it has got something. */
-  const until = async (isTrue: () => boolean, ms = 30_000) => {
-    for (const end = performance.now() + ms; !isTrue();) {
-      if (performance.now() > end) throw new Error(`it has got ${received.length} messages only`);
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+  /** Resolves when a condition on the received messages is true. */
+  const until = async (isTrue: () => boolean) => {
+    const signal = AbortSignal.timeout(LIMIT_MS);
+    while (!isTrue()) await once(events, 'received', { signal });
   };
   return { url: `http://127.0.0.1:${port}/hook`, port, received, until };
 }

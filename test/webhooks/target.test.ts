@@ -1,58 +1,38 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import type { lookup } from 'node:dns';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { EventEmitter, once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { Sender } from '../../src/webhooks/sender.ts';
 import { Targets, urlOf } from '../../src/webhooks/target.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { SECRET, startReceiver } from './receiver.ts';
 
 const MESSAGE = { id: 'm-1', body: '{"id":"m-1","type":"ping"}' };
 
-function senderTo(...allowed: string[]) {
-  const sender = new Sender({
-    targets: new Targets(allowed),
-    now: () => Date.now(),
-    userAgent: 'test',
-    timeoutMs: 2000,
-  });
+function senderTo(allowed: string, timeoutMs = LIMIT_MS) {
+  const sender = new Sender({ targets: new Targets([allowed]), now: () => Date.now(), userAgent: 'test', timeoutMs });
   return (url: string) => sender.send(urlOf(url), SECRET, MESSAGE);
 }
 
 describe('a webhook', () => {
-  it('reaches no address outside the public internet, however it is written', async (t) => {
+  it('does not reach this machine, however its address is written', async (t) => {
     const { port, received } = await startReceiver(t);
-    const send = senderTo();
-    const hosts = [
-      ...['127.0.0.1', '127.1', '2130706433', '0x7f000001', '0177.0.0.1', '0.0.0.0', 'localhost', 'LOCALHOST.'],
-      ...[
-        '[::1]',
-        '[::]',
-        '[::ffff:127.0.0.1]',
-        '[::ffff:7f00:1]',
-        '[64:ff9b::7f00:1]',
-        '[2002:7f00:1::]',
-        '[fe80::1]',
-        '[fd00::1]',
-      ],
-      ...[
-        '10.0.0.1',
-        '172.16.0.1',
-        '192.168.0.1',
-        '100.64.0.1',
-        '169.254.169.254',
-        '[fd00:ec2::254]',
-        '224.0.0.1',
-        '255.255.255.255',
-      ],
-    ];
-    for (const host of hosts) await assert.rejects(send(`http://${host}:${port}/`), /--webhook-allow|ENOTFOUND/, host);
+    const send = senderTo('other.test');
+    const hosts = ['127.0.0.1', '127.1', '2130706433', '0x7f000001', '0177.0.0.1', 'localhost', 'LOCALHOST'];
+    for (const host of [...hosts, '[::ffff:127.0.0.1]', '[::ffff:7f00:1]'])
+      await assert.rejects(send(`http://${host}:${port}/`), /--webhook-allow/, host);
     assert.deepEqual(received, []);
+  });
+
+  // Nothing is sent here, so that a defect cannot make the test connect to these addresses.
+  it('is refused every address outside the public internet', () => {
+    const addresses = [
+      ...['0.0.0.0', '10.0.0.1', '172.16.0.1', '192.168.0.1', '100.64.0.1', '169.254.169.254', '224.0.0.1'],
+      ...['255.255.255.255', '::1', '::', '64:ff9b::7f00:1', '2002:7f00:1::', 'fe80::1', 'fd00::1', 'fd00:ec2::254'],
+    ];
+    const targets = new Targets([]);
+    for (const address of addresses) assert.match(targets.refusal(address, address) ?? '', /--webhook-allow/, address);
   });
 
   it('reaches what is allowed, by name, address, or CIDR, and nothing else', async (t) => {
@@ -79,27 +59,32 @@ describe('a webhook', () => {
     assert.deepEqual(inward.received, []);
   });
 
-  it('gives up on a receiver that says nothing, or never ends', async (t) => {
-    const silent = await startReceiver(t, () => undefined);
-    const endless = (delay: number, chunk: string) => (_: unknown, response: ServerResponse) => {
-      response.writeHead(200);
-      const timer = setInterval(() => response.write(chunk), delay);
-      response.once('close', () => {
-        clearInterval(timer);
-        closed++;
-      });
-    };
-    let closed = 0;
-    const [slow, flood] = [
-      await startReceiver(t, endless(50, '.')),
-      await startReceiver(t, endless(1, 'x'.repeat(9999))),
-    ];
-    const refused = assert.rejects(senderTo('127.0.0.1')(silent.url), /timeout|aborted/);
-    await senderTo('127.0.0.1')(flood.url);
-    await flood.until(() => closed === 1, 1500);
-    await senderTo('127.0.0.1')(slow.url);
-    await slow.until(() => closed === 2, 10_000);
-    await refused;
+  it('gives up on a receiver that says nothing', async (t) => {
+    const { url } = await startReceiver(t, () => undefined);
+    await assert.rejects(senderTo('127.0.0.1', 50)(url), /timeout|aborted/);
+  });
+
+  it('disconnects a receiver that sends too much', async (t) => {
+    const responses = new EventEmitter<{ close: [] }>();
+    const { url } = await startReceiver(t, (_, response) => {
+      response.once('close', () => responses.emit('close'));
+      response.writeHead(200).write('x'.repeat(100_000)); // and never ends
+    });
+    const closed = once(responses, 'close', { signal: AbortSignal.timeout(LIMIT_MS) });
+    await senderTo('127.0.0.1', 2 * LIMIT_MS)(url);
+    await closed;
+  });
+
+  it('disconnects a receiver whose response has not ended at the timeout', async (t) => {
+    const timeout = new AbortController();
+    let open: ServerResponse | undefined;
+    const { url } = await startReceiver(t, (_, response) => (open = response).writeHead(200).write('.'));
+    const signal = AbortSignal.timeout(LIMIT_MS);
+    t.mock.method(AbortSignal, 'timeout', () => timeout.signal);
+    await senderTo('127.0.0.1')(url);
+    const closed = once(open ?? assert.fail(), 'close', { signal });
+    timeout.abort();
+    await closed;
   });
 
   it('connects to the address that was checked, although the name has another one a moment later', async () => {
@@ -114,21 +99,5 @@ describe('a webhook', () => {
       });
     assert.deepEqual(await ask(), [{ address: '9.9.9.9', family: 4 }]);
     assert.match(String(await ask()), /^rebound\.example \(127\.0\.0\.1\) is not on the public internet/);
-  });
-
-  const isRoot = process.getuid?.() === 0;
-  it('connects to the address that was checked, while its name changes all the time', { skip: !isRoot }, async (t) => {
-    const dir = mkdtempSync(join(tmpdir(), 'ippool-hosts-'));
-    t.after(() => rmSync(dir, { recursive: true }));
-    const script = fileURLToPath(new URL('rebinding.ts', import.meta.url));
-    // Without a network but its own loopback, and with a hosts file of its own.
-    const run = `ip link set lo up && ip addr add 11.0.0.2/32 dev lo && touch ${dir}/hosts && mount --bind ${dir}/hosts /etc/hosts && exec "$0" --import tsx ${script} ${dir}/hosts`;
-    const { stdout } = await promisify(execFile)('unshare', ['--mount', '--net', 'sh', '-c', run, process.execPath]);
-    const { refused, tried, received, own } = JSON.parse(stdout) as Record<'refused' | 'tried' | 'received', number> & {
-      own: string;
-    };
-    assert.match(own, /11\.0\.0\.2 is this machine/);
-    assert.ok(refused > 10 && tried > 10, `${stdout}: the name had both addresses`);
-    assert.equal(received, 0);
   });
 });

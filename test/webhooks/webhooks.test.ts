@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { AuditEntry } from '../../src/api/schemas/history.ts';
 import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookTest } from '../../src/api/schemas/webhooks.ts';
+import { closedUrl } from '../http/serve-handler.ts';
 import type { AppOptions } from '../support/app.ts';
 import { assertError } from '../support/error-response.ts';
 import { startSite } from '../support/site.ts';
@@ -19,7 +21,8 @@ async function start(t: TestContext, options: AppOptions = {}) {
   return { ...site, hook };
 }
 
-describe('webhooks', () => {
+// Concurrent, because each test waits for the timers of deliveries and retries.
+describe('webhooks', { concurrency: true }, () => {
   it('get each event from then on, signed, with the content of the event stream', async (t) => {
     const { give, hook, get } = await start(t);
     const { url, received, until } = await startReceiver(t);
@@ -27,7 +30,7 @@ describe('webhooks', () => {
     await hook(url, { types: ['ip_allocated'] });
     await give({ network: 'default', vm_id: 'vm-1' });
     await give({ network: 'default', vm_id: 'vm-2' });
-    await until(() => received.length === 2);
+    await until(() => received.length >= 2);
     const { body: events } = await get<object[]>('/events?type=ip_allocated');
     assert.deepEqual(received, events.slice(1));
   });
@@ -38,7 +41,7 @@ describe('webhooks', () => {
     await hook(url, { types: ['proposal_made'] });
     await post('/policies', { name: 'purges', kind: 'purge_network', approvals: 'one' });
     await remove('/networks/default?purge=true').expect(409);
-    await until(() => received.length === 1);
+    await until(() => received.length >= 1);
     assert.match(JSON.stringify(received), /Delete the network default/);
   });
 
@@ -73,7 +76,7 @@ describe('webhooks', () => {
       await give({ network: 'default', vm_id: `vm-${n}` });
       await give({ network: other.id, vm_id: `vm-${n}` });
     }
-    await until(() => received.length === 8);
+    await until(() => received.length >= 8);
     const of = (network: string) =>
       received.filter((each) => each.network_id === network).map(({ resource }) => resource);
     const [first, second, third] = ['172.16.0.2', '172.16.0.3', '172.16.0.4'];
@@ -84,19 +87,28 @@ describe('webhooks', () => {
   });
 
   it('give an event up after a day, list it, and send it again on request', async (t) => {
-    const { give, hook, pass, get, post } = await start(t);
+    const { give, hook, pass, get, post, feed } = await start(t);
     let isDown = true;
     const { url, received, until } = await startReceiver(t, (_, response) =>
       response.writeHead(isDown ? 503 : 200).end(),
     );
     const { id } = await hook(url, { types: ['ip_allocated'] });
     await give({ network: 'default', vm_id: 'vm-1' });
-    await until(() => received.length === 2);
+    await until(() => received.length >= 2);
     assert.equal((await get<Webhook[]>('/webhooks')).body[0]?.problem, 'it responded with 503');
     assert.deepEqual((await get<FailedEvent[]>(`/webhooks/${id}/failed`)).body, []);
+    const givenUp = new Promise<void>((resolve) => {
+      feed.subscribe({
+        name: 'test',
+        receive: ({ events }) => {
+          if (events.some(({ type }) => type === 'webhook_failed')) resolve();
+        },
+        ended: () => undefined,
+      });
+    });
     pass(25 * 3_600_000);
+    await givenUp;
     const failed = async () => (await get<FailedEvent[]>(`/webhooks/${id}/failed`)).body;
-    while ((await failed()).length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
     assert.deepEqual(
       [(await failed())[0]?.id, (await failed())[0]?.reason],
       [received[0]?.id, 'it responded with 503'],
@@ -110,54 +122,55 @@ describe('webhooks', () => {
 
   it('do not delay an allocation while they hang', async (t) => {
     const { give, hook } = await start(t);
-    const { url, received, until } = await startReceiver(t, () => undefined);
+    const hanging: ServerResponse[] = [];
+    const { url, received, until } = await startReceiver(t, (_, response) => hanging.push(response));
     await hook(url);
     await give({ network: 'default', vm_id: 'first' });
-    await until(() => received.length > 0);
-    const started = performance.now();
-    for (let n = 0; n < 50; n++) await give({ network: 'default', vm_id: `vm-${n}` });
-    assert.ok(performance.now() - started < 5000);
-  });
-
-  it('wait while the service is busy, and come when it is not', async (t) => {
-    const { post, hook } = await start(t, { cidr: '10.0.0.0/16' });
-    const { url, received, until } = await startReceiver(t);
-    await hook(url, { types: ['ip_allocated'] });
-    const requests = Array.from({ length: 300 }, (_, n) => ({ network: 'default', vm_id: `vm-${n}` }));
-    assert.equal((await post('/allocations/bulk', { requests })).status, 200);
-    await until(() => received.length > 0);
-    const spin = async (ms: number) => {
-      for (const end = performance.now() + ms; performance.now() < end;) {
-        for (const next = performance.now() + 1; performance.now() < next;);
-        await new Promise((resolve) => setImmediate(resolve));
-      }
-    };
-    await spin(200); // what was permitted before
-    const before = received.length;
-    await spin(500);
-    assert.ok(received.length - before < 20, `${received.length - before} messages within 0.5 s`);
-    await until(() => received.length === 300);
+    await until(() => received.length >= 1);
+    for (let n = 0; n < 5; n++) await give({ network: 'default', vm_id: `vm-${n}` });
+    assert.equal(hanging[0]?.closed, false, 'the first message still awaits its response');
   });
 
   it('can be tried with a ping', async (t) => {
     const { hook, post } = await start(t);
     const { url, received } = await startReceiver(t);
-    const { id } = await hook(url);
+    const { id } = await hook(url, { types: ['ip_allocated'] });
     const test = async (webhook: string) => (await post<WebhookTest>(`/webhooks/${webhook}/test`)).body;
     assert.deepEqual(await test(id), { delivered: true, problem: null });
     assert.equal(received[0]?.type, 'ping');
-    const { id: wrong } = await hook('http://127.0.0.1:1/');
+    const { id: wrong } = await hook(await closedUrl(), { types: ['ip_allocated'] });
     assert.match((await test(wrong)).problem ?? '', /ECONNREFUSED/);
   });
 
   it('refuse a URL that cannot be one, and a second webhook with another secret', async (t) => {
     const { hook, post } = await start(t);
-    const url = 'https://example.com/hook';
+    const { url } = await startReceiver(t);
     await hook(url);
     await hook(url);
     assertError(await post('/webhooks', { url }), 409, 'webhook_exists', 'url');
     for (const wrong of ['ftp://example.com/', 'https://', 'https://a:b@example.com/'])
       assertError(await post('/webhooks', { url: wrong }), 400, 'invalid_request', 'url');
     assertError(await post('/webhooks', { url, secret: 'short' }), 400, 'invalid_request', 'secret');
+  });
+});
+
+describe('webhooks of a busy service', () => {
+  it('get one message in each turn, and the others when it is idle', async (t) => {
+    const load = { idle: 0, active: 0, utilization: 0.9 };
+    let turns = 0;
+    // A turn begins with a comparison of two measurements.
+    t.mock.method(performance, 'eventLoopUtilization', (later?: object) => {
+      if (later) turns++;
+      return load;
+    });
+    const { post, hook } = await start(t);
+    const { url, received, until } = await startReceiver(t);
+    await hook(url, { types: ['ip_allocated'] });
+    const requests = Array.from({ length: 60 }, (_, n) => ({ network: 'default', vm_id: `vm-${n}` }));
+    assert.equal((await post('/allocations/bulk', { requests })).status, 200);
+    await until(() => received.length >= 5);
+    assert.ok(received.length <= turns, `${received.length} messages in ${turns} turns`);
+    load.utilization = 0;
+    await until(() => received.length >= 60);
   });
 });

@@ -84,7 +84,9 @@ describe('people who sign in with a browser', () => {
 
   it('stay on this service, whatever a link says', async () => {
     for (const next of ['https://evil.test/', '//evil.test', '/\\evil.test', '/\tx']) {
-      const { browser } = await signIn('alice', next);
+      const browser = new Browser();
+      browser.avoids = '//evil.test'; // a defect must not make the test leave this machine
+      await signInAt(server.url, 'alice', next, browser);
       assert.equal(browser.url, `${server.url}/`, next);
     }
   });

@@ -10,9 +10,10 @@ import { NOW } from '../../support/app.ts';
 import { startProvider } from '../../support/oidc.ts';
 import { startSite } from '../../support/site.ts';
 import { serve } from '../serve-handler.ts';
+import { settled } from '../../support/manual-store.ts';
 
 /** The caller of an open response is checked every second. */
-const CHECKED_MS = 1500;
+const RECHECK_MS = 1000;
 const ADMIN = { actor: 'root', requestId: 'r-1', role: 'admin' } as const;
 const LISTS = ['/api/v1/export', '/api/v1/allocations?all=true'];
 
@@ -24,16 +25,20 @@ async function start(t: TestContext, options: Parameters<typeof startSite>[0] = 
     const event = { type: 'ip_allocated', network: 'default', ip, vm_id: `vm-${n}`, nic: '', at: NOW, actor: 'a' };
     site.reducers.apply({ ...event, request_id: 'r', description: 'x'.repeat(4000) } as PoolEvent);
   }
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  t.after(() => t.mock.timers.reset()); // before the server closes, which needs a real interval
   const { url } = await serve(t, site.handler);
   const open = (path: string, headers: Record<string, string> = {}) => fetch(url + path, { headers });
-  return { ...site, open };
+  const recheck = async () => {
+    t.mock.timers.tick(RECHECK_MS);
+    await settled();
+  };
+  return { ...site, open, recheck };
 }
-
-const wait = () => new Promise((resolve) => setTimeout(resolve, CHECKED_MS));
 
 describe('a long response under way', () => {
   it('ends when the token of its caller is revoked, replaced by one that may do less, or expires', async (t) => {
-    const { open, post, tokens, api, pass } = await start(t);
+    const { open, post, tokens, api, pass, recheck } = await start(t);
     const { secret: root } = (await post<NewToken>('/tokens', { name: 'root', role: 'admin' })).body;
     const create = async (name: string, more: object = {}) => {
       const sent = api.post('/api/v1/tokens').set('Authorization', `Bearer ${root}`);
@@ -57,7 +62,7 @@ describe('a long response under way', () => {
     await tokens.revoke(ADMIN, 'narrowed');
     await create('narrowed', { secret: 'n'.repeat(32), role: 'viewer' });
     pass(60_000);
-    await wait();
+    await recheck();
     const complete = new Set<string>();
     for (const [name, response] of responses) {
       assert.equal(response.status, 200);
@@ -70,10 +75,10 @@ describe('a long response under way', () => {
   });
 
   it('ends when the first token is created, and its caller has none', async (t) => {
-    const { open, post } = await start(t);
+    const { open, post, recheck } = await start(t);
     const response = await open('/api/v1/export');
     await post('/tokens', { name: 'root', role: 'admin' });
-    await wait();
+    await recheck();
     await assert.rejects(response.text());
   });
 
@@ -86,14 +91,20 @@ describe('a long response under way', () => {
     const tokens = new TokenTable();
     const names = { role: 'roles', roles: undefined };
     const authenticator = new Authenticator(known, provider, names, () => now, tokens.signOuts);
-    const { open } = await start(t, { identify: byToken({ tokens, now: () => now, authenticator }) });
+    const identify = t.mock.fn(byToken({ tokens, now: () => now, authenticator }));
+    const { open, recheck } = await start(t, { identify });
+    const recheckSessions = async () => {
+      await recheck();
+      await Promise.allSettled(identify.mock.calls.map(({ result }) => Promise.resolve(result)));
+      await settled();
+    };
     const session = await provider.sign({ aud: provider.clientId, roles: 'viewer' });
     const headers = { Cookie: `__Host-ippool=${session}` };
     const [complete, interrupted] = [await open('/api/v1/export', headers), await open('/api/v1/export', headers)];
-    await wait();
+    await recheckSessions();
     assert.ok((await complete.text()).length > 20_000_000);
     now += 3_700_000;
-    await wait();
+    await recheckSessions();
     await assert.rejects(interrupted.text());
   });
 });

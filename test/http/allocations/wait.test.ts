@@ -1,27 +1,41 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer, request } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { EventEmitter, once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
+import request from 'supertest';
 import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import { WAITS } from '../../../src/http/wait.ts';
 import { assertError } from '../../support/error-response.ts';
-import { startSite } from '../../support/site.ts';
+import { startSite, type TypedResponse, V1 } from '../../support/site.ts';
 
 /** A network with one address, which the VM `first` has. */
 async function start(more: object = {}) {
   const site = await startSite();
   await site.add('10.1.0.0/30', { name: 'small', gateway: 'first', ...more });
   const first = await site.give({ network: 'small', vm_id: 'first' });
+  const begun = new EventEmitter<{ waits: [ServerResponse] }>();
+  const server = createServer((incoming, response) => {
+    response.once(WAITS, () => begun.emit('waits', response));
+    void site.handler(incoming, response);
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const send = (path: string, body: object) =>
+    request(server)
+      .post(V1 + path)
+      .send(body);
+  const post = async (path: string, body: object): Promise<TypedResponse<NetworkAllocation>> => send(path, body);
+  /** Resolves when the next request has found no address and begins to wait. */
+  const nextWaiter = async () => ((await once(begun, 'waits')) as [ServerResponse])[0];
   const wait = (vm_id: string, seconds = 20, more: object = {}) =>
-    site.post('/allocations', { network: 'small', vm_id, wait: seconds, ...more });
-  /** Begins to wait, and returns once the request has arrived and found nothing. */
+    post('/allocations', { network: 'small', vm_id, wait: seconds, ...more });
+  /** Sends a request, and returns once it waits. */
   const waiting = async (vm_id: string, seconds?: number, more?: object) => {
     const response = wait(vm_id, seconds, more);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await nextWaiter();
     return { response };
   };
   const release = ({ id }: Pick<NetworkAllocation, 'id'>) => site.post(`/allocations/${id}/release`);
-  return { ...site, first, wait, waiting, release };
+  return { ...site, first, send, post, nextWaiter, wait, waiting, release };
 }
 
 describe('an allocation that waits', () => {
@@ -60,15 +74,18 @@ describe('an allocation that waits', () => {
   });
 
   it('waits in the call of the Rust ippool, too, for one network or several', async () => {
-    const { post, first, waiting, release } = await start();
+    const { post, first, nextWaiter, waiting, release, feed } = await start();
     const body = { vm_id: 'hook', wait: 20 };
     const hook = post('/ip/allocate', { ...body, network: 'small' });
-    await waiting('late');
+    await nextWaiter();
+    const late = await waiting('late');
     await release(first);
     assert.deepEqual([(await hook).status, (await hook).body.ip], [201, first.ip]);
     const both = await post('/ip/allocate', { vm_id: 'both', wait: 1, networks: ['default', 'small'] });
     assertError(both, 503, 'pool_exhausted');
     assertError(await post('/ip/allocate', { ...body, wait: 26 }), 400, 'invalid_request', 'wait');
+    feed.close();
+    await late.response;
   });
 
   it('ends with the reason, after its time or when the node stops', async () => {
@@ -80,21 +97,16 @@ describe('an allocation that waits', () => {
     assertError(await wait('a', 26), 400, 'invalid_request', 'wait');
   });
 
-  it('gets nothing after its client has disconnected', async (t) => {
-    const { first, release, ips, handler } = await start();
-    const server = createServer((incoming, response) => void handler(incoming, response)).listen(0, '127.0.0.1');
-    t.after(() => server.close());
-    await once(server, 'listening');
-    const { port } = server.address() as AddressInfo;
-    const client = request({ port, path: '/api/v1/allocations', method: 'POST' });
-    client.setHeader('Content-Type', 'application/json').end('{"network":"small","vm_id":"gone","wait":20}');
-    await new Promise((resolve) => setTimeout(resolve, 100));
-    const hangUp = once(client, 'error');
-    client.destroy();
-    await hangUp;
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  it('gets nothing after its client has disconnected', async () => {
+    const { first, release, send, nextWaiter, wait } = await start();
+    const client = send('/allocations', { network: 'small', vm_id: 'gone', wait: 20 });
+    client.end(() => undefined);
+    const closed = once(await nextWaiter(), 'close');
+    client.abort();
+    await closed;
     await release(first);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-    assert.deepEqual(await ips('?network=small'), []);
+    // Requests that wait are served first, so this one finds the address only if the other has left the queue.
+    const next = await wait('next', 1);
+    assert.deepEqual([next.status, next.body.ip], [201, first.ip]);
   });
 });

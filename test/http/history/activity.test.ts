@@ -5,10 +5,16 @@ import { Compile } from 'typebox/compile';
 import { Activity } from '../../../src/api/schemas/activity.ts';
 import { Client, type Fetch } from '../../../src/client/client.ts';
 import { anonymous } from '../../../src/http/access.ts';
+import { CallerIds } from '../../../src/http/caller-ids.ts';
+import { ActivityStreams } from '../../../src/http/streams/activity-streams.ts';
+import { OpenStreams } from '../../../src/http/streams/open-streams.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 import { serve } from '../serve-handler.ts';
+import { createTestApp } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { requestOf, SCOPE } from '../../support/service.ts';
 
 /** By the header X-Actor. */
 const CALLERS: Readonly<Record<string, Partial<Scope>>> = {
@@ -58,14 +64,12 @@ function changesIn(messages: readonly Activity[]): Record<string, number> {
 }
 
 describe('GET /api/v1/activity', () => {
-  it('counts changes by type and network, with the last events, in at most two messages a second', async (t) => {
+  it('counts changes by type and network, with the last events', async (t) => {
     const { add, give, get, watch } = await start(t);
     const [first, second] = [await watch('auditor'), await watch('auditor')];
-    const began = performance.now();
     const { id } = await add('10.1.0.0/24');
     for (let n = 0; n < 30; n++) await give({ network: n % 3 === 0 ? id : 'default', vm_id: `vm-${n}` });
     const messages = await first(31);
-    assert.ok(messages.length <= 1 + (performance.now() - began) / 450, `${messages.length} messages`);
     const expected = { [`network_added ${id}`]: 1, [`ip_allocated ${id}`]: 10, 'ip_allocated default': 20 };
     assert.deepEqual(changesIn(messages), expected);
     for (const { count, latest, has_more } of messages)
@@ -73,6 +77,25 @@ describe('GET /api/v1/activity', () => {
     const { body: events } = await get<object[]>('/events');
     assert.deepEqual(messages.flatMap(({ latest }) => latest).slice(-8), events.slice(-8));
     assert.deepEqual(await second(31), messages);
+  });
+
+  it('sends at most two messages a second', async (t) => {
+    const app = await createTestApp();
+    let now = 0;
+    t.mock.method(performance, 'now', () => now);
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const stream = new ActivityStreams(app.events, new CallerIds(app), new OpenStreams()).open(SCOPE);
+    t.after(() => stream.destroy());
+    const sentAt: number[] = [];
+    stream.on('data', (chunk) => String(chunk).startsWith('data:') && sentAt.push(now));
+    while (now < 2000) {
+      await app.allocations.allocate(SCOPE, requestOf(`vm-${now}`));
+      await settled();
+      now += 100;
+      t.mock.timers.tick(100);
+      await settled();
+    }
+    assert.deepEqual(sentAt, [100, 600, 1100, 1600]);
   });
 
   it('lists 100 changes at most, and says that there are more', async (t) => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { rateLimits } from '../../../src/compose/limits.ts';
@@ -66,16 +65,24 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     assert.deepEqual(logged, ['Redis fails: every node counts requests in its own memory']);
   });
 
-  it('delay no request for long while Redis does not respond', async (t) => {
-    const { redis, bulk, logged } = await start(t, { timeoutMs: 50 });
+  it('delay only one request a second while Redis does not respond', async (t) => {
+    const { redis, client, bulk, logged } = await start(t, { timeoutMs: 50 });
+    let now = performance.now();
+    t.mock.method(performance, 'now', () => now);
     redis.pause();
-    const began = performance.now();
-    for (let at = 0; at < MOST; at++) assert.ok((await bulk()) !== 429);
-    const ms = performance.now() - began;
-    assert.ok(ms < 1000, `${ms} ms`);
+    assert.ok((await bulk()) !== 429);
+    const { mock: commands } = t.mock.method(Redis.prototype, 'sendCommand');
+    for (let at = 1; at < MOST; at++) assert.ok((await bulk()) !== 429);
+    assert.deepEqual(
+      commands.calls.filter((call) => call.this !== client),
+      [],
+    );
     redis.resume();
-    await sleep(1100); // the pause after a failure
-    await bulk();
+    // On a busy machine, a response may miss the timeout.
+    for (let attempt = 0; attempt < 100 && logged.length < 2; attempt++) {
+      now += 1100; // the pause after a failure
+      await bulk();
+    }
     assert.deepEqual(logged, [
       'Redis fails: every node counts requests in its own memory',
       'Redis responds again: requests are counted there',

@@ -3,13 +3,13 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { ErrorBody } from '../../../src/api/schema.ts';
-import { type RawResponse, sendRaw } from '../../support/raw.ts';
+import { sendRaw } from '../../support/raw.ts';
 import { inChunks, type Row } from '../../support/requests.ts';
 import { type Server, startServer } from '../../support/server.ts';
 import { BODIES } from './malformed.bodies.ts';
 import { FRAMES, UNFINISHED } from './malformed.frames.ts';
 import { ADDRESSES, PATHS, QUERIES } from './malformed.paths.ts';
+import { assertRefused } from './malformed.refusal.ts';
 
 // The real server, its journal, and raw sockets: a client library would correct half of these requests.
 
@@ -40,17 +40,6 @@ after(async () => {
   rmSync(dir, { recursive: true });
 });
 
-function assertRefused(answer: RawResponse, [, , status, code, field]: Row): void {
-  assert.equal(answer.status, status, answer.text.slice(0, 500));
-  assert.equal(answer.headers.get('content-type'), 'application/json; charset=utf-8');
-  const body = JSON.parse(answer.body) as ErrorBody;
-  assert.equal(body.code, code);
-  assert.equal(body.status, status);
-  assert.equal(body.details.field, field);
-  assert.equal(body.request_id, answer.headers.get('x-request-id'));
-  assert.ok(answer.body.length < 1000, 'an answer does not repeat what was sent');
-}
-
 const CHUNKED = BODIES.flatMap(([name, bytes, ...refusal]): Row[] =>
   typeof bytes === 'string' ? [] : [[`${name}, in chunks`, inChunks(bytes), ...refusal]],
 );
@@ -68,12 +57,7 @@ for (const [noun, rows] of Object.entries(TABLES)) {
 }
 
 describe('a request that is never finished', () => {
-  it('is 408 after the timeout of its part, and changes nothing', async () => {
-    const answers = await Promise.all(UNFINISHED.map(async (row) => [await sendRaw(server.url, row[1]), row] as const));
-    for (const [answer, row] of answers) assertRefused(answer, row);
-    assert.deepEqual(await state(), unchanged);
-  });
-
+  // If the client keeps its side open, it is 408: see server/timeouts.integration.test.ts.
   it('is 400 if the client closes its side, and changes nothing', async () => {
     for (const [name, bytes] of UNFINISHED) {
       const answer = await sendRaw(server.url, bytes, { end: true });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, request, type RequestOptions } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import tls, { connect, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { ServerTls } from '../../../src/config/server-tls.ts';
 import { listen } from '../../../src/http/server/server.ts';
@@ -34,23 +34,24 @@ async function start(t: TestContext, clientCa?: string) {
   put('key', ours.key);
   if (clientCa) put('clientCa', clientCa);
   const logged: string[] = [];
-  const log = {
-    info: (_: object, text: string) => logged.push(text),
-    error: (_: object, text: string) => logged.push(text),
+  const events = new EventEmitter<{ logged: []; checked: [] }>();
+  const next = (event: 'logged' | 'checked') => once(events, event, { signal: AbortSignal.timeout(LIMIT_MS) });
+  const write = (_: object, text: string) => {
+    logged.push(text);
+    events.emit('logged');
   };
+  const certificate = new ServerTls({ ...files, clientCa: files.clientCa });
+  const changed = certificate.changed.bind(certificate);
+  t.mock.method(certificate, 'changed', () => changed().finally(() => events.emit('checked')));
   const { handler, pool } = await createTestApp();
   const server = await listen(handler, '127.0.0.1', 0, {
-    tls: { certificate: new ServerTls({ ...files, clientCa: files.clientCa }), log, checkMs: 20 },
+    tls: { certificate, log: { info: write, error: write }, checkMs: 20 },
   });
   t.after(() => server.close());
   const until = async (pattern: RegExp) => {
-    const end = Date.now() + LIMIT_MS;
-    while (!logged.some((line) => pattern.test(line))) {
-      assert.ok(Date.now() < end, `${String(pattern)} in ${logged.join()}`);
-      await sleep(10);
-    }
+    while (!logged.some((line) => pattern.test(line))) await next('logged');
   };
-  return { url: server.url, port: Number(new URL(server.url).port), pool, files, put, logged, until };
+  return { url: server.url, port: Number(new URL(server.url).port), pool, files, put, logged, until, next };
 }
 
 function get(url: string, options: RequestOptions): Promise<{ status: number; body: string; socket: TLSSocket }> {
@@ -156,13 +157,13 @@ describe('http.secure: new certificate files', () => {
   });
 
   it('that cannot be used leave the old ones in use, and are logged once', async (t) => {
-    const { port, files, logged, until } = await start(t);
+    const { port, files, logged, until, next } = await start(t);
     const before = await certificateOf(port);
     writeFileSync(files.cert, 'nonsense');
     await until(/not used: --tls-cert must contain a certificate/);
     rmSync(files.cert);
     await until(/not used: --tls-cert must be a readable file/);
-    await sleep(200);
+    for (let check = 0; check < 5; check++) await next('checked');
     assert.equal(logged.length, 2, logged.join());
     assert.equal(await certificateOf(port), before);
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type IncomingMessage, Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { listen } from '../../../src/http/server/server.ts';
@@ -8,12 +8,6 @@ import { PoolError } from '../../../src/errors.ts';
 import { createTestApp } from '../../support/app.ts';
 import { sendRaw } from '../../support/raw.ts';
 import { allocate, call, post } from '../../support/requests.ts';
-import { ELSEWHERE } from '../../support/service.ts';
-
-const LIST = '/api/v1/ip/allocations';
-const STALLED = `${LIST}?vm_id_prefix=vm`;
-/** A list of this many is larger than all buffers between server and client. */
-const MANY = 50_000;
 
 async function start(t: TestContext, handler: (request: IncomingMessage, response: ServerResponse) => unknown) {
   const server = await listen(handler, '127.0.0.1', 0);
@@ -68,14 +62,6 @@ describe('the connection', () => {
     assert.equal(text.split('\r\n\r\n').filter((part) => part.startsWith('{')).length, 2);
   });
 
-  it('is closed after five idle seconds', async (t) => {
-    const { url } = await startApp(t);
-    const began = performance.now();
-    assert.deepEqual(statuses((await sendRaw(url, KEPT)).text), [201]);
-    const seconds = (performance.now() - began) / 1000;
-    assert.ok(seconds > 4 && seconds < 10, `${seconds} s`);
-  });
-
   it('responds with 100 to Expect: 100-continue, and ignores other expectations', async (t) => {
     const { url } = await startApp(t);
     const continued = await sendRaw(url, allocate('{"vm_id":"vm-1"}', 'Expect: 100-continue\r\n'));
@@ -120,39 +106,6 @@ describe('listen', () => {
   });
 });
 
-describe('a client that does not read', () => {
-  it('is disconnected after a timeout, and does not block others', async (t) => {
-    const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
-    for (let n = 0; n < MANY; n++) {
-      const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
-      pool.apply({ type: 'ip_allocated', ip, vm_id: `vm-${n}-${'x'.repeat(100)}`, ...ELSEWHERE });
-    }
-    const cut = new EventEmitter<{ cut: [] }>();
-    const answer = (request: IncomingMessage, response: ServerResponse) => {
-      if (request.url === STALLED) response.on('close', () => cut.emit('cut'));
-      return handler(request, response);
-    };
-    const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 300 });
-    t.after(() => server.close());
-    const whole = await (await fetch(server.url + LIST)).text();
-    const closed = once(cut, 'cut');
-    const { hostname, port } = new URL(server.url);
-    const stalled = connect(Number(port), hostname).on('error', () => undefined);
-    t.after(() => stalled.destroy());
-    stalled.write(call('GET', STALLED)); // and never reads
-    const state = { ended: false };
-    void closed.then(() => (state.ended = true));
-    const patience = AbortSignal.timeout(10_000);
-    while (!state.ended && !patience.aborted) assert.equal((await fetch(`${server.url}/livez`)).status, 200);
-    assert.ok(state.ended);
-    let received = 0;
-    stalled.on('data', ({ length }) => (received += length));
-    await once(stalled, 'close');
-    assert.ok(received < whole.length, `${received} of ${whole.length} bytes`);
-    assert.equal(await (await fetch(server.url + LIST)).text(), whole);
-  });
-});
-
 describe('more connections than permitted', () => {
   it('close the oldest that is idle, and none with a request', async (t) => {
     const waiting = new EventEmitter<{ request: [ServerResponse] }>();
@@ -175,7 +128,8 @@ describe('more connections than permitted', () => {
 });
 
 describe('close', () => {
-  it('refuses new connections, finishes active requests, and closes idle connections', async () => {
+  it('refuses new connections, finishes active requests, and closes idle connections', async (t) => {
+    const forced = t.mock.method(Server.prototype, 'closeAllConnections');
     const underWay = new EventEmitter<{ slow: [ServerResponse] }>();
     const server = await listen(
       (request, response) => (request.url === '/slow' ? underWay.emit('slow', response) : response.end('ok')),
@@ -192,8 +146,7 @@ describe('close', () => {
     await assert.rejects(fetch(server.url, { headers: { Connection: 'close' } }));
     response.end('done');
     assert.equal(await (await slow).text(), 'done');
-    const began = performance.now();
     await closed;
-    assert.ok(performance.now() - began < 3_000); // does not wait for the silent one
+    assert.equal(forced.mock.callCount(), 0, 'it did not wait for the silent connection until its time was up');
   });
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { afterEach, beforeEach, describe, it, mock } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { violation } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
-import { SCOPE, startService, requestOf } from '../../support/service.ts';
+import { isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
 
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 
@@ -66,11 +66,15 @@ describe('a change of a network that is addressed by name', () => {
 describe('a request of a cluster that cannot write', () => {
   const PATIENCE = { timeoutMs: 500 };
   const message = 'The store did not respond in time, so the outcome is unknown: repeat the request';
-  /** Within one timeout, not two, with a margin for a slow machine. */
-  const inTime = async (...promises: Promise<unknown>[]) => {
-    const started = performance.now();
-    for (const promise of promises) await assert.rejects(promise, { code: 'store_unavailable', message });
-    assert.ok(performance.now() - started < 1.9 * PATIENCE.timeoutMs);
+  beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
+  afterEach(() => mock.timers.reset());
+  /** All requests are refused after one timeout, not one after the other. */
+  const inTime = async (...requests: Promise<unknown>[]) => {
+    const refused = Promise.all(requests.map((each) => assert.rejects(each, { code: 'store_unavailable', message })));
+    await settled();
+    mock.timers.tick(PATIENCE.timeoutMs);
+    assert.equal(await isPending(refused), false);
+    await refused;
   };
 
   it('gets a response before the timeout, also after another request of the same owner', async () => {

@@ -8,8 +8,12 @@ import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
+/** How often nodes publish their digests. */
+const PUBLISH_MS = 5000;
+
 /** Nodes on one log whose segments end with every record, and which publish their digests. The second comes to a wrong state. */
 async function nodes(t: TestContext, names: readonly string[]) {
+  t.mock.timers.enable({ apis: ['setInterval'] });
   const shelf = new Shelf();
   const open = async (node: string) => {
     const reducers = reducersOf(new AddressSpace());
@@ -31,15 +35,20 @@ async function nodes(t: TestContext, names: readonly string[]) {
       () => false,
     ),
   );
-  return { first, wrong, others };
+  /** Lets the nodes publish and compare their digests until a condition is met. */
+  const compareUntil = (what: string, isMet: () => boolean) =>
+    until(what, () => {
+      t.mock.timers.tick(PUBLISH_MS);
+      return isMet();
+    });
+  return { first, wrong, others, compareUntil };
 }
 
-// A fault of the memory, or of the program: the state of one node has an allocation that nobody made. About 10 s: nodes
-// publish their digests every 5 s.
-describe('a node that comes to another state than the others', { concurrency: true }, () => {
+// A fault of the memory, or of the program: the state of one node has an allocation that nobody made.
+describe('a node that comes to another state than the others', () => {
   it('ends when most have another one, and these go on', async (t) => {
-    const { first, wrong, others } = await nodes(t, ['a', 'b', 'c']);
-    await until('the wrong node has ended', () => wrong.errors.length > 0);
+    const { first, wrong, others, compareUntil } = await nodes(t, ['a', 'b', 'c']);
+    await compareUntil('the wrong node has ended', () => wrong.errors.length > 0);
     assert.match(wrong.errors[0]!.message, /another state than most others/);
     assert.deepEqual(
       [first, ...others].flatMap(({ errors }) => errors),
@@ -49,9 +58,9 @@ describe('a node that comes to another state than the others', { concurrency: tr
   });
 
   it('refuses changes, as does the other one, when there are only two', async (t) => {
-    const { first, wrong } = await nodes(t, ['a', 'b']);
+    const { first, wrong, compareUntil } = await nodes(t, ['a', 'b']);
     for (const { store } of [first, wrong]) {
-      await until('it says so', () => !store.health().writable);
+      await compareUntil('it says so', () => !store.health().writable);
       assert.match(store.health().reason, /two nodes came to different states/);
       await assert.rejects(store.commit([allocated('vm2', '10.0.0.10')]), { code: 'store_unavailable' });
     }

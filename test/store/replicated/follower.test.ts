@@ -1,17 +1,22 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { Follower } from '../../../src/store/replicated/follower.ts';
 import { EngineError } from '../../../src/store/replicated/engine.ts';
-import { until } from '../../support/programs/own-members.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 
 /** A follower that is not open yet, and everything that it reports. */
 function place(t: TestContext) {
   const shelf = new Shelf();
   const state = { isAway: false, now: 0, reads: 0 };
-  const pass = () => (state.isAway ? Promise.reject(new EngineError('unknown', 'simulated')) : Promise.resolve());
+  const events = new EventEmitter<{ refused: []; died: [] }>();
+  const pass = () => {
+    if (!state.isAway) return Promise.resolve();
+    setImmediate(() => events.emit('refused')); // when the follower has seen the error
+    return Promise.reject(new EngineError('unknown', 'simulated'));
+  };
   const engine = new MemoryEngine(shelf, { pass });
   const delivered: string[] = [];
   const deaths: PoolError[] = [];
@@ -32,13 +37,16 @@ function place(t: TestContext) {
       missing.sort((a, b) => a.position - b.position).forEach(deliver);
       return view.position;
     },
-    fatal: (error) => deaths.push(error),
+    fatal: (error) => {
+      deaths.push(error);
+      events.emit('died');
+    },
     clock: () => state.now,
     log: (_level, _facts, message) => logged.push(message),
   });
   t.after(() => follower.close());
   const put = (name: string, value = name) => shelf.change({ put: [[name, value]] }).position;
-  return { shelf, engine, state, follower, delivered, deaths, logged, put };
+  return { shelf, engine, state, events, follower, delivered, deaths, logged, put };
 }
 
 describe('Follower', () => {
@@ -54,20 +62,20 @@ describe('Follower', () => {
   });
 
   it('waits for a store that is away while it reads on', async (t) => {
-    const { shelf, state, follower, delivered, deaths, put } = place(t);
+    const { shelf, state, events, follower, delivered, deaths, put } = place(t);
     const first = put('log/0');
     put('log/1');
     shelf.compact();
     state.isAway = true;
     follower.open(first);
-    await new Promise((resolve) => setTimeout(resolve, 250));
+    for (let attempt = 0; attempt < 3; attempt++) await once(events, 'refused');
     state.isAway = false;
     await follower.reached(shelf.position);
     assert.deepEqual([delivered, deaths], [['log/1'], []]);
   });
 
   it('misses nothing when other documents were compacted in a quiet hour', async (t) => {
-    const { shelf, state, follower, delivered, put } = place(t);
+    const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     for (const name of ['a', 'b', 'c']) put(name);
     await follower.catchUp();
@@ -75,7 +83,7 @@ describe('Follower', () => {
     shelf.compact();
     state.isAway = true; // the watch ends
     put('log/1');
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await once(events, 'refused');
     state.isAway = false;
     await follower.reached(shelf.position);
     assert.deepEqual([delivered, state.reads], [['log/1'], 0]);
@@ -105,30 +113,31 @@ describe('Follower', () => {
   });
 
   it('goes on when an older response arrives after a newer one', async (t) => {
-    const { engine, state, follower, deaths, put } = place(t);
+    const { engine, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     await follower.catchUp();
     const view = engine.view.bind(engine);
-    let arrive: (() => void) | undefined;
+    const response = new EventEmitter<{ held: []; arrives: [] }>();
     t.mock.method(engine, 'view', async () => {
       const found = await view();
-      await new Promise<void>((resolve) => (arrive = resolve));
+      response.emit('held');
+      await once(response, 'arrives');
       return found;
     });
     state.isAway = true;
     put('a'); // the watch ends
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await once(events, 'refused');
     state.isAway = false;
-    await until('it looks whether the store has everything', () => arrive !== undefined);
+    await once(response, 'held'); // it checks whether the store has everything
     put('b');
     await follower.catchUp();
-    arrive?.();
+    response.emit('arrives');
     await follower.following();
     assert.deepEqual(deaths, []);
   });
 
   it('ends when an older copy has overtaken it', async (t) => {
-    const { shelf, state, follower, deaths, put } = place(t);
+    const { shelf, state, events, follower, deaths, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');
     await follower.catchUp();
@@ -136,24 +145,21 @@ describe('Follower', () => {
     shelf.documents.delete('log/1');
     shelf.documents.set('log/1', { name: 'log/1', position: 1, value: Buffer.from('') });
     for (const name of ['log/2', 'log/3']) put(name);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await once(events, 'refused');
     state.isAway = false;
-    for (const end = Date.now() + 5000; deaths.length === 0;) {
-      assert.ok(Date.now() < end, 'it goes on');
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    await once(events, 'died');
     assert.match(deaths[0]?.message ?? '', /went back/);
   });
 
   it('reads on, which compares the data, when the newest record is gone', async (t) => {
-    const { shelf, state, follower, delivered, put } = place(t);
+    const { shelf, state, events, follower, delivered, put } = place(t);
     follower.open(put('log/0'));
     put('log/1');
     await follower.catchUp();
     state.isAway = true;
     shelf.documents.delete('log/1');
     put('log/2');
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await once(events, 'refused');
     const following = follower.following();
     state.isAway = false;
     await following;

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, unlink, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
 import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
@@ -35,7 +34,6 @@ async function ended(place: Place): Promise<number[]> {
       .sort((a, b) => a - b)
       .slice(-2);
     if (names.includes(`history-${before}.index.json`)) return [before!, newest!];
-    await delay(1);
   }
 }
 

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { connect } from 'node:net';
+import { describe, it } from 'node:test';
+import { listen } from '../../../src/http/server/server.ts';
+import { createTestApp } from '../../support/app.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
+import { sendRaw } from '../../support/raw.ts';
+import { call } from '../../support/requests.ts';
+import { ELSEWHERE } from '../../support/service.ts';
+import { UNFINISHED } from '../requests/malformed.frames.ts';
+import { assertRefused } from '../requests/malformed.refusal.ts';
+import { serve } from '../serve-handler.ts';
+
+// Node's HTTP server keeps these timeouts with internal timers that cannot be mocked, so the tests take seconds.
+
+const LIST = '/api/v1/ip/allocations';
+const STALLED = `${LIST}?vm_id_prefix=vm`;
+/** A list of this many is larger than all buffers between server and client. */
+const MANY = 50_000;
+
+describe('an idle connection', () => {
+  it('is closed after the five seconds that the response announces', async (t) => {
+    const { url } = await serve(t, (await createTestApp()).handler);
+    const { status, headers } = await sendRaw(url, 'GET /livez HTTP/1.1\r\nHost: a\r\n\r\n'); // reads until it is closed
+    assert.deepEqual([status, headers.get('keep-alive')], [200, 'timeout=5']);
+  });
+});
+
+describe('a request that is never finished', () => {
+  it('is 408 after the timeout of its part, and changes nothing', async (t) => {
+    const { handler, pool } = await createTestApp();
+    const { url } = await serve(t, handler);
+    await Promise.all(UNFINISHED.map(async (row) => assertRefused(await sendRaw(url, row[1]), row)));
+    assert.equal(pool.network('default').allocated, 0n);
+  });
+});
+
+describe('a client that does not read', () => {
+  it('is disconnected after a timeout, and does not block others', { timeout: LIMIT_MS }, async (t) => {
+    const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
+    for (let n = 0; n < MANY; n++) {
+      const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
+      pool.apply({ type: 'ip_allocated', ip, vm_id: `vm-${n}-${'x'.repeat(100)}`, ...ELSEWHERE });
+    }
+    const cut = new EventEmitter<{ cut: [] }>();
+    const answer = (request: IncomingMessage, response: ServerResponse) => {
+      if (request.url === STALLED) response.on('close', () => cut.emit('cut'));
+      return handler(request, response);
+    };
+    const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 2000 });
+    t.after(() => server.close());
+    const whole = await (await fetch(server.url + LIST)).text();
+    const closed = once(cut, 'cut');
+    const { hostname, port } = new URL(server.url);
+    const stalled = connect(Number(port), hostname).on('error', () => undefined);
+    t.after(() => stalled.destroy());
+    stalled.write(call('GET', STALLED)); // and never reads
+    const state = { ended: false };
+    void closed.then(() => (state.ended = true));
+    while (!state.ended) assert.equal((await fetch(`${server.url}/livez`)).status, 200);
+    let received = 0;
+    stalled.on('data', ({ length }) => (received += length));
+    await once(stalled, 'close');
+    assert.ok(received < whole.length, `${received} of ${whole.length} bytes`);
+    assert.equal(await (await fetch(server.url + LIST)).text(), whole);
+  });
+});

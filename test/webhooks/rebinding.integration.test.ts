@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+describe('a webhook', () => {
+  const isRoot = process.getuid?.() === 0;
+  it('connects to the address that was checked, while its name changes all the time', { skip: !isRoot }, async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-hosts-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    const script = fileURLToPath(new URL('rebinding.ts', import.meta.url));
+    // Without a network but its own loopback, and with a hosts file of its own.
+    const run = `ip link set lo up && ip addr add 11.0.0.2/32 dev lo && touch ${dir}/hosts && mount --bind ${dir}/hosts /etc/hosts && exec "$0" --import tsx ${script} ${dir}/hosts`;
+    const { stdout } = await promisify(execFile)('unshare', ['--mount', '--net', 'sh', '-c', run, process.execPath]);
+    const { refused, tried, received, own } = JSON.parse(stdout) as Record<'refused' | 'tried' | 'received', number> & {
+      own: string;
+    };
+    assert.match(own, /11\.0\.0\.2 is this machine/);
+    assert.ok(refused > 10 && tried > 10, `${stdout}: the name had both addresses`);
+    assert.equal(received, 0);
+  });
+});
