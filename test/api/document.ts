@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import request, { type Response } from 'supertest';
 import type { TSchema } from 'typebox';
-import { Compile } from 'typebox/compile';
+import { Compile, type Validator } from 'typebox/compile';
 
 type Schema = TSchema & {
   readonly $ref?: string;
@@ -50,7 +50,7 @@ export const operationsOf = ({ paths }: Document) =>
 export function assertLinesDescribed(document: Document, answer: Answer | undefined, response: Response): object[] {
   const schema = answer?.content?.['application/x-ndjson']?.schema;
   assert.ok(schema, response.text);
-  const compiled = Compile(schema);
+  const compiled = validatorOf(schema);
   return response.text
     .split('\n')
     .slice(0, -1)
@@ -74,9 +74,18 @@ export function assertDescribed(document: Document, answer: Answer | undefined, 
   const schema = answer.content[response.type]?.schema;
   assert.ok(schema, `${what} has no schema`);
   const body: unknown = response.type === 'application/json' ? response.body : response.text;
-  const compiled = Compile(followed(document, schema));
+  const compiled = validatorOf(followed(document, schema));
   assert.ok(compiled.Check(body), `${what}: ${JSON.stringify(compiled.Errors(body))} ${response.text}`);
   assert.deepEqual(undescribed(document, schema, body), [], `${what}: members that are not described`);
+}
+
+const validators = new WeakMap<Schema, Validator>();
+
+/** Compiles a schema once: thousands of responses are checked against the same few schemas. */
+function validatorOf(schema: Schema): Validator {
+  const validator = validators.get(schema) ?? Compile(schema);
+  validators.set(schema, validator);
+  return validator;
 }
 
 function followed({ components }: Document, schema: Schema): Schema {
@@ -88,7 +97,7 @@ function followed({ components }: Document, schema: Schema): Schema {
 function undescribed(document: Document, reference: Schema, value: unknown, path = ''): string[] {
   const schema = followed(document, reference);
   if (schema.anyOf) {
-    const fitting = schema.anyOf.filter((one) => Compile(one).Check(value));
+    const fitting = schema.anyOf.filter((one) => validatorOf(one).Check(value));
     const found = fitting.map((one) => undescribed(document, one, value, path));
     return found.sort((a, b) => a.length - b.length)[0] ?? [`${path} fits nothing`];
   }

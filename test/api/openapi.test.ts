@@ -6,6 +6,7 @@ import { CLUSTER_ENDPOINTS, listEndpoints, NODE_ENDPOINTS } from '../../src/api/
 import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { FakeMembership, UNPROBED } from '../support/fake-membership.ts';
 import { createTestApp } from '../support/app.ts';
+import { sampled } from '../support/size.ts';
 import { documentOf, operationsOf } from './document.ts';
 
 describe('GET /api/v1/openapi.json', () => {
@@ -34,7 +35,7 @@ describe('GET /api/v1/openapi.json', () => {
       endpoints.map(({ name }) => name),
       table.map(({ method, path }) => `${method} ${path}`),
     );
-    for (const { method, path } of table) {
+    for (const { method, path } of sampled(table, 7)) {
       const response = await request(handler).trace(path.replaceAll(/\{\w+\}/g, 'x'));
       assert.equal(response.status, 405, path);
       assert.ok(response.get('Allow')?.split(', ').includes(method.toUpperCase()), `${method} ${path}`);

@@ -6,10 +6,12 @@ import { type ErrorCode, PoolError } from '../../src/errors.ts';
 import { anonymous } from '../../src/http/access.ts';
 import { Cluster } from '../../src/service/cluster/cluster.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
+import { Sender } from '../../src/webhooks/sender.ts';
 import { assertError } from '../support/error-response.ts';
 import { createTestApp } from '../support/app.ts';
 import { FakeMembership, member, UNPROBED } from '../support/fake-membership.ts';
 import { seededRandom } from '../support/site.ts';
+import { sampled } from '../support/size.ts';
 import { ALONE, type Call, FULL, NAMES, RUNNING, STATE } from './calls.ts';
 import { assertDescribed, assertLinesDescribed, type Document, documentOf, operationsOf } from './document.ts';
 
@@ -103,10 +105,14 @@ const LISTED: Readonly<Record<string, string>> = {
   blocks: 'site',
   addresses: 'old',
 };
+/** Services that refuse every caller, by the code of their error. */
+const refusing = new Map<ErrorCode, Api>();
 async function refusedWith(code: ErrorCode, name: string) {
-  const { api } = await start(undefined, () => {
+  const refuse = () => {
     throw new PoolError(code, 'refused');
-  });
+  };
+  const api = refusing.get(code) ?? (await start(undefined, refuse)).api;
+  refusing.set(code, api);
   return ask(api, name);
 }
 const LARGE = new Set([
@@ -118,7 +124,8 @@ const LARGE = new Set([
 ]);
 
 describe('every response', () => {
-  it('is completely described by the document, and every described response occurs', async () => {
+  it('is completely described by the document, and every described response occurs', async (t) => {
+    t.mock.method(Sender.prototype, 'send', () => Promise.reject(new Error('it responded with 500')));
     const running = await start();
     const document = await documentOf(running.handler);
     const given = new Set(await made(document, running.api, RUNNING));
@@ -133,13 +140,17 @@ describe('every response', () => {
     for (const what of await made(document, draining.api, [['get /api/v1/health', 503]])) given.add(what);
     // A stream has no other end. Its messages are compared with their schema in http/activity.test.ts.
     const watched = await start();
-    const closing = setInterval(() => watched.feed.close(), 10);
-    const stream = await watched.api.get('/api/v1/activity').accept('text/event-stream').buffer();
-    clearInterval(closing);
+    const endOnceOpen = ({ req }: request.Request) => req.once('response', () => watched.feed.close());
+    const stream = await watched.api
+      .get('/api/v1/activity')
+      .accept('text/event-stream')
+      .buffer()
+      .on('request', endOnceOpen);
     assertDescribed(document, document.paths['/api/v1/activity']?.get?.responses[stream.status], stream, 'activity');
     given.add(`get /api/v1/activity ${stream.status}`);
 
-    const operations = operationsOf(document);
+    // The responses that are common to many operations.
+    const operations = sampled(operationsOf(document), 7);
     for (const { name, operation } of operations) {
       for (const [status, provoke] of Object.entries(ALIKE)) {
         if (!operation.responses[status]) continue;
@@ -160,7 +171,9 @@ describe('every response', () => {
     );
     // 405 and 500 are common to all operations: see below.
     const own = all.filter((one) => !one.endsWith(' 405') && !one.endsWith(' 500'));
-    assert.deepEqual([...given].sort(), own.sort());
+    const names = new Set(operations.map(({ name }) => name));
+    const occurred = [...given].filter((one) => names.has(one.replace(/ \d+$/, '')));
+    assert.deepEqual(occurred.sort(), own.sort());
   });
 
   it('that is a list, and no other, is also described as lines', async () => {
@@ -186,7 +199,7 @@ describe('every response', () => {
   it('to an unsupported method is 405 with the supported ones', async () => {
     const { handler, api } = await start();
     const document = await documentOf(handler);
-    for (const [path, methods] of Object.entries(document.paths)) {
+    for (const [path, methods] of sampled(Object.entries(document.paths), 7)) {
       const [first = ''] = Object.keys(methods);
       const answer = await api.put(ask(api, `${first} ${path}`).url.replace(/^http:\/\/[^/]+/, ''));
       assertError(answer, 405, 'method_not_allowed');

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ApiError, Client, type Fetch, Unreachable } from '../../src/client/client.ts';
+import { closedUrl } from '../http/serve-handler.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { sized } from '../support/size.ts';
 
 let server: Server;
 let client: Client;
@@ -140,7 +142,7 @@ describe('client: errors', () => {
     const never: Fetch = (_, { signal }) =>
       new Promise((_resolve, reject) => signal?.addEventListener('abort', () => reject(new Error('aborted'))));
     const other: Fetch = () => Promise.resolve(new Response('hello'));
-    const alone = new Client({ server: 'http://127.0.0.1:2' }); // nobody listens
+    const alone = new Client({ server: await closedUrl() });
     const slow = new Client({ server: 'http://localhost', fetch: never, timeout: 10 });
     const alien = new Client({ server: 'http://localhost', fetch: other });
     for (const lost of [alone, slow, alien]) await assert.rejects(lost.networks.list(), Unreachable);
@@ -185,14 +187,18 @@ describe('client: streams', () => {
 
   it('yields the same entries as the pages', async () => {
     const { id } = await client.networks.add({ cidr: '10.23.0.0/22' });
-    const requests = Array.from({ length: 1000 }, (_, i) => ({ network: id, vm_id: `vm-${i}`, description: 'Tüte' }));
-    assert.equal((await client.allocations.bulk({ requests })).created, 1000);
+    const requests = Array.from({ length: sized(300, 1000) }, (_, i) => ({
+      network: id,
+      vm_id: `vm-${i}`,
+      description: 'Tüte',
+    }));
+    assert.equal((await client.allocations.bulk({ requests })).created, requests.length);
     for (const filter of [{}, { network: id }, { network: id, vm_id: 'vm-7' }, { vm_id: 'nobody' }]) {
       const paged = await rowsOf(client.allocations.list(filter));
       assert.deepEqual(await rowsOf(client.allocations.stream(filter)), paged);
     }
     const audit = await rowsOf(client.audit({ limit: 10_000 }));
-    assert.ok(audit.length > 1000);
+    assert.ok(audit.length > requests.length);
     assert.deepEqual(await rowsOf(client.streamAudit()), audit);
     assert.deepEqual(await rowsOf(client.streamAudit({ limit: 3 })), audit.slice(0, 3));
   });
@@ -236,13 +242,14 @@ describe('client: streams', () => {
     assert.deepEqual([error.status, error.code], [404, 'network_not_found']);
   });
 
-  it('waits for the caller, and disconnects if the caller stops', async () => {
+  it('waits for the caller, and disconnects if the caller stops', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
     const { state, stream } = answering(['{"vm_id":"a"}\n', '{"vm_id":"b"}\n', '{"vm_id":"c"}\n']);
     const seen: (string | null)[] = [];
     for await (const { vm_id } of stream) {
       seen.push(vm_id);
       if (vm_id === 'b') break;
-      await new Promise((resolve) => setTimeout(resolve, 100)); // longer than the service may take
+      t.mock.timers.tick(100); // longer than the service may take
     }
     assert.deepEqual(seen, ['a', 'b']);
     assert.equal(state.cancelled, true);

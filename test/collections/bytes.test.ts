@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../../src/collections/bytes.ts';
+import { sized } from '../support/size.ts';
 
 const EDGES = [
   0n,
@@ -39,7 +40,7 @@ describe('bytes', () => {
         }
         assert.equal(reader.at, writer.at);
       }),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 

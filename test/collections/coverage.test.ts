@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { Coverage } from '../../src/collections/coverage.ts';
+import { sized } from '../support/size.ts';
 
 const SPACE = 40;
 const span = fc
@@ -36,7 +37,7 @@ describe('collections.Coverage', () => {
           );
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sized(40, 200) },
     );
   });
 });

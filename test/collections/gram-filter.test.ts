@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { BytePattern } from '../../src/collections/byte-pattern.ts';
 import { SlabAllocator } from '../../src/collections/slab-allocator.ts';
+import { sized } from '../support/size.ts';
 
 describe('a search in slabs with filters', () => {
   /** Behind eight bytes, as in a record. */
@@ -23,7 +24,7 @@ describe('a search in slabs with filters', () => {
           assert.deepEqual([...slabs.containing(new BytePattern(wanted))].flat().sort(), expected.sort());
         }
       }),
-      { numRuns: 20 },
+      { numRuns: sized(2, 20) },
     );
   });
 

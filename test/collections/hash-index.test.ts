@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { KeyedHash } from '../../src/collections/keyed-hash.ts';
 import { HashIndex } from '../../src/collections/hash-index.ts';
+import { sized } from '../support/size.ts';
 
 describe('HashIndex', () => {
   for (const seed of [0, 12_345]) {
@@ -31,7 +32,7 @@ describe('HashIndex', () => {
           }
           for (const text of new Set(model.values())) assert.deepEqual(inOrder(index.all(text)), having(text));
         }),
-        { numRuns: 100 },
+        { numRuns: sized(10, 100) },
       );
     });
   }

@@ -6,6 +6,7 @@ import type { Interval, Intervals } from '../../src/collections/intervals.ts';
 import { PagedIntervals } from '../../src/collections/paged-intervals.ts';
 import { ownBounds } from '../../src/collections/own-bounds.ts';
 import { SortedIntervals } from '../../src/collections/sorted-intervals.ts';
+import { sized } from '../support/size.ts';
 import { NumberedIntervals } from './numbered-intervals.ts';
 
 const SIZE = 4500;
@@ -69,7 +70,7 @@ for (const [name, make] of Object.entries(kinds)) {
             assert.equal(table.size, model.all.length);
             for (let at = -1; at <= SIZE; at += 53) look(table, model, low + BigInt(at));
           }),
-          { numRuns: 15 },
+          { numRuns: sized(2, 15) },
         );
       });
 
@@ -93,7 +94,7 @@ for (const [name, make] of Object.entries(kinds)) {
             }
             assert.equal(expected, undefined);
           }),
-          { numRuns: 15 },
+          { numRuns: sized(2, 15) },
         );
       });
     }

@@ -5,6 +5,7 @@ import { DenseOffsets } from '../../src/collections/dense-offsets.ts';
 import { makeOffsets } from '../../src/collections/make-offsets.ts';
 import type { Offsets } from '../../src/collections/offsets.ts';
 import { SparseOffsets } from '../../src/collections/sparse-offsets.ts';
+import { sized } from '../support/size.ts';
 
 const SIZE = 3000;
 
@@ -55,7 +56,7 @@ for (const [name, make] of Object.entries(kinds)) {
             for (let at = -3; at < SIZE + 3; at += 2) compare(set, low, model, at);
             assert.equal(set.count, BigInt(model.filter(Boolean).length));
           }),
-          { numRuns: 30 },
+          { numRuns: sized(2, 30) },
         );
       });
     }

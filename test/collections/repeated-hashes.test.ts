@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { type HashList, keyAt, RepeatedHashes } from '../../src/collections/repeated-hashes.ts';
+import { sized } from '../support/size.ts';
 
 const LISTS = 40;
 /** Every fourth hash has the same lower word, so that they meet in filters and slots. */
@@ -45,6 +46,7 @@ describe('RepeatedHashes', () => {
           if (steps % 2 === 1) assert.deepEqual(step?.done ? step.value : finish(paused).result, countAll(before));
         }
       }),
+      { numRuns: sized(10, 100) },
     );
   });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { byteAt, SlabAllocator } from '../../src/collections/slab-allocator.ts';
+import { sized } from '../support/size.ts';
 
 const BLOCK = 64 * 1024;
 
@@ -25,7 +26,7 @@ describe('Slabs', () => {
         for (const { slot, content } of held) assertHolds(slabs, slot, content);
         assert.equal(new Set(held.map(({ slot }) => slot)).size, held.length);
       }),
-      { numRuns: 20 },
+      { numRuns: sized(3, 20) },
     );
   });
 

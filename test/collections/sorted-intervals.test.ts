@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import type { Interval } from '../../src/collections/intervals.ts';
 import { ownBounds } from '../../src/collections/own-bounds.ts';
 import { SortedIntervals } from '../../src/collections/sorted-intervals.ts';
+import { sized } from '../support/size.ts';
 
 const offset = fc.bigInt({ min: -(2n ** 112n), max: 2n ** 112n });
 const offsets = fc.uniqueArray(offset, { maxLength: 200 });
@@ -21,7 +22,7 @@ describe('Sorted', () => {
         );
         for (const member of members) assert.equal(table.get(member)?.offset, member);
       }),
-      { numRuns: 100 },
+      { numRuns: sized(20, 100) },
     );
   });
 
@@ -43,7 +44,7 @@ describe('Sorted', () => {
         }
         assert.deepEqual(table.values(), model);
       }),
-      { numRuns: 30 },
+      { numRuns: sized(4, 30) },
     );
   });
 
@@ -72,7 +73,7 @@ describe('Sorted', () => {
           }
         }
       }),
-      { numRuns: 60 },
+      { numRuns: sized(10, 60) },
     );
   });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../src/collections/span.ts';
+import { sized } from '../support/size.ts';
 
 const BASES = [0n, -40n, 2n ** 90n];
 const LENGTH = 60;
@@ -36,7 +37,7 @@ for (const base of BASES) {
           assert.ok(isJoined(joined));
           assert.deepEqual(members(joined), new Set([...members(list)].sort((a, b) => (a < b ? -1 : 1))));
         }),
-        { numRuns: 500 },
+        { numRuns: sized(100, 500) },
       );
     });
 
@@ -52,7 +53,7 @@ for (const base of BASES) {
             [...members(a)].filter((at) => !gone.has(at)),
           );
         }),
-        { numRuns: 500 },
+        { numRuns: sized(100, 500) },
       );
     });
 
@@ -71,7 +72,7 @@ for (const base of BASES) {
             joined.find((span) => span.first <= first && first <= span.last),
           );
         }),
-        { numRuns: 500 },
+        { numRuns: sized(100, 500) },
       );
     });
   });

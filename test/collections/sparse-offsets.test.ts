@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SparseOffsets } from '../../src/collections/sparse-offsets.ts';
+import { sized } from '../support/size.ts';
 
 const LOW = -(2n ** 100n);
 const SIZE = 2n ** 112n;
@@ -62,7 +63,7 @@ describe('Runs', () => {
           assert.equal(set.count, total(model.runs));
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sized(40, 200) },
     );
   });
 

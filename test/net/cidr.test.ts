@@ -13,6 +13,7 @@ import {
   parseCidr,
   sizeOf,
 } from '../../src/net/cidr.ts';
+import { sized } from '../support/size.ts';
 
 const FAMILIES: readonly Family[] = [4, 6];
 const endOf = (family: Family) => (1n << BigInt(BITS[family])) - 1n;
@@ -111,7 +112,7 @@ describe('net.enclosingNetwork', () => {
           const expected = { family, base: (value >> hosts) << hosts, prefixLength: length };
           assert.deepEqual(enclosingNetwork(`${formatAddress(family, value)}/${length}`), expected);
         }),
-        { numRuns: 2000 },
+        { numRuns: sized(200, 2000) },
       );
     });
   }
@@ -168,7 +169,7 @@ describe('net: bounds of a network', () => {
         assert.equal(contains(network, { family: network.family, value }), same);
         assert.deepEqual(parseAddress(text), { family: network.family, value });
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(200, 2000) },
     );
   });
 
@@ -190,7 +191,7 @@ describe('net.overlaps', () => {
         assert.equal(overlaps(a, b), expected);
         assert.equal(overlaps(b, a), expected);
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(200, 2000) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { isIPv4 } from 'node:net';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { formatIPv4, parseIPv4 } from '../../src/net/ipv4.ts';
+import { sized } from '../support/size.ts';
 
 const address = fc.integer({ min: 0, max: 0xffffffff });
 
@@ -63,7 +64,7 @@ describe('net.parseIPv4', () => {
       fc.property(mutated(), (text) => {
         assert.equal(parseIPv4(text) !== undefined, isIPv4(text), JSON.stringify(text));
       }),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
   });
 
@@ -73,7 +74,7 @@ describe('net.parseIPv4', () => {
       fc.property(fc.string({ unit, minLength: 5, maxLength: 17 }), (text) => {
         assert.equal(parseIPv4(text) !== undefined, isIPv4(text), JSON.stringify(text));
       }),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
   });
 });
@@ -86,7 +87,7 @@ describe('net.formatIPv4', () => {
         assert.ok(isIPv4(text), text);
         assert.equal(parseIPv4(text), value);
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(500, 5000) },
     );
   });
 
@@ -96,7 +97,7 @@ describe('net.formatIPv4', () => {
         const value = parseIPv4(text);
         if (value !== undefined) assert.equal(formatIPv4(value), text);
       }),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
   });
 });

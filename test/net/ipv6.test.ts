@@ -3,6 +3,7 @@ import { isIPv6 } from 'node:net';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { formatIPv6, parseIPv6, words } from '../../src/net/ipv6.ts';
+import { sized } from '../support/size.ts';
 import { LAST, MAPPED, address, hexGroups, inUrl, spelled, mutated, arrangements } from './ipv6-texts.ts';
 
 describe('net.parseIPv6', () => {
@@ -98,7 +99,7 @@ describe('net.parseIPv6', () => {
   it('reads every spelling of an address', () => {
     fc.assert(
       fc.property(spelled(), ({ value, text }) => assert.equal(parseIPv6(text), value, text)),
-      { numRuns: 10_000 },
+      { numRuns: sized(1000, 10_000) },
     );
   });
 
@@ -110,7 +111,7 @@ describe('net.parseIPv6', () => {
         assert.equal(parseIPv6(text) !== undefined, expected, JSON.stringify(text));
         if (expected) valid++;
       }),
-      { numRuns: 30_000 },
+      { numRuns: sized(1000, 30_000) },
     );
     // Mutations that made everything invalid would prove little.
     assert.ok(valid > 3000 && valid < 27_000, `${valid} of 30000 were valid`);
@@ -122,7 +123,7 @@ describe('net.parseIPv6', () => {
       fc.property(fc.string({ unit, minLength: 1, maxLength: 24 }), (text) => {
         assert.equal(parseIPv6(text) !== undefined, !text.includes('%') && isIPv6(text), JSON.stringify(text));
       }),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
   });
 
@@ -144,7 +145,7 @@ describe('net.parseIPv6', () => {
         assert.equal(inUrl(hexGroups(value)), inUrl(text), text);
         compared++;
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(500, 5000) },
     );
     assert.ok(compared > 500, String(compared));
   });
@@ -183,7 +184,7 @@ describe('net.formatIPv6', () => {
         assert.ok(isIPv6(text), text);
         assert.equal(parseIPv6(text), value);
       }),
-      { numRuns: 10_000 },
+      { numRuns: sized(1000, 10_000) },
     );
   });
 
@@ -194,7 +195,7 @@ describe('net.formatIPv6', () => {
         const text = formatIPv6(value);
         assert.equal(`[${text}]`, inUrl(hexGroups(value)));
       }),
-      { numRuns: 10_000 },
+      { numRuns: sized(1000, 10_000) },
     );
   });
 });

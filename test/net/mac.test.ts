@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { parseIPv4 } from '../../src/net/ipv4.ts';
 import { parseIPv6 } from '../../src/net/ipv6.ts';
 import { firstAttemptIn, macOf, parseMac } from '../../src/net/mac.ts';
+import { sized } from '../support/size.ts';
 
 describe('net.parseMac', () => {
   const table: readonly [string, string][] = [
@@ -72,7 +73,7 @@ describe('net.parseMac', () => {
           assert.equal(parseMac(upper ? text.toUpperCase() : text), expected, text);
         }
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(200, 2000) },
     );
   });
 });
@@ -135,7 +136,7 @@ describe('net.macOf', () => {
         assert.match(mac, /^[0-9a-f]2:/);
         assert.equal(parseMac(mac), mac);
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(500, 5000) },
     );
   });
 
@@ -146,7 +147,7 @@ describe('net.macOf', () => {
         if (family === 4 && attempt === 0) assert.ok(mac.startsWith('02:69:'), mac);
         else assert.match(mac, /^[89a-f]2:/);
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(500, 5000) },
     );
   });
 
@@ -156,7 +157,7 @@ describe('net.macOf', () => {
         if (first === second) return;
         assert.notEqual(macOf(family, address, first), macOf(family, address, second));
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(500, 5000) },
     );
   });
 

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { Family } from '../../src/net/address.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../src/net/range.ts';
+import { sized } from '../support/size.ts';
 
 const range = (family: Family, max: bigint): fc.Arbitrary<Range> =>
   fc
@@ -87,7 +88,7 @@ describe('net.normalizeRanges', () => {
         }
         assert.deepEqual(normalizeRanges(joined), joined);
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(200, 2000) },
     );
   });
 });

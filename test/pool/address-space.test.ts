@@ -1,5 +1,6 @@
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { sized } from '../support/size.ts';
 import { type Command, commands } from './commands.ts';
 import { Pair } from './pair.ts';
 import { run } from './run.ts';
@@ -14,7 +15,7 @@ describe('Pool, compared with a naive model', () => {
         const pair = new Pair();
         for (const step of steps) run(pair, step);
       }),
-      { numRuns: 120 },
+      { numRuns: sized(25, 120) },
     );
   });
 });

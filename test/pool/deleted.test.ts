@@ -12,6 +12,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import type { Block } from '../../src/pool/tree/tree.ts';
 import { Random, SEED } from '../faults/random.ts';
+import { sized } from '../support/size.ts';
 
 const CIDRS = ['10.0.0.0/24', '10.0.0.0/25', '10.0.0.128/25', '10.0.1.0/24', 'fd00::/64', 'fd00::/72'];
 const CONTAINER = '10.0.0.0/23';
@@ -29,7 +30,7 @@ interface Known {
 
 it(`restores what was deleted as two lists do, seed ${SEED}`, () => {
   const seen = { restored: 0, refused: 0, forgotten: 0 };
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < sized(30, 200); round++) {
     const random = new Random(SEED + round);
     let pool = new AddressSpace();
     let now = 1000;
@@ -112,7 +113,7 @@ it(`restores what was deleted as two lists do, seed ${SEED}`, () => {
     }
   }
   assert.ok(
-    Object.values(seen).every((count) => count > 100),
+    Object.values(seen).every((count) => count > sized(0, 100)),
     JSON.stringify(seen),
   );
 });

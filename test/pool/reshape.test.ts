@@ -18,6 +18,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { randomStrategy } from '../../src/pool/space/strategy.ts';
 import { Random, SEED } from '../faults/random.ts';
+import { sized } from '../support/size.ts';
 
 /** Of both families, and in two VRFs. */
 const NETWORKS = [
@@ -28,7 +29,7 @@ const NETWORKS = [
 
 it(`keeps every allocation at its address, whatever becomes of its network, seed ${SEED}`, () => {
   const seen = { split: 0, merge: 0, resize: 0, move: 0, refused: 0 };
-  for (let round = 0; round < 120; round++) {
+  for (let round = 0; round < sized(25, 120); round++) {
     const random = new Random(SEED + round);
     const pool = new AddressSpace();
     const ids = new AllocationIds();
@@ -77,7 +78,7 @@ it(`keeps every allocation at its address, whatever becomes of its network, seed
     assert.deepEqual(freeOf(copy), freeOf(pool));
   }
   assert.ok(
-    Object.values(seen).every((count) => count > 30),
+    Object.values(seen).every((count) => count > sized(0, 30)),
     JSON.stringify(seen),
   );
 });

@@ -10,6 +10,7 @@ import { admit, contradictionOf, violation } from '../../src/pool/rules/invarian
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
+import { sized } from '../support/size.ts';
 
 const origin = { at: 5000, actor: 'test', request_id: 'r' };
 const NETWORKS = { default: 'default', blue: 'blue' } as const;
@@ -164,7 +165,7 @@ describe('ids of any history', () => {
         }
         for (const id of everUsed) assert.equal(placeOf(pool, id), places.get(id), id);
       }),
-      { numRuns: 300 },
+      { numRuns: sized(40, 300) },
     );
   });
 });

@@ -1,7 +1,17 @@
+import { SEED } from '../faults/random.ts';
+
 /**
  * Chooses the size of an exhaustive or random test, such as its number of runs. `npm test` uses the quick size.
  * `npm run test:faults` runs the same test again at its full size, as does any run with IPPOOL_TEST_SIZE=full.
  */
 export function sized<T>(quick: T, full: T): T {
   return process.env.IPPOOL_TEST_SIZE === 'full' ? full : quick;
+}
+
+/** All cases at full size. Otherwise every `step`th case, beginning at one that depends on the seed. */
+export function sampled<T>(cases: readonly T[], step: number): readonly T[] {
+  return sized(
+    cases.filter((_, index) => (index + SEED) % step === 0),
+    cases,
+  );
 }

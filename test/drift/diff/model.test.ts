@@ -4,6 +4,7 @@ import { DRIFT_KINDS } from '../../../src/drift/kind.ts';
 import type { Observation } from '../../../src/drift/resource.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { Random, SEED } from '../../faults/random.ts';
+import { sized } from '../../support/size.ts';
 import { cidrText, expectedDrift, ipText, type Model, type Span } from './model.ts';
 import { DAY, World } from './world.ts';
 
@@ -12,7 +13,7 @@ const MACS = [undefined, '52:54:00:00:00:01', '52:54:00:00:00:02'] as const;
 
 it(`finds the same drift as a naive model, in any order of the observations, seed ${SEED}`, () => {
   const seen = new Set<string>();
-  for (let round = 0; round < 600; round++) {
+  for (let round = 0; round < sized(150, 600); round++) {
     const { world, model } = randomSite(new Random(SEED + round));
     const drifts = world.drifts();
     const lines = drifts.map(({ kind, vrf, subject }) => `${kind} ${vrf} ${subject}`).sort();

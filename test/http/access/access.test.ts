@@ -13,6 +13,7 @@ import { documentOf, operationsOf } from '../../api/document.ts';
 import { assertError } from '../../support/error-response.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
 import { startSite } from '../../support/site.ts';
+import { sampled } from '../../support/size.ts';
 
 /** A site that requires tokens. */
 async function start() {
@@ -84,7 +85,7 @@ describe('the role of a token', () => {
       const name = `${role} of a tenant`;
       callers.push({ name, role, secret: await create(`acme-${role}`, role, { tenant: 'acme' }) });
     }
-    for (const [id, rule] of Object.entries(RULES) as [OperationId, Rule][]) {
+    for (const [id, rule] of sampled(Object.entries(RULES) as [OperationId, Rule][], 11)) {
       const [method = ''] = id.split(' ');
       const isOpen = rule === 'everybody';
       const nobody = await send(method, pathOf(id));

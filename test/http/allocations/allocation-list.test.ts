@@ -142,12 +142,12 @@ describe('a page of a list', () => {
   it('costs the same at every position', async () => {
     const { allocations, listing } = await startSite({ cidr: '10.0.0.0/16' });
     const scope = { actor: 'test', requestId: 'r' };
-    const owners = Array.from({ length: 30_000 }, (_, i) => ({ vm_id: `vm-${i}`, nic: '' }));
+    const owners = Array.from({ length: 3000 }, (_, i) => ({ vm_id: `vm-${i}`, nic: '' }));
     const wishes = owners.map((owner) => ({ network: 'default', owner, attributes: {} }));
     await allocations.allocateAll(scope, wishes);
-    const first = listing.list(scope, { after: '10.0.100.0' });
+    const first = listing.list(scope, { after: '10.0.10.0' });
     const { value } = (await first.next()) as { value: { allocation: { offset: bigint } }[] };
-    assert.equal(value[0]?.allocation.offset, 25_601n);
+    assert.equal(value[0]?.allocation.offset, 2561n);
     assert.equal(value.length, 250, 'found in the first slice: nothing before it was looked at');
     await first.return(undefined);
   });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { startSite } from '../../support/site.ts';
+import { sized } from '../../support/size.ts';
 
 /** A network as bare facts. */
 interface ModelNetwork {
@@ -135,6 +136,6 @@ describe('an allocation that selects a network', () => {
         }
       }
     });
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: sized(4, 40) });
   });
 });

@@ -5,6 +5,7 @@ import { BITS } from '../../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../../../src/net/cidr.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { startSite } from '../../support/site.ts';
+import { sized } from '../../support/size.ts';
 
 interface Known {
   readonly id: string;
@@ -75,7 +76,7 @@ it(`carves all or nothing, and the same again for the same name, as a list of bl
   let wish = wishOf(random, known);
   const seen = { carved: 0, repeated: 0, partly: 0, full: 0, taken: 0, invalid: 0, misnamed: 0 };
   // Some seeds need longer to reach the rare outcomes.
-  for (let step = 0; step < 1000 || Object.values(seen).some((times) => times < 5); step++) {
+  for (let step = 0; step < sized(200, 1000) || Object.values(seen).some((times) => times < sized(1, 5)); step++) {
     assert.ok(step < 20_000, JSON.stringify(seen));
     if (random.below(3) === 0) {
       const block = random.pick(known);

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { listen } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
 import { sendRaw } from '../../support/raw.ts';
+import { sized } from '../../support/size.ts';
 
 const TEXTS = [
   '',
@@ -44,7 +45,7 @@ describe('http.bodyReader', () => {
         assert.notEqual(plain, '');
         assert.equal(plain, await send('Transfer-Encoding: chunked', ...chunk, '0\r\n\r\n'));
       }),
-      { numRuns: 100, examples: TEXTS.map((text) => [Buffer.from(text)]) },
+      { numRuns: sized(20, 100), examples: TEXTS.map((text) => [Buffer.from(text)]) },
     );
   });
 });

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { listen } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
 import { sendRaw } from '../../support/raw.ts';
+import { sized } from '../../support/size.ts';
 
 const VMS = ['vm-1', 'vm-2', 'a', 'Stats', 'x'.repeat(128), 'a:b@c', '-', 'vm%2D1', 'stats', 'allocate', '..', 'é', ''];
 const vm = fc.constantFrom(...VMS);
@@ -138,7 +139,7 @@ describe('http.hotPath', () => {
             assert.equal(comparable(a?.text ?? ''), comparable(b?.text ?? ''), bytes.toString());
           }
         }),
-        { numRuns: 150 },
+        { numRuns: sized(15, 150) },
       );
     });
   }

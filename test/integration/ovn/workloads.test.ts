@@ -6,6 +6,7 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
 import { logStore } from '../../store/replicated/node.ts';
 import { reducersOf } from '../../support/reducers.ts';
+import { sized } from '../../support/size.ts';
 import { startBlue, startOvn } from './clusters.ts';
 
 const VM = { owner: 'vm/shop/db' };
@@ -139,6 +140,8 @@ describe('a workload of OVN-Kubernetes', () => {
         assert.equal(countOf(site.pool), 2 * new Set(model.values()).size);
       }
     };
-    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), agrees), { numRuns: 15 });
+    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), agrees), {
+      numRuns: sized(2, 15),
+    });
   });
 });

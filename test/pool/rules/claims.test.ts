@@ -7,13 +7,14 @@ import type { Unit } from '../../../src/store/replicated/record.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';
 import { decideAny } from '../any-change.ts';
+import { sized } from '../../support/size.ts';
 
 const EPOCH = 1_767_225_600_000;
 
 describe(`claims, seed ${SEED}`, () => {
   it('hold at once for every change, and never admit one that contradicts the state', () => {
     const [seen, counts] = [new Set<string>(), { admitted: 0, refused: 0 }];
-    for (let round = 0; round < 120; round++) {
+    for (let round = 0; round < sized(40, 120); round++) {
       const random = new Random(SEED + round);
       const log = new UnitLog();
       const late: Unit[] = [];
@@ -35,7 +36,7 @@ describe(`claims, seed ${SEED}`, () => {
       [...seen].sort(),
       new PoolReducer().types.filter((type) => type !== 'time_told' && type !== 'cursor_moved').sort(),
     );
-    assert.ok(counts.admitted > 500 && counts.refused > 500, JSON.stringify(counts));
+    assert.ok(Math.min(counts.admitted, counts.refused) > sized(100, 500), JSON.stringify(counts));
   });
 });
 

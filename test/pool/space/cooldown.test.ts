@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { makeOffsets } from '../../../src/collections/make-offsets.ts';
 import type { CoolingSpan } from '../../../src/pool/space/cooling-span.ts';
 import { Cooldown } from '../../../src/pool/space/cooldown.ts';
+import { sized } from '../../support/size.ts';
 
 const owner = (n: number) => ({ vm_id: `vm${n}`, nic: '' });
 const spanOf = (n: number, at: number, size: number, cooling_until: number, sticky_until: number): CoolingSpan => ({
@@ -85,7 +86,7 @@ describe('Cooldown', () => {
           compare(cooldown, model);
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sized(50, 200) },
     );
   });
 

@@ -12,6 +12,7 @@ import { strategyIn } from '../../../src/pool/space/network-pools.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { strategyNamed } from '../../../src/pool/space/strategy.ts';
 import { ownerOf, Setting } from '../setting.ts';
+import { sized } from '../../support/size.ts';
 
 /** The pools as bare facts; addresses by their distance from that of the network. */
 interface ModelPool {
@@ -155,7 +156,7 @@ describe('pools in a network', () => {
           for (const id of VRFS) assertAmounts(setting.pool.network(id), models[id]);
         }
       });
-      fc.assert(property, { numRuns: 150 });
+      fc.assert(property, { numRuns: sized(20, 150) });
     });
   }
 });

@@ -13,6 +13,7 @@ import {
   STRATEGY_NAMES,
   strategyNamed,
 } from '../../../src/pool/space/strategy.ts';
+import { sized } from '../../support/size.ts';
 
 const SPACE = { first: 0n, last: 63n };
 
@@ -132,7 +133,7 @@ describe('pickRun', () => {
           });
           assert.equal(found, expected === undefined ? undefined : from + BigInt(expected));
         }),
-        { numRuns: 1000 },
+        { numRuns: sized(100, 1000) },
       );
     });
   }

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { Allocation, ownerKey } from '../../../src/pool/allocation.ts';
 import type { Attributes } from '../../../src/pool/events.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
+import { sized } from '../../support/size.ts';
 
 const text = fc.oneof(
   fc.string({ maxLength: 40 }),
@@ -73,7 +74,7 @@ describe('AllocationRecords', () => {
           }
         }
       }),
-      { numRuns: 50 },
+      { numRuns: sized(10, 50) },
     );
   });
 

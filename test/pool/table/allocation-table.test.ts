@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { Allocation } from '../../../src/pool/allocation.ts';
 import { AllocationTable } from '../../../src/pool/table/allocation-table.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
+import { sized } from '../../support/size.ts';
 
 const SPACES = { pages: { first: -64n, last: 1023n }, sorted: { first: -64n, last: 2n ** 64n } };
 const MACS = ['02:00:00:00:00:01', '02:00:00:00:00:02'];
@@ -64,7 +65,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
           for (const reading of readings) while (reading.expected.length > 0) assertNext(reading);
           for (const { rest } of readings) assert.equal(rest.next().done, true);
         }),
-        { numRuns: 150 },
+        { numRuns: sized(25, 150) },
       );
     });
 

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { Allocation } from '../../../src/pool/allocation.ts';
 import { LeaseExpiry } from '../../../src/pool/table/lease-expiry.ts';
+import { sized } from '../../support/size.ts';
 
 /** Existing leases by offset. */
 class Standing {
@@ -57,7 +58,7 @@ describe('LeaseExpiry', () => {
           assert.equal(leases.next, ends.length === 0 ? undefined : Math.min(...ends));
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sized(50, 200) },
     );
   });
 

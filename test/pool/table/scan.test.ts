@@ -5,6 +5,7 @@ import { Allocation } from '../../../src/pool/allocation.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
 import { AllocationTable } from '../../../src/pool/table/allocation-table.ts';
 import { factsOf } from '../../../src/pool/table/record-cursor.ts';
+import { sized } from '../../support/size.ts';
 
 const SIZE = 3000;
 const NAMED = factsOf('hostname');
@@ -47,7 +48,7 @@ for (const [name, last] of Object.entries({ pages: BigInt(SIZE - 1), chunks: 2n 
           }
           assert.equal(expected(), undefined);
         }),
-        { numRuns: 30 },
+        { numRuns: sized(3, 30) },
       );
     });
   });

@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { type Cidr, contains, formatCidr, overlaps } from '../../../src/net/cidr.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { sized } from '../../support/size.ts';
 
 const ORIGIN = { at: 1, actor: 'ci', request_id: 'r' };
 /** Few addresses and sizes, so that many CIDRs meet. */
@@ -58,5 +59,5 @@ it('finds networks by address and by overlap as a list does', () => {
     const others = overlapping.filter(({ network }) => network !== found?.id);
     assert.equal(pool.overlapping(probe, where, found) !== undefined, others.length > 0);
   });
-  fc.assert(property, { numRuns: 500 });
+  fc.assert(property, { numRuns: sized(100, 500) });
 });

@@ -14,6 +14,7 @@ import type { ListFilter } from '../../../src/service/allocations/listing.ts';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 
 const LIMITED = { ...SCOPE, networks: new Set(['default']) };
 const UUID = '0a1b2c3d-0000-4000-8000-00000000abcd';
@@ -103,7 +104,7 @@ describe('a filtered list of allocations', () => {
           }
         }
       }),
-      { numRuns: 25 },
+      { numRuns: sized(4, 25) },
     );
   });
 

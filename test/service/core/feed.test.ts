@@ -7,6 +7,7 @@ import { MemoryStore } from '../../../src/store/memory.ts';
 import { formatPosition } from '../../../src/store/position.ts';
 import { settled } from '../../support/manual-store.ts';
 import { Random } from '../../faults/random.ts';
+import { sized } from '../../support/size.ts';
 
 const event = (n: number) => ({ type: 'time_told', at: n }) as const;
 const numbersOf = ({ events }: Delivered) => events.map((each) => (each as { at: number }).at);
@@ -149,7 +150,7 @@ describe('service.feed', () => {
   });
 
   it('matches a list of all deliveries while listeners subscribe, unsubscribe, lag, and fail', async () => {
-    for (let seed = 1; seed <= 100; seed++) {
+    for (let seed = 1; seed <= sized(10, 100); seed++) {
       const random = new Random(seed);
       const pick = (limit: number) => Math.floor(random.next() * limit);
       const { feed, commit } = await site(1 + pick(6));

@@ -7,6 +7,7 @@ import type { PoolEvent } from '../../../src/pool/events.ts';
 import type { ImportRow } from '../../../src/service/transfer/imports.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, startService } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 
 // Requests start, and commits succeed or fail, in any order. The durable events, in their order, are the truth: at every
 // moment, no address may have two owners, and no owner two addresses.
@@ -155,7 +156,7 @@ describe('allocations, in any interleaving', () => {
   it('never allocate an address twice, show only durable state, and lose no address', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(STEP, { minLength: 1, maxLength: 60, size: 'max' }), run),
-      { numRuns: 300 }, // fast-check prints the seed and the shortest steps of a failure
+      { numRuns: sized(50, 300) }, // fast-check prints the seed and the shortest steps of a failure
     );
   });
 });

@@ -8,6 +8,7 @@ import type { Block } from '../../../src/pool/tree/tree.ts';
 import { findFree } from '../../../src/service/networks/free-space.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { SCOPE } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 /** Places for a /28 in 172.16.0.0/17: more than two chunks of the index have. */
@@ -65,7 +66,7 @@ describe('the tree of many networks', () => {
           );
         }
       }),
-      { numRuns: 15 },
+      { numRuns: sized(2, 15) },
     );
   });
 

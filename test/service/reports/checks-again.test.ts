@@ -10,6 +10,7 @@ import type { Network } from '../../../src/pool/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
 import { anyChange, type Change, ChangingSite } from '../changing-site.ts';
+import { sized } from '../../support/size.ts';
 
 const isUnowned = ({ vm_id, attributes }: Allocation) => vm_id === '' && attributes.hostname === undefined;
 const isEndless = ({ attributes }: Allocation) => attributes.expires_at === undefined;
@@ -68,7 +69,7 @@ describe('a check after another one', () => {
           assert.deepEqual(summaryOf((await checks.run(scope, {})).findings), scan(seen));
         }
       }),
-      { numRuns: 20 },
+      { numRuns: sized(2, 20) },
     );
   });
 
@@ -163,7 +164,7 @@ describe('surveys.partsOf', () => {
           for (const steps of paused) finish(steps);
         }
       }),
-      { numRuns: 20 },
+      { numRuns: sized(2, 20) },
     );
   });
 });

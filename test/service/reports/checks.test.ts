@@ -8,6 +8,7 @@ import type { IpAllocated } from '../../../src/pool/events.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 
 const ORIGIN = { at: NOW, actor: 'anna', request_id: 'r' };
 const NETWORKS = [{ meta: { domain: 'Example.org' } }, {}, { vrf: 'blue', meta: { domain: 'example.org' } }] as const;
@@ -76,7 +77,7 @@ describe('checks.run', () => {
         const macs = shared(pool.networks, ({ id }, { attributes: { mac } }) => mac && `duplicate_mac:${id}:${mac}`);
         assert.deepEqual([await found('duplicate_name'), await found('duplicate_mac')], [names, macs]);
       }),
-      { numRuns: 20 },
+      { numRuns: sized(4, 20) },
     );
   });
 

@@ -9,6 +9,7 @@ import { reducersOf } from '../../support/reducers.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
 import { requestOf, SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
+import { sized } from '../../support/size.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -44,7 +45,7 @@ describe('usage', () => {
     const expected: object[] = [];
     let app = await open(dir, NOW);
     const vms = new Set<string>();
-    for (let hour = 0; hour < 40; hour++) {
+    for (let hour = 0; hour < sized(8, 40); hour++) {
       const counts = { added: 0, released: 0 };
       for (let i = 0; i < 8; i++) {
         app.pass(60_000);

@@ -5,6 +5,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { SEED } from '../../faults/random.ts';
+import { sized } from '../../support/size.ts';
 import { randomState } from './random-state.ts';
 import { checkRoundTrip, exportFrom, exportOf, restore, serviceOn, withoutExpired } from './round-trip.ts';
 
@@ -33,7 +34,7 @@ describe('export and import of random states in two VRFs', () => {
     ['in parts, as in a cluster', 5],
   ] as const) {
     it(`give the same bytes again ${how}`, async (t) => {
-      for (let seed = SEED; seed < SEED + STATES; seed++) {
+      for (let seed = SEED; seed < SEED + sized(8, STATES); seed++) {
         await checkRoundTrip(randomState(seed), undefined, atOnce).catch((error: unknown) => {
           t.diagnostic(`seed ${seed}`);
           throw error;

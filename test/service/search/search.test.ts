@@ -5,6 +5,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { describe, it } from 'node:test';
 import type { Scope } from '../../../src/service/core/scope.ts';
 import { createTestApp, NOW, type TestApp } from '../../support/app.ts';
+import { sized } from '../../support/size.ts';
 
 const ADMIN: Scope = { actor: 'root', requestId: 'r-1' };
 const TENANT: Scope = { ...ADMIN, tenant: 'acme' };
@@ -54,10 +55,11 @@ describe('search', () => {
     for (const scope of [ADMIN, TENANT]) {
       const one = await turnsOf(() => search.search(scope, 'hv-robot', 9));
       assert.ok(one > 14, String(one));
-      const ten = await turnsOf(() =>
-        Promise.all(Array.from({ length: 10 }, () => search.search(scope, 'hv-robot', 9))),
+      const count = sized(2, 10);
+      const all = await turnsOf(() =>
+        Promise.all(Array.from({ length: count }, () => search.search(scope, 'hv-robot', 9))),
       );
-      assert.ok(ten >= 9 * one, `${ten} turns for ten searches, and ${one} for one`);
+      assert.ok(all >= 0.9 * count * one, `${all} turns for ${count} searches, and ${one} for one`);
     }
   });
 

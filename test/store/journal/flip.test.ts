@@ -6,6 +6,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { encodeHeader, encodeRecord, FORMAT_VERSION } from '../../../src/store/journal/codec/format.ts';
 import { scanJournal } from '../../../src/store/journal/scan.ts';
 import { SEED } from '../../faults/random.ts';
+import { sampled, sized } from '../../support/size.ts';
 import { added, allocated, allocatedAll, released, updated } from './history.ts';
 import { Place } from './place.ts';
 import { JournalText, read } from './text.ts';
@@ -25,7 +26,7 @@ const CHANGES: readonly [string, (byte: number) => number][] = [
 const isLaterVersion = (offset: number, changed: number) =>
   offset === 5 && /\d/.test(String.fromCharCode(changed)) && Number(String.fromCharCode(changed)) > FORMAT_VERSION;
 
-/** Changes every byte of a file, one at a time and in a random way, and passes on the result. */
+/** Changes every byte of a file, or a sample of them, one at a time and in a random way, and passes on the result. */
 async function everyFlip(
   path: string,
   bytes: Buffer,
@@ -33,7 +34,7 @@ async function everyFlip(
 ): Promise<void> {
   const fd = openSync(path, 'r+');
   try {
-    for (let offset = 0; offset < bytes.length; offset++) {
+    for (const offset of sampled([...bytes.keys()], 7)) {
       const [how, change] = CHANGES[(offset + SEED) % CHANGES.length]!;
       const changed = change(bytes[offset]!);
       if (changed === bytes[offset] || isLaterVersion(offset, changed)) continue;
@@ -154,7 +155,7 @@ describe('journal: a byte that changed', () => {
     const { place, files } = await written(t);
     for (const name of ['journal-9.jsonl', 'journal-12.jsonl', 'snapshot-9.json']) {
       const bytes = files.get(name)!;
-      for (let offset = 0; offset < bytes.length; offset += 61) {
+      for (let offset = 0; offset < bytes.length; offset += sized(251, 61)) {
         const damaged = Buffer.from(bytes);
         damaged[offset] = bytes[offset]! ^ 0x01;
         const before = new Map([...files, [name, damaged]]);

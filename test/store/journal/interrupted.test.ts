@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { sampled } from '../../support/size.ts';
 import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place } from './place.ts';
 
@@ -93,7 +94,7 @@ describe('journal: a crash in a compaction', () => {
       // The last commit is in the old journal until the compaction, so the earlier states need it, too.
       const old = newest(before, JOURNAL);
       const complete: Files = new Map([...before, [old, after.get(old)!]]);
-      for (const step of stepsOf(complete, after)) await survives(place, step, state);
+      for (const step of sampled(stepsOf(complete, after), 3)) await survives(place, step, state);
     });
   }
 

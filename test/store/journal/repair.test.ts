@@ -6,6 +6,7 @@ import { added, allocated, allocatedAll, released } from './history.ts';
 import { type Files, Place } from './place.ts';
 import { read } from './text.ts';
 import { reducersOf } from '../../support/reducers.ts';
+import { sized } from '../../support/size.ts';
 
 const TIME = '2026-01-02T03:04:05.678Z';
 
@@ -33,7 +34,7 @@ describe('journal: a damaged header', () => {
     const { place, files, state } = await written(t);
     const name = 'journal-6.jsonl';
     const length = files.get(name)!.indexOf('\n');
-    for (let at = 0; at < length; at += 3) {
+    for (let at = 0; at < length; at += sized(13, 3)) {
       await damaged(place, files, name, (header) => header.fill(header[at]! ^ 0x01, at, at + 1));
       await assert.rejects(read(place), { code: 'data_corrupt' }, `byte ${at}`);
       const { done, lost } = await repairFolder(place.dir, reducersOf(), false, TIME);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { truncate, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { added, allocated, allocatedAll, released, updated } from './history.ts';
 import { Place } from './place.ts';
 import { JournalText, read } from './text.ts';
@@ -74,10 +75,10 @@ describe('journal: a last batch that is cut off', () => {
     }
   });
 
-  it('leads to the same state at every cut in its last records, and at every fifth before them', async (t) => {
+  it('leads to the same state at every cut in its last records, and at every cut, or every fifth, before them', async (t) => {
     const { place, text } = await written(t);
     const last = text.records.at(-5)!.offset;
-    for (let cut = text.bytes.length; cut >= text.headerEnd; cut -= cut > last ? 1 : 5) {
+    for (let cut = text.bytes.length; cut >= text.headerEnd; cut -= cut > last ? 1 : sized(5, 1)) {
       await truncate(place.path(NAME), cut);
       const { state, torn, end } = await read(place);
       assert.deepEqual(state, text.stateAt(cut), `cut at ${cut}`);

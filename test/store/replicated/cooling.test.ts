@@ -11,6 +11,7 @@ import type { NetworkAdded } from '../../../src/pool/events.ts';
 import { SCOPE } from '../../support/service.ts';
 import { added } from './events.ts';
 import { reducersOf } from '../../support/reducers.ts';
+import { sized } from '../../support/size.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
@@ -88,7 +89,7 @@ describe('cooling and sticky addresses in a shared log', () => {
         }
         await compare();
       }),
-      { numRuns: 40, endOnFailure: true },
+      { numRuns: sized(6, 40), endOnFailure: true },
     );
   });
 

@@ -3,12 +3,13 @@ import { describe, it } from 'node:test';
 import { numberIn, SEGMENT } from '../../../src/store/replicated/names.ts';
 import type { Admitted } from '../../../src/store/replicated/tail.ts';
 import { Random, SEED } from '../../faults/random.ts';
+import { sized } from '../../support/size.ts';
 import { RandomLog } from './random-log.ts';
 import { Reader, type State } from './reader.ts';
 import { stateOf } from './simulation/auditor.ts';
 import { checkUnique } from './unit-log.ts';
 
-const ROUNDS = 60;
+const ROUNDS = sized(12, 60);
 
 describe(`replica, seed ${SEED}`, () => {
   it('comes to the same state and digest whatever it reads: records, archives, or a snapshot', () => {

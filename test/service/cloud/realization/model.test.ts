@@ -5,9 +5,10 @@ import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
 import { LISTING_LAG_MS } from '../../../../src/drift/realizations/realization.ts';
 import type { Fate } from '../../../../src/provider/fake/control-plane.ts';
 import { Random, SEED } from '../../../faults/random.ts';
+import { sized } from '../../../support/size.ts';
 import { type Lab, REALIZE, startLab } from './site.ts';
 
-const RUNS = 6;
+const RUNS = sized(2, 6);
 const STEPS = 120;
 /** Few, so that the operations meet. */
 const SLOTS = 3;

@@ -5,6 +5,7 @@ import type { IpAllocated } from '../../../../src/pool/events.ts';
 import { encodeRecord, unseal } from '../../../../src/store/journal/codec/format.ts';
 import { Block, Line } from '../../../../src/store/journal/codec/lines.ts';
 import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts';
+import { sized } from '../../../support/size.ts';
 
 const word = fc.oneof(
   { weight: 9, arbitrary: fc.constantFrom('', 'vm-1', 'vm-12', 'vm-2', '},{', '\x7f') },
@@ -114,7 +115,7 @@ describe('journal.FastDecoder', () => {
         // The comma after an event belongs to the snapshot.
         assert.deepEqual(read, parsed(text.endsWith(',') ? text.slice(0, -1) : text));
       }),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
     assert.ok(known > 1500, `${known} known`);
   });
@@ -141,7 +142,7 @@ describe('journal.FastDecoder', () => {
           assert.deepEqual(read, { record, crc: sealed?.crc });
         },
       ),
-      { numRuns: 20_000 },
+      { numRuns: sized(1000, 20_000) },
     );
     assert.ok(known > 1500, `${known} known`);
   });

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { PoolEvent } from '../../../../src/pool/events.ts';
 import { FastEncoder } from '../../../../src/store/journal/codec/fast-encode.ts';
+import { sized } from '../../../support/size.ts';
 
 const word = fc.oneof(
   { weight: 9, arbitrary: fc.constantFrom('', 'vm-1', 'vm-2', ' ~', '!#[]') },
@@ -45,7 +46,7 @@ describe('the text of an event', () => {
           assert.deepEqual(JSON.parse(encoder.encode(each as unknown as PoolEvent)), JSON.parse(JSON.stringify(each)));
         }
       }),
-      { numRuns: 2000 },
+      { numRuns: sized(200, 2000) },
     );
   });
 

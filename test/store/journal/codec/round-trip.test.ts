@@ -6,6 +6,7 @@ import { FastDecoder } from '../../../../src/store/journal/codec/fast-decode.ts'
 import { FastEncoder } from '../../../../src/store/journal/codec/fast-encode.ts';
 import { encodeRecord, isRecord, unseal } from '../../../../src/store/journal/codec/format.ts';
 import { Block, Line } from '../../../../src/store/journal/codec/lines.ts';
+import { sized } from '../../../support/size.ts';
 
 const word = fc.oneof(
   { weight: 19, arbitrary: fc.constantFrom('', 'vm-1', 'default', '},{') },
@@ -70,7 +71,7 @@ describe('journal: an event that is written and read back', () => {
           if ('vrf' in each || 'id' in each) assert.equal(known, undefined, 'the general path');
         }
       }),
-      { numRuns: 3000 },
+      { numRuns: sized(300, 3000) },
     );
     assert.ok(fast > 300 && general > 300, `${fast} fast, ${general} general`);
   });
@@ -87,7 +88,7 @@ describe('journal: an event that is written and read back', () => {
           assert.deepEqual(read, JSON.parse(JSON.stringify(each)));
         }
       }),
-      { numRuns: 3000 },
+      { numRuns: sized(300, 3000) },
     );
   });
 });

@@ -1,12 +1,13 @@
 import { describe, it } from 'node:test';
 import { Bloom } from '../../../../src/store/history-index/bloom.ts';
 import { SEED } from '../../../faults/random.ts';
+import { sized } from '../../../support/size.ts';
 import { withoutThreads } from './virtual-time.ts';
 
 withoutThreads();
 const { Cluster } = await import('./cluster.ts');
 
-const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 40);
+const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? sized(4, 40));
 
 /** Half a minute of a cluster in which everything goes wrong that can. */
 async function storm(seed: number): Promise<Iterable<string>> {
