@@ -5,7 +5,6 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Provider } from '../../src/oidc/provider.ts';
 import { settled } from '../support/manual-store.ts';
 import { type OidcSite, startProvider } from '../support/oidc.ts';
-import { isPending } from '../support/service.ts';
 
 /** A hook gives up after it; milliseconds. */
 const HOOK_MS = 3_000;
@@ -132,8 +131,7 @@ describe('the OpenID Connect provider', () => {
       await settled();
       t.mock.timers.tick(HOOK_MS - 1);
       t.mock.timers.reset();
-      assert.equal(await isPending(refused), false);
-      await refused;
+      await Promise.race([refused, settled().then(() => assert.fail('the request still waits'))]);
     });
   }
 

@@ -5,7 +5,7 @@ import type { Network } from '../../../src/api/schemas/networks.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 
-// The cases of metal-stack's go-ipam for child prefixes. docs/migrate/compatibility.md lists what differs on purpose.
+// The cases of metal-stack's go-ipam for child prefixes. docs/migrate/go-ipam.md lists what differs on purpose.
 
 const FAMILIES = [
   { whole: '10.0.0.0/20', length: 25, children: 32, outside: '10.1.0.0/25' },

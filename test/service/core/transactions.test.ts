@@ -6,7 +6,7 @@ import { violation } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
-import { isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
+import { requestOf, SCOPE, startService } from '../../support/service.ts';
 
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 
@@ -73,8 +73,7 @@ describe('a request of a cluster that cannot write', () => {
     const refused = Promise.all(requests.map((each) => assert.rejects(each, { code: 'store_unavailable', message })));
     await settled();
     mock.timers.tick(PATIENCE.timeoutMs);
-    assert.equal(await isPending(refused), false);
-    await refused;
+    await Promise.race([refused, settled().then(() => assert.fail('a request still waits'))]);
   };
 
   it('gets a response before the timeout, also after another request of the same owner', async () => {
