@@ -94,7 +94,7 @@ describe('journal: a crash in a compaction', () => {
       // The last commit is in the old journal until the compaction, so the earlier states need it, too.
       const old = newest(before, JOURNAL);
       const complete: Files = new Map([...before, [old, after.get(old)!]]);
-      for (const step of sampled(stepsOf(complete, after), 3)) await survives(place, step, state);
+      for (const step of sampled(stepsOf(complete, after), 5)) await survives(place, step, state);
     });
   }
 

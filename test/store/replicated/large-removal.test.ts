@@ -5,18 +5,18 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { SCOPE } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 import { added, allocated } from './events.ts';
 import { MemoryEngine, Shelf } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
-const COUNT = 100_000;
+const COUNT = sized(8000, 100_000);
 /** 10.0.0.1 */
 const FIRST = 0x0a00_0001n;
 /** As many as one commit can have. */
 const SLICE = 4000;
 
-// About 3 s.
-it('a network is removed with 100,000 allocations at once, more than one commit can have', async (t) => {
+it(`a network is removed with ${COUNT} allocations at once, more than one commit can have`, async (t) => {
   const pool = new AddressSpace();
   const store = logStore(t, new MemoryEngine(new Shelf()), { reducers: reducersOf(pool) });
   const { networks } = await createTestApp({ store, pool, atOnce: 250 });

@@ -5,6 +5,7 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp } from '../../support/app.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { ipOf, requestOf, SCOPE } from '../../support/service.ts';
+import { sized } from '../../support/size.ts';
 import { MemoryEngine, Shelf, type Weather } from './memory-engine.ts';
 import { logStore } from './node.ts';
 
@@ -27,7 +28,7 @@ it('a VM gets one address of two nodes that select another network for it', asyn
   const select = { site: 'ams1' };
   for (const [id, cidr] of Object.entries({ small: '10.1.0.0/32', large: '10.2.0.0/24' }))
     await first.networks.add(SCOPE, { cidr: parseCidr(cidr)!, meta: select }, id);
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < sized(3, 10); round++) {
     const [other, vm] = [`other-${round}`, `vm-${round}`];
     await first.allocations.allocate(SCOPE, requestOf(other, { network: 'small' }));
     await second.store.barrier();
