@@ -40,12 +40,11 @@ describe('the ippool binary', () => {
     assert.deepEqual(await once(child, 'exit'), [0, null]);
   });
 
-  it('loads the server and its packages for a data folder, but not to call a service', async () => {
-    const [client, local] = [await scriptsOf('list', '--server', server.url), await scriptsOf('list', '--db', 'none')];
-    for (const name of ['koa', 'pino', 'typebox']) {
-      const part = new RegExp(`/node_modules/${name}/`);
-      assert.match(local, part);
-      assert.doesNotMatch(client, part);
-    }
+  it('loads neither the server nor typebox to call a service', async () => {
+    const scripts = await scriptsOf('allocate', '--vm', 'vm-2', '--server', server.url);
+    assert.match(scripts, /\/node_modules\/sade\//);
+    assert.doesNotMatch(scripts, /\/node_modules\/(?:koa|pino|typebox)\//);
+    assert.match(scripts, /^node:http$/m);
+    assert.doesNotMatch(scripts, /^node:(?:crypto|tls|zlib|readline)$/m);
   });
 });
