@@ -1,5 +1,5 @@
 import type { Flag } from './parse/flag.ts';
-import { type Input, refused } from './parse/input.ts';
+import { type Input, flagError } from './parse/input.ts';
 
 export const IF_MATCH_FLAG: Flag = {
   name: 'if-match',
@@ -16,6 +16,6 @@ export function shownEtag(etag: string): string {
 export function ifMatch(input: Input): string | undefined {
   const text = input.text('if-match')?.replaceAll('"', '');
   if (text === undefined || text === '*') return text;
-  if (!/^\w+$/.test(text)) throw refused('if-match', `must be an ETag as show --json prints it, not ${text}`);
+  if (!/^\w+$/.test(text)) throw flagError('if-match', `must be an ETag as show --json prints it, not ${text}`);
   return `"${text}"`;
 }

@@ -1,6 +1,6 @@
 import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
 import type { Flag } from './parse/flag.ts';
-import { type Input, refused } from './parse/input.ts';
+import { type Input, flagError } from './parse/input.ts';
 
 // Metadata as text: in flags, in columns of CSV files, and for people.
 
@@ -28,7 +28,7 @@ export function metadataIn(input: Input): Metadata {
     const text = input.clearable(flagOf(name));
     if (text === undefined) return [];
     const value = text === null ? null : parseMetadata(field, text);
-    if (value === undefined) throw refused(flagOf(name), `must be ${field.rule}, not ${text}`);
+    if (value === undefined) throw flagError(flagOf(name), `must be ${field.rule}, not ${text}`);
     return [[name, value] as const];
   });
   return Object.fromEntries(set);

@@ -1,6 +1,6 @@
 import type { Realization } from '../client/client.ts';
 import type { Flag } from './parse/flag.ts';
-import { defined, type Input, refused } from './parse/input.ts';
+import { defined, type Input, flagError } from './parse/input.ts';
 import { type Output, plural } from './output/output.ts';
 import { printable } from './output/printable.ts';
 
@@ -37,7 +37,7 @@ export function placementIn(input: Input) {
 /** @throws PoolError `usage` for a flag that the server would ignore */
 export function realizationIn(input: Input) {
   const stray = ['provider', 'provider-network', 'zone', 'range-of'].find((flag) => input.text(flag) !== undefined);
-  if (stray !== undefined && !input.on('realize')) throw refused(stray, 'has no effect without --realize');
+  if (stray !== undefined && !input.on('realize')) throw flagError(stray, 'has no effect without --realize');
   return { ...placementIn(input), ...defined({ range_of: input.text('range-of') }) };
 }
 

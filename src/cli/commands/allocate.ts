@@ -3,7 +3,7 @@ import type { AllocationRequest, NetworkAllocation } from '../../client/client.t
 import { addressesOf, ALLOCATIONS, factsOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
-import { defined, type Input, refused } from '../parse/input.ts';
+import { defined, type Input, flagError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
 
 const DEFAULT_NETWORK = 'default';
@@ -69,8 +69,8 @@ export const allocate: Command = {
     const file = input.text('from');
     for (const { name } of allocate.flags) {
       if (input.flags[name] === undefined) continue;
-      if (file !== undefined && !WITH_FILE.includes(name)) throw refused(name, 'cannot be combined with --from');
-      if (file === undefined && ABOUT_FILE.includes(name)) throw refused(name, 'needs --from');
+      if (file !== undefined && !WITH_FILE.includes(name)) throw flagError(name, 'cannot be combined with --from');
+      if (file === undefined && ABOUT_FILE.includes(name)) throw flagError(name, 'needs --from');
     }
     if (file !== undefined) {
       const { allocateRows } = await import('../bulk.ts');
@@ -95,7 +95,7 @@ function titleOf({ prefix, end_ip }: NetworkAllocation): string {
 function requestOf(input: Input): AllocationRequest {
   const networks = input.list('network') ?? [];
   const cidr = input.text('cidr');
-  if (input.on('separate') && input.text('count') === undefined) throw refused('separate', 'needs --count');
+  if (input.on('separate') && input.text('count') === undefined) throw flagError('separate', 'needs --count');
   return defined({
     ...(networks.length > 1
       ? { networks }

@@ -2,7 +2,7 @@ import type { NetworkAllocation } from '../../client/client.ts';
 import { factsOf, spanOf } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findAllocation, searchAreaOf } from '../find-allocation.ts';
-import { defined, missing } from '../parse/input.ts';
+import { defined, missingInputError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
@@ -48,7 +48,7 @@ export const allocationEdit: Command = {
       ...metadataIn(input),
     });
     if (Object.keys(change).length === 0) {
-      throw missing('what to change', `allocation edit ${input.operand ?? ''} --hostname web-1`);
+      throw missingInputError('what to change', `allocation edit ${input.operand ?? ''} --hostname web-1`);
     }
     const { id } = await resolve(context);
     const allocation = await (await client()).allocations.update(id, change);
@@ -93,7 +93,7 @@ export const allocationClaim: Command = {
   run: async (context) => {
     const { input, out, client } = context;
     const vm_id = input.text('vm');
-    if (vm_id === undefined) throw missing('the VM', `allocation claim ${input.operand ?? ''} --vm vm-4711`);
+    if (vm_id === undefined) throw missingInputError('the VM', `allocation claim ${input.operand ?? ''} --vm vm-4711`);
     const change = { vm_id, ...defined({ nic: input.text('nic') }), ...(input.on('force') ? { force: true } : {}) };
     const { id } = await resolve(context);
     const allocation = await (await client()).allocations.update(id, change);

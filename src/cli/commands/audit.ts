@@ -3,7 +3,7 @@ import type { AuditEntry, AuditFilter, Client } from '../../client/client.ts';
 import { secondOf } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import { newIn, summaryOf } from '../output/details.ts';
-import { refused } from '../parse/input.ts';
+import { flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -65,7 +65,7 @@ export const audit: Command = {
       resource: input.text('resource'),
       vrf: input.text('vrf'),
     };
-    if (input.on('follow') && filter.until !== undefined) throw refused('until', 'cannot be combined with --follow');
+    if (input.on('follow') && filter.until !== undefined) throw flagError('until', 'cannot be combined with --follow');
     const service = await client();
     if (!input.on('follow')) {
       await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);

@@ -1,7 +1,7 @@
 import { CARVE_LIMIT } from '../../api/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { defined, missing } from '../parse/input.ts';
+import { defined, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
@@ -58,7 +58,7 @@ export const networkCarve: Command = {
       hosts: input.whole('hosts', 1, 2 ** 32),
       cidr: input.text('cidr'),
     });
-    if (Object.keys(size).length === 0) throw missing('a size', `network carve ${operand} --length 24`);
+    if (Object.keys(size).length === 0) throw missingInputError('a size', `network carve ${operand} --length 24`);
     const request = defined({
       ...size,
       count: input.whole('count', 1, CARVE_LIMIT),

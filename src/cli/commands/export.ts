@@ -1,5 +1,5 @@
 import { type Command, NETWORK_FLAG } from '../command.ts';
-import { refused } from '../parse/input.ts';
+import { flagError } from '../parse/input.ts';
 
 const FORMATS = ['csv', 'json'] as const;
 
@@ -27,8 +27,8 @@ export const exporting: Command = {
   run: async ({ input, out, client }) => {
     const [file, network, isOfNetworks] = [input.text('out'), input.text('network'), input.on('networks')];
     const format = input.oneOf('format', FORMATS) ?? (isOfNetworks || file?.endsWith('.csv') ? 'csv' : 'json');
-    if (isOfNetworks && format === 'json') throw refused('networks', 'needs --format csv: json has everything');
-    if (isOfNetworks && network !== undefined) throw refused('networks', 'cannot be combined with --network');
+    if (isOfNetworks && format === 'json') throw flagError('networks', 'needs --format csv: json has everything');
+    if (isOfNetworks && network !== undefined) throw flagError('networks', 'cannot be combined with --network');
     const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeFile } = await import('../exchange/export.ts');
     const service = await client();
     const rows = () => (isOfNetworks ? exportNetworks(service) : exportCsv(service, network));

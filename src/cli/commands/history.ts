@@ -1,7 +1,7 @@
 import type { Tenure } from '../../client/client.ts';
 import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { missing, refused } from '../parse/input.ts';
+import { missingInputError, flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -51,8 +51,8 @@ export const history: Command = {
   run: async ({ input, out, client }) => {
     const [ip, vm_id, at] = [input.operand, input.text('vm'), input.time('at')];
     const limit = input.whole('limit', 1, MAX_ENTRIES);
-    if (ip === undefined && vm_id === undefined) throw missing('an address or a VM', 'history 192.168.1.7');
-    if (ip !== undefined && vm_id !== undefined) throw refused('vm', 'cannot be combined with an address');
+    if (ip === undefined && vm_id === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
+    if (ip !== undefined && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
     const tenures = await (await client()).history({ ip, vrf: input.text('vrf'), vm_id, at, limit });
     await out.list(tenures, known(ip === undefined ? 'vm_id' : 'ip'));
     return 0;

@@ -4,7 +4,7 @@ import { firstHost, parseCidr, sizeOf } from '../../net/cidr.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatch, shownEtag } from '../etag.ts';
-import { defined, type Input, missing } from '../parse/input.ts';
+import { defined, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
 import { QUOTA_FLAGS, quotaOf, quotaText } from '../quota.ts';
@@ -79,7 +79,7 @@ export const networkAdd: Command = {
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
     const cidr = input.operand ?? input.text('cidr');
-    if (cidr === undefined) throw missing('the network', 'network add 10.1.0.0/16');
+    if (cidr === undefined) throw missingInputError('the network', 'network add 10.1.0.0/16');
     const kind = input.on('container') ? ('container' as const) : undefined;
     const request = {
       cidr,
@@ -158,7 +158,7 @@ export const networkUpdate: Command = {
   run: async ({ input, out, client }: Context) => {
     const { operand: name = '' } = input;
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
-    if (Object.keys(change).length === 0) throw missing('what to change', `network update ${name} --drain`);
+    if (Object.keys(change).length === 0) throw missingInputError('what to change', `network update ${name} --drain`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
     const network = await (await client()).networks.update(name, change, where);
     await printChanged(out, network, `Network ${network.id} updated successfully`);

@@ -2,7 +2,7 @@ import type { Recommendation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import type { Command } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
-import { missing } from '../parse/input.ts';
+import { missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -71,7 +71,7 @@ export const recommendationDismiss: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const reason = input.text('reason');
-    if (reason === undefined) throw missing('a reason', `recommendation dismiss ${id} --reason TEXT`);
+    if (reason === undefined) throw missingInputError('a reason', `recommendation dismiss ${id} --reason TEXT`);
     await (await client()).recommendations.dismiss(id, reason);
     await out.value({ id, reason }, `Recommendation ${id} dismissed successfully`);
     return 0;

@@ -2,7 +2,7 @@ import type { ReconcileResponse } from '../../client/client.ts';
 import { ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readText } from '../file.ts';
-import { defined, missing } from '../parse/input.ts';
+import { defined, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -50,7 +50,7 @@ export const reconcile: Command = {
   examples: ['reconcile --live vms.txt --tag host-7', 'reconcile --live - --vm-prefix host7- --apply'],
   run: async ({ input, out, client }) => {
     const file = input.text('live');
-    if (file === undefined) throw missing('the file with the VMs that exist', 'reconcile --live vms.txt');
+    if (file === undefined) throw missingInputError('the file with the VMs that exist', 'reconcile --live vms.txt');
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
       live: readLines(file),

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { spanOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findWhole, type SearchArea, searchAreaOf } from '../find-allocation.ts';
-import { missing, refused } from '../parse/input.ts';
+import { missingInputError, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
 export const release: Command = {
@@ -24,9 +24,9 @@ export const release: Command = {
     const { input, client } = context;
     const { operands } = input;
     const [vm_id, nic, place] = [input.text('vm'), input.text('nic'), searchAreaOf(input)];
-    if (operands.length > 0 && vm_id !== undefined) throw refused('vm', 'cannot be combined with an address');
-    if (nic !== undefined && vm_id === undefined) throw refused('nic', 'needs --vm');
-    if (operands.length === 0 && vm_id === undefined) throw missing('the address', 'release 192.168.1.1');
+    if (operands.length > 0 && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
+    if (nic !== undefined && vm_id === undefined) throw flagError('nic', 'needs --vm');
+    if (operands.length === 0 && vm_id === undefined) throw missingInputError('the address', 'release 192.168.1.1');
     const service = await client();
     const { allocations } = service;
     return removeEach(context, ['IP', 'released'], async () => {

@@ -1,7 +1,7 @@
 import type { Client, RenumberedAddress, Renumbering } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
-import { defined, type Input, missing } from '../parse/input.ts';
+import { defined, type Input, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -90,7 +90,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     },
     (api, network, vrf, input) => {
       const to = input.text('to');
-      if (to === undefined) throw missing('the new network', `renumber start ${network} --to NETWORK`);
+      if (to === undefined) throw missingInputError('the new network', `renumber start ${network} --to NETWORK`);
       return api.start(network, { to, ...dateOf(input) }, vrf);
     },
   ),
@@ -127,7 +127,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     },
     (api, network, vrf, input) => {
       const vms = input.list('vm-id');
-      if (vms === undefined) throw missing('a VM', `renumber confirm ${network} --vm-id vm-1`);
+      if (vms === undefined) throw missingInputError('a VM', `renumber confirm ${network} --vm-id vm-1`);
       return api.confirm(network, vms, vrf);
     },
   ),

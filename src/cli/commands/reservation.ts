@@ -4,7 +4,7 @@ import { contains, parseCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { minuteOf, ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
-import { defined, type Input, refused } from '../parse/input.ts';
+import { defined, type Input, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -112,13 +112,13 @@ function withName(name: string, known: readonly Row[]): Row {
   const [found, second] = known.filter(({ id, range }) => id === name || range === same);
   if (!found)
     throw new PoolError('reservation_not_found', `Reservation ${name} not found: see ippool reservation list`);
-  if (second) throw refused('network', `is needed: several networks have a reservation ${name}; or use its id`);
+  if (second) throw flagError('network', `is needed: several networks have a reservation ${name}; or use its id`);
   return found;
 }
 
 function endOf(input: Input): string | undefined {
   const [ttl, until] = [input.seconds('ttl'), input.time('until')];
-  if (ttl !== undefined && until !== undefined) throw refused('until', 'cannot be combined with --ttl');
+  if (ttl !== undefined && until !== undefined) throw flagError('until', 'cannot be combined with --ttl');
   return ttl === undefined ? until : new Date(Date.now() + ttl * 1000).toISOString();
 }
 
@@ -142,6 +142,6 @@ async function networkWith(client: Client, text: string): Promise<string> {
   });
   const [first, second] = found;
   if (!first) throw new PoolError('network_not_found', `No network contains ${text}: see ippool network list`);
-  if (second) throw refused('network', `is needed: ${found.map(({ id }) => id).join(' and ')} contain ${text}`);
+  if (second) throw flagError('network', `is needed: ${found.map(({ id }) => id).join(' and ')} contain ${text}`);
   return first.id;
 }

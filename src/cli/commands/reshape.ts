@@ -2,7 +2,7 @@ import type { Reshaped } from '../../client/client.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
 import type { Flag } from '../parse/flag.ts';
-import { defined, type Input, missing } from '../parse/input.ts';
+import { defined, type Input, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
@@ -76,7 +76,7 @@ export const networkSplit: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) throw missing('a size', `network split ${operand} --length 25`);
+    if (prefix_length === undefined) throw missingInputError('a size', `network split ${operand} --length 25`);
     const request = {
       prefix_length,
       ...defined({
@@ -104,7 +104,7 @@ export const networkMerge: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) throw missing('a size', `network merge ${operand} --length 24`);
+    if (prefix_length === undefined) throw missingInputError('a size', `network merge ${operand} --length 24`);
     return show(
       context,
       await (await client()).networks.merge(operand, { prefix_length, ...commonOf(input) }, whereOf(input)),
@@ -124,7 +124,7 @@ export const networkResize: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const cidr = input.text('cidr');
-    if (cidr === undefined) throw missing('a size', `network resize ${operand} --cidr 10.0.0.0/23`);
+    if (cidr === undefined) throw missingInputError('a size', `network resize ${operand} --cidr 10.0.0.0/23`);
     return show(context, await (await client()).networks.resize(operand, { cidr, ...commonOf(input) }, whereOf(input)));
   },
 };
@@ -141,7 +141,7 @@ export const networkMove: Command = {
     const { input, client } = context;
     const { operand = '' } = input;
     const vrf = input.text('to');
-    if (vrf === undefined) throw missing('the other VRF', `network move ${operand} --to blue`);
+    if (vrf === undefined) throw missingInputError('the other VRF', `network move ${operand} --to blue`);
     return show(context, await (await client()).networks.move(operand, { vrf, ...commonOf(input) }, whereOf(input)));
   },
 };

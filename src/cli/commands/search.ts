@@ -2,7 +2,7 @@ import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { ALLOCATIONS, factsOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { missing } from '../parse/input.ts';
+import { missingInputError } from '../parse/input.ts';
 import { TREE } from './tree.ts';
 
 export const search: Command = {
@@ -55,7 +55,7 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
   const { networks } = await service.search(ip, { limit: 100 });
   const found = networks.filter(({ kind, vrf: own }) => kind === 'network' && (vrf ?? own) === own);
   const [network, another] = found;
-  if (another) throw missing('the VRF', `address ${ip} --vrf ${another.vrf}`);
+  if (another) throw missingInputError('the VRF', `address ${ip} --vrf ${another.vrf}`);
   if (network) return network.id;
   throw new PoolError('usage', `${ip} is in no network: ippool network list shows all`, { field: 'ip' });
 }

@@ -4,7 +4,7 @@ import { setIn } from '../../config/environment.ts';
 import { minuteOf } from '../allocation.ts';
 import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
-import { defined, type Input, refused } from '../parse/input.ts';
+import { defined, type Input, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { QUOTA_FLAGS, quotaColumns, quotaOf, quotaText, REQUESTS_FLAG, requestsOf } from '../quota.ts';
 import type { Listed } from '../output/table.ts';
@@ -59,7 +59,7 @@ export const tokenCreate: Command = {
   missingFolder: 'create',
   run: async ({ input, out, env, client }) => {
     const role = input.text('role');
-    if (role === undefined) throw refused('role', 'is missing: viewer, auditor, allocator, operator, or admin');
+    if (role === undefined) throw flagError('role', 'is missing: viewer, auditor, allocator, operator, or admin');
     const request = defined({
       name: input.operand ?? '',
       role,
@@ -144,8 +144,8 @@ function endOf(input: Input): string | undefined {
 function secretOf(input: Input, env: NodeJS.ProcessEnv): string | undefined {
   const file = input.text('from-file');
   if (!input.on('from-env')) return file === undefined ? undefined : readFileSync(file, 'utf8').trim();
-  if (file !== undefined) throw refused('from-file', 'cannot be combined with --from-env');
+  if (file !== undefined) throw flagError('from-file', 'cannot be combined with --from-env');
   const secret = setIn(env, 'IPPOOL_TOKEN');
-  if (secret === undefined) throw refused('from-env', 'needs a secret in IPPOOL_TOKEN');
+  if (secret === undefined) throw flagError('from-env', 'needs a secret in IPPOOL_TOKEN');
   return secret;
 }

@@ -33,7 +33,7 @@ const FREE: ReadonlySet<string> = new Set(['released', 'expired', 'deprecated', 
  * @throws PoolError `import_refused` when the file contains none of that
  */
 export async function readRows(text: string, file: string, format: 'csv' | 'json'): Promise<Rows> {
-  if (text.trim() === '') throw refused(file, 'is empty');
+  if (text.trim() === '') throw fileError(file, 'is empty');
   return format === 'csv' ? rowsOfCsv(text, file) : rowsOfJson(text, file);
 }
 
@@ -41,7 +41,7 @@ async function rowsOfCsv(text: string, file: string): Promise<Rows> {
   const isHead = (columns: readonly string[]) => columns.some((name) => COLUMNS.has(ownNameOf(name)));
   const { columns, rows } = await readCsv(text, file, isHead);
   if (!isHead(columns)) {
-    throw refused(
+    throw fileError(
       file,
       `has no column ip, address, prefix, network, or vm_id, but ${columns.join(', ').slice(0, 200)}`,
     );
@@ -52,7 +52,7 @@ async function rowsOfCsv(text: string, file: string): Promise<Rows> {
   const { cellsOf, ignored, misspelled } = isOfNetworks ? plainHeadings(columns, NETWORK_COLUMNS) : headingsOf(columns);
   if (misspelled && kind === undefined) {
     const { column, suggestion } = misspelled;
-    throw refused(file, `has a column ${column}, which is not known (did you mean ${suggestion}?)`);
+    throw fileError(file, `has a column ${column}, which is not known (did you mean ${suggestion}?)`);
   }
   const ownRow = (row: CsvRow) =>
     isOfNetworks ? { item: networkOf(cellsOf(row)), changes: [] } : requestOf(cellsOf(row));
@@ -92,14 +92,14 @@ function rowsOfJson(text: string, file: string): Rows {
   const lists = (isList ? { allocations: value } : value) as Partial<Record<ListName, unknown>> | null;
   const isObject = typeof lists === 'object' && lists !== null;
   if (!isObject || !MEMBERS.some((name) => Array.isArray(lists[name]))) {
-    throw refused(file, 'has neither a list "networks" nor a list "allocations"');
+    throw fileError(file, 'has neither a list "networks" nor a list "allocations"');
   }
   const unknown = Object.keys(lists).find((name) => !MEMBERS.some((known) => known === name));
-  if (unknown !== undefined) throw refused(file, `has a member ${JSON.stringify(unknown)}, which is not known`);
+  if (unknown !== undefined) throw fileError(file, `has a member ${JSON.stringify(unknown)}, which is not known`);
   const [networks, allocations] = MEMBERS.map((name) => {
     const list = lists[name] ?? [];
     if (Array.isArray(list)) return list as unknown[];
-    throw refused(file, `has a member ${name} that is not a list`);
+    throw fileError(file, `has a member ${name} that is not a list`);
   }) as [unknown[], unknown[]];
   const lines = linesOfItems(text);
   return {
@@ -113,6 +113,6 @@ function rowsOfJson(text: string, file: string): Rows {
   };
 }
 
-function refused(file: string, why: string): PoolError {
+function fileError(file: string, why: string): PoolError {
   return new PoolError('import_refused', `${file} ${why}: nothing was changed`, { field: 'FILE' });
 }

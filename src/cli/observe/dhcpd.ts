@@ -1,5 +1,5 @@
 // dhcpd.leases(5)
-import { addressAt, badLine, type Lease } from './lease.ts';
+import { addressAt, lineError, type Lease } from './lease.ts';
 
 /** `WORDS;` or `WORDS { STATEMENTS }`. */
 interface Statement {
@@ -34,7 +34,7 @@ export function parseDhcpd(text: string, file: string): Lease[] {
 function parseEnd({ line, words: [, first, second = '', time] }: Statement, file: string): number {
   if (first === 'never') return Infinity;
   const seconds = first === 'epoch' ? Number(second) : Date.parse(`${second.replaceAll('/', '-')}T${time}Z`) / 1000;
-  if (Number.isNaN(seconds)) throw badLine(file, line, 'has no time: write it as in "ends 4 2026/12/31 23:59:59;"');
+  if (Number.isNaN(seconds)) throw lineError(file, line, 'has no time: write it as in "ends 4 2026/12/31 23:59:59;"');
   return seconds;
 }
 
@@ -46,7 +46,7 @@ function parseStatements(text: string, file: string): Statement[] {
   for (const [token] of text.matchAll(new RegExp(TOKEN, 'g'))) {
     if (token === '\n') line++;
     else if (token === '}') {
-      if (current || !open.pop()) throw badLine(file, line, 'has a } too many, or lacks a ; before it: correct it');
+      if (current || !open.pop()) throw lineError(file, line, 'has a } too many, or lacks a ; before it: correct it');
     } else if (token === ';' || token === '{') {
       current ??= { line, words: [], body: [] };
       (open.at(-1)?.body ?? all).push(current);
@@ -55,6 +55,6 @@ function parseStatements(text: string, file: string): Statement[] {
     } else if (!token.startsWith('#')) (current ??= { line, words: [], body: [] }).words.push(token);
   }
   const unfinished = open[0] ?? current;
-  if (unfinished) throw badLine(file, unfinished.line, 'begins an entry that has no end: try again, or complete it');
+  if (unfinished) throw lineError(file, unfinished.line, 'begins an entry that has no end: try again, or complete it');
   return all;
 }

@@ -1,4 +1,4 @@
-import { addressAt, badLine, type Lease } from './lease.ts';
+import { addressAt, lineError, type Lease } from './lease.ts';
 
 /**
  * Parses dnsmasq.leases. A line has the expiry (0: never), the MAC address (for IPv6, the IAID), the address, the hostname, and
@@ -12,7 +12,7 @@ export function parseDnsmasq(text: string, file: string): Lease[] {
     // These describe the server, or add to a lease.
     if (/^(?:$|#|duid$|vendorclass$|agent-info$)/.test(first)) return [];
     if (!/^\d+$/.test(first) || hostname === undefined) {
-      throw badLine(file, index + 1, 'is no lease of dnsmasq: write EXPIRY MAC ADDRESS HOSTNAME, or remove it');
+      throw lineError(file, index + 1, 'is no lease of dnsmasq: write EXPIRY MAC ADDRESS HOSTNAME, or remove it');
     }
     const ip = addressAt(file, index + 1, address);
     const expiry = Number(first) || Infinity;

@@ -1,7 +1,7 @@
 // https://kea.readthedocs.io/en/stable/arm/lfc.html
 import { existsSync } from 'node:fs';
 import { readCsv } from '../exchange/csv.ts';
-import { addressAt, badLine, type Lease } from './lease.ts';
+import { addressAt, lineError, type Lease } from './lease.ts';
 
 /** Of `lease_type`: a delegated prefix, which is no address. */
 const PREFIX = '2';
@@ -22,7 +22,7 @@ export async function parseKea(text: string, file: string): Promise<Lease[]> {
     const { address, hwaddr, hostname, expire = '', valid_lifetime, state = '0', lease_type } = cells;
     const ip = addressAt(file, line, address);
     if (!/^\d+$/.test(expire))
-      throw badLine(file, line, `has "${expire}" in the column expire: write seconds since 1970`);
+      throw lineError(file, line, `has "${expire}" in the column expire: write seconds since 1970`);
     // A lifetime of 0 deletes the lease.
     const expiry = valid_lifetime === '0' || FREE.has(state) ? 0 : Number(expire);
     return lease_type === PREFIX ? [] : { ip, expiry, mac: hwaddr, hostname: hostname?.replaceAll('&#x2c', ',') };

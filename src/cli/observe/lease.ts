@@ -30,13 +30,13 @@ export function toAddresses(leases: readonly Lease[], now: number): ObservedAddr
 }
 
 /** The error for a line of a file, counted from 1. */
-export function badLine(file: string, line: number, problem: string): PoolError {
+export function lineError(file: string, line: number, problem: string): PoolError {
   return new PoolError('import_refused', `${file}: line ${line} ${problem}`, { field: 'FILE', line });
 }
 
 /** The canonical text of an address in a file. @throws PoolError `import_refused` */
 export function addressAt(file: string, line: number, text = ''): string {
   const ip = canonicalAddress(text.trim());
-  if (ip === undefined) throw badLine(file, line, `has "${text}" in place of an address: correct or remove it`);
+  if (ip === undefined) throw lineError(file, line, `has "${text}" in place of an address: correct or remove it`);
   return ip;
 }

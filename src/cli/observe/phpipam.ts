@@ -5,7 +5,7 @@ import { type Cidr, contains, enclosingNetwork, formatCidr } from '../../net/cid
 import { parseMac } from '../../net/mac.ts';
 import { present } from '../../provider/present.ts';
 import { readCsv } from '../exchange/csv.ts';
-import { addressAt, badLine } from './lease.ts';
+import { addressAt, lineError } from './lease.ts';
 
 /** A row of either export. */
 export interface PhpIpamRow {
@@ -42,7 +42,7 @@ export async function parsePhpIpam(text: string, file: string): Promise<PhpIpamR
     const cidr = enclosingNetwork(subnet?.trim() ?? '');
     const hasAddresses = columns.includes('ip_address');
     if (!cidr && (subnet !== undefined || !hasAddresses)) {
-      throw badLine(file, line, `has "${subnet ?? ''}" in place of a subnet: write it as in 10.0.0.0/24`);
+      throw lineError(file, line, `has "${subnet ?? ''}" in place of a subnet: write it as in 10.0.0.0/24`);
     }
     const row = { network: { id: `${section}/${vrf}`, name: vrf === 'default' ? section : vrf }, cidr, name };
     if (!hasAddresses) return row;

@@ -23,7 +23,7 @@ export class Input {
   text(name: string): string | undefined {
     const value = this.flags[name];
     if (value === undefined || typeof value === 'string') return value;
-    throw refused(name, 'was used more than once');
+    throw flagError(name, 'was used more than once');
   }
 
   /** The text, or null for `none`, which clears a setting. */
@@ -38,7 +38,7 @@ export class Input {
     if (value === undefined) return undefined;
     const parts = [value].flat().flatMap((text) => String(text).split(','));
     const trimmed = parts.map((part) => part.trim());
-    if (trimmed.includes('')) throw refused(name, 'must be a list separated by commas');
+    if (trimmed.includes('')) throw flagError(name, 'must be a list separated by commas');
     return trimmed;
   }
 
@@ -52,7 +52,7 @@ export class Input {
   switch(name: string): boolean | undefined {
     const value = this.flags[name];
     if (value === undefined || typeof value === 'boolean') return value;
-    throw refused(name, 'was used more than once');
+    throw flagError(name, 'was used more than once');
   }
 
   on(name: string): boolean {
@@ -64,7 +64,7 @@ export class Input {
     if (text === undefined) return undefined;
     const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
-    throw refused(name, `must be a whole number from ${min} to ${max}, not ${text}`);
+    throw flagError(name, `must be a whole number from ${min} to ${max}, not ${text}`);
   }
 
   /** A duration in seconds, written as a number or as 90m, 12h, 7d. */
@@ -72,7 +72,7 @@ export class Input {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const seconds = parseDuration(text);
-    if (seconds === undefined) throw refused(name, `${DURATION_RULE}, not ${text}`);
+    if (seconds === undefined) throw flagError(name, `${DURATION_RULE}, not ${text}`);
     return seconds;
   }
 
@@ -80,7 +80,7 @@ export class Input {
     const text = this.text(name);
     const found = choices.find((choice) => choice === text);
     if (text !== undefined && found === undefined)
-      throw refused(name, `must be one of ${choices.join(', ')}, not ${text}`);
+      throw flagError(name, `must be one of ${choices.join(', ')}, not ${text}`);
     return found;
   }
 
@@ -89,17 +89,17 @@ export class Input {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const time = parseTime(text);
-    if (typeof time !== 'number') throw refused(name, `is invalid: ${time.message}`);
+    if (typeof time !== 'number') throw flagError(name, `is invalid: ${time.message}`);
     return new Date(time).toISOString();
   }
 }
 
-export function refused(name: string, rule: string): PoolError {
+export function flagError(name: string, rule: string): PoolError {
   return new PoolError('usage', `--${name} ${rule}`, { field: `--${name}` });
 }
 
 /** For a command that needs one of several things. */
-export function missing(what: string, example: string): PoolError {
+export function missingInputError(what: string, example: string): PoolError {
   return new PoolError('usage', `Name ${what}: for example, ippool ${example}`);
 }
 

@@ -2,7 +2,7 @@ import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../../../api/drif
 import type { Drift } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
-import { missing } from '../../parse/input.ts';
+import { missingInputError } from '../../parse/input.ts';
 import { plural } from '../../output/output.ts';
 import type { Color, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
@@ -168,7 +168,7 @@ const driftIgnore: Command = {
     const { operand: id = '' } = input;
     const [reason, until] = [input.text('reason'), input.time('until')];
     if (reason === undefined || until === undefined)
-      throw missing('a reason and an end', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
+      throw missingInputError('a reason and an end', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
     await out.value(await (await client()).drift.ignore(id, { reason, until }), `${id} is ignored until ${until}`);
     return 0;
   },

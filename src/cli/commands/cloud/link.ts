@@ -2,7 +2,7 @@ import { DRIFT_KINDS, DRIFT_SEVERITIES } from '../../../api/drift-words.ts';
 import type { DriftRule, Link, Mapping } from '../../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../../command.ts';
 import { summaryOf } from '../../output/details.ts';
-import { defined, missing } from '../../parse/input.ts';
+import { defined, missingInputError } from '../../parse/input.ts';
 import type { Column, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
@@ -82,7 +82,7 @@ const linkAdd: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const network = input.text('network');
-    if (network === undefined) throw missing('a network', `link add ${observation} -n NETWORK`);
+    if (network === undefined) throw missingInputError('a network', `link add ${observation} -n NETWORK`);
     const link = await (await client()).drift.link({ observation, network, ...defined({ vrf: input.text('vrf') }) });
     await out.value(link, `${link.cidr} is linked to ${link.resource_id} of ${link.provider}`);
     return 0;
@@ -126,7 +126,7 @@ const mappingSet: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const vrf = input.text('to-vrf');
-    if (vrf === undefined) throw missing('a VRF', `mapping set ${observation} --to-vrf NAME`);
+    if (vrf === undefined) throw missingInputError('a VRF', `mapping set ${observation} --to-vrf NAME`);
     const mapping = await (await client()).drift.map({ observation, vrf });
     await out.value(mapping, mappedText(mapping));
     return 0;

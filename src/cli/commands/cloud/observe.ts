@@ -1,7 +1,7 @@
 import type { Resource, ResourceKind } from '../../../drift/resource.ts';
 import type { Command } from '../../command.ts';
 import { EXIT_REFUSED } from '../../exit.ts';
-import { type Input, missing, refused } from '../../parse/input.ts';
+import { type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { settingsOf } from './provider.ts';
 import { changesOf } from './sync.ts';
 
@@ -31,7 +31,8 @@ export const observe: Command = {
   examples: ['observe --name dhcp1 /var/lib/misc/dnsmasq.leases', 'observe --name kvm7 --type libvirt'],
   run: async ({ input, out, env, client }) => {
     const provider = input.text('name');
-    if (provider === undefined) throw missing('the provider with --name', 'observe --name kvm7 --type libvirt');
+    if (provider === undefined)
+      throw missingInputError('the provider with --name', 'observe --name kvm7 --type libvirt');
     const type = input.text('type');
     const { listings, problems } = await (type === undefined
       ? fromFiles(input)
@@ -58,8 +59,8 @@ export const observe: Command = {
 
 async function fromFiles(input: Input): Promise<Reading> {
   const stray = ['set', 'secrets'].find((name) => input.flags[name] !== undefined);
-  if (stray !== undefined) throw refused(stray, 'has no effect without --type');
-  if (input.operands.length === 0) throw missing('files or a --type', 'observe --name dhcp1 dnsmasq.leases');
+  if (stray !== undefined) throw flagError(stray, 'has no effect without --type');
+  if (input.operands.length === 0) throw missingInputError('files or a --type', 'observe --name dhcp1 dnsmasq.leases');
   const { readFiles } = await import('../../observe/files.ts');
   const { kinds, resources } = await readFiles(input.operands, Date.now());
   const listings = kinds.map((kind) => ({
@@ -71,7 +72,7 @@ async function fromFiles(input: Input): Promise<Reading> {
 }
 
 async function fromProvider(name: string, type: string, input: Input, env: NodeJS.ProcessEnv): Promise<Reading> {
-  if (input.operands.length > 0) throw refused('type', 'takes no files: report those under another --name');
+  if (input.operands.length > 0) throw flagError('type', 'takes no files: report those under another --name');
   const { readProvider } = await import('../../../compose/local-provider.ts');
   return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: env });
 }

@@ -3,7 +3,7 @@ import { ACTION_KINDS, APPROVALS } from '../../../api/proposal-words.ts';
 import type { Policy } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import { summaryOf } from '../../output/details.ts';
-import { defined, type Input, refused } from '../../parse/input.ts';
+import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
@@ -88,7 +88,7 @@ function sizeOf(input: Input, name: string): number | undefined {
   const text = input.text(name);
   if (!text?.startsWith('/')) return input.whole(name, 1, 2 ** 48);
   const length = /^\/\d{1,3}$/.test(text) ? Number(text.slice(1)) : Infinity;
-  if (length > 128) throw refused(name, `must be a number, or a prefix length from /0 to /128, not ${text}`);
+  if (length > 128) throw flagError(name, `must be a number, or a prefix length from /0 to /128, not ${text}`);
   return 2 ** ((length <= 32 ? 32 : 128) - length);
 }
 

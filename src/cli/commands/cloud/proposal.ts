@@ -2,7 +2,7 @@ import { ACTION_KINDS, PROPOSAL_STATUSES } from '../../../api/proposal-words.ts'
 import type { Proposal, Proposed } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
-import { defined, type Input, missing, refused } from '../../parse/input.ts';
+import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import type { Output } from '../../output/output.ts';
 import { printable } from '../../output/printable.ts';
 import type { Color, Listed } from '../../output/table.ts';
@@ -108,7 +108,7 @@ const proposalAdd: Command = {
   run: async ({ input, out, client }) => {
     const { operand: observation = '' } = input;
     const kind = input.oneOf('kind', CHANGES);
-    if (kind === undefined) throw missing('a kind', `proposal add ${observation} --kind delete_subnet`);
+    if (kind === undefined) throw missingInputError('a kind', `proposal add ${observation} --kind delete_subnet`);
     const more = defined({ tags: tagsOf(input), untags: input.list('untag'), reason: input.text('reason') });
     const request = { kind, observation, ...more, dry_run: !input.on('apply') };
     await printProposed(out, await (await client()).proposals.propose(request));
@@ -139,7 +139,7 @@ async function printProposed(out: Output, result: Proposed): Promise<void> {
 function tagsOf(input: Input): Record<string, string> | undefined {
   const pairs = input.list('tag')?.map((text) => {
     const at = text.indexOf('=');
-    if (at < 1) throw refused('tag', `must be NAME=VALUE, not ${text}`);
+    if (at < 1) throw flagError('tag', `must be NAME=VALUE, not ${text}`);
     return [text.slice(0, at), text.slice(at + 1)] as const;
   });
   return pairs && Object.fromEntries(pairs);
@@ -190,7 +190,7 @@ const proposalComment: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const text = input.text('text');
-    if (text === undefined) throw missing('a text', `proposal comment ${id} --text TEXT`);
+    if (text === undefined) throw missingInputError('a text', `proposal comment ${id} --text TEXT`);
     await out.value(await (await client()).proposals.comment(id, text), `Commented on ${id}`);
     return 0;
   },

@@ -1,7 +1,7 @@
 import type { Freeze, LimitsRequest } from '../../../client/client.ts';
 import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
-import { defined, type Input, refused } from '../../parse/input.ts';
+import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
@@ -91,10 +91,10 @@ export const providerLimits: Command = {
 function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
   const [text, zone] = [input.text('quiet-hours'), input.text('time-zone')];
   if (text === undefined || text === 'none') {
-    if (zone !== undefined) throw refused('time-zone', 'has no effect without a time in --quiet-hours');
+    if (zone !== undefined) throw flagError('time-zone', 'has no effect without a time in --quiet-hours');
     return text === undefined ? undefined : null;
   }
   const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? [];
-  if (from === undefined || to === undefined) throw refused('quiet-hours', 'must be such as 22:00-06:00, or none');
+  if (from === undefined || to === undefined) throw flagError('quiet-hours', 'must be such as 22:00-06:00, or none');
   return { from, to, time_zone: zone ?? 'UTC' };
 }

@@ -1,7 +1,7 @@
 import type { Provider, ProviderTypeHelp } from '../../../client/client.ts';
 import { minuteOf } from '../../allocation.ts';
 import type { Command } from '../../command.ts';
-import { defined, type Input, missing, refused } from '../../parse/input.ts';
+import { defined, type Input, missingInputError, flagError } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../remove.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
@@ -49,9 +49,9 @@ export const providerAdd: Command = {
   examples: ['provider add lab --type fake --set subnets=5 --every 1h'],
   run: async ({ input, out, client }) => {
     const type = input.text('type');
-    if (type === undefined) throw missing('its type', 'provider add lab --type fake');
+    if (type === undefined) throw missingInputError('its type', 'provider add lab --type fake');
     const [hosts, grace_seconds] = [input.list('reclaim'), input.seconds('grace')];
-    if (!hosts && grace_seconds !== undefined) throw refused('grace', 'has no effect without --reclaim');
+    if (!hosts && grace_seconds !== undefined) throw flagError('grace', 'has no effect without --reclaim');
     const request = defined({
       ...{ name: input.operand ?? '', type, settings: settingsOf(input), interval_seconds: input.seconds('every') },
       reclaim: hosts && defined({ hosts, grace_seconds }),
@@ -71,7 +71,7 @@ export const providerAdd: Command = {
 export function settingsOf({ flags }: Input): Record<string, string> {
   const pairs = [flags.set ?? []].flat().map((text) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];
-    if (name === undefined) throw refused('set', 'must be NAME=VALUE, such as subnets=5');
+    if (name === undefined) throw flagError('set', 'must be NAME=VALUE, such as subnets=5');
     return [name, value] as const;
   });
   return Object.fromEntries(pairs);

@@ -3,7 +3,7 @@ import type { WrittenBackup } from '../../backup/write.ts';
 import { linesOf } from '../../backup/source.ts';
 import type { Command, Context } from '../../command.ts';
 import { NODE_FLAGS } from '../../database.ts';
-import { refused } from '../../parse/input.ts';
+import { flagError } from '../../parse/input.ts';
 import { sizeText } from '../../output/size.ts';
 import { factsOf } from '../../output/summary.ts';
 
@@ -37,7 +37,7 @@ export const backup: Command = {
     const { operand: path = '' } = input;
     const every = input.seconds('every');
     const keep = input.whole('keep', 1, 100_000);
-    if (every !== undefined && every < 1) throw refused('every', 'must be at least 1s');
+    if (every !== undefined && every < 1) throw flagError('every', 'must be at least 1s');
     const [{ printBackup, writeBackup }, { isFolder }] = await Promise.all([
       import('../../backup/write.ts'),
       import('../../backup/series.ts'),

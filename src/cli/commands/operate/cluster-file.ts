@@ -7,7 +7,7 @@ import {
 } from '../../../config/cluster-file.ts';
 import type { Command } from '../../command.ts';
 import type { Flag } from '../../parse/flag.ts';
-import { defined, type Input, refused } from '../../parse/input.ts';
+import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { Output } from '../../output/output.ts';
 
 // Commands that write the cluster.json of a node. They call no service.
@@ -54,7 +54,7 @@ export const clusterJoin: Command = {
   isLocal: true,
   run: async ({ input, out }) => {
     for (const name of ['node-id', 'raft-addr', 'initial-members']) {
-      if (input.text(name) === undefined) throw refused(name, 'is missing');
+      if (input.text(name) === undefined) throw flagError(name, 'is missing');
     }
     return write({ ...valuesOf(input), join: true }, out, [
       'Node configured to join cluster',
@@ -80,7 +80,10 @@ function valuesOf(input: Input): Record<string, unknown> {
   const members = input.text('initial-members');
   const parsed = members === undefined ? undefined : parseMembers(members);
   if (members !== undefined && !parsed) {
-    throw refused('initial-members', 'must be node:host:port, separated by commas, such as 1:host1:5001,2:host2:5002');
+    throw flagError(
+      'initial-members',
+      'must be node:host:port, separated by commas, such as 1:host1:5001,2:host2:5002',
+    );
   }
   return defined({
     node_id: input.whole('node-id', 1, Number.MAX_SAFE_INTEGER),

@@ -1,5 +1,5 @@
 import type { Command } from '../../command.ts';
-import { refused } from '../../parse/input.ts';
+import { flagError } from '../../parse/input.ts';
 import { plural } from '../../output/output.ts';
 
 const EXIT_DAMAGED = 65;
@@ -73,8 +73,9 @@ export const journalSetTime: Command = {
     const { offline, FIRST_SET } = await import('../../../compose/offline.ts');
     const now = Date.now();
     const time = Date.parse(input.time('to') ?? new Date(now).toISOString());
-    if (time < FIRST_SET) throw refused('to', 'must be the right time: the clock of this machine is not set');
-    if (time > now && now >= FIRST_SET) throw refused('to', 'must not be in the future: set the clock of this machine');
+    if (time < FIRST_SET) throw flagError('to', 'must be the right time: the clock of this machine is not set');
+    if (time > now && now >= FIRST_SET)
+      throw flagError('to', 'must not be in the future: set the clock of this machine');
     const text = new Date(time).toISOString();
     const isDry = input.on('dry-run');
     const { counts, isAny, backup } = isDry

@@ -27,7 +27,7 @@ export const migrate: Command = {
   run: async (context) => {
     const { input, out } = context;
     const [from, to] = [placeOf(input, 'from'), placeOf(input, 'to')];
-    if (from?.kind === to?.kind || !from || !to) throw usage();
+    if (from?.kind === to?.kind || !from || !to) throw locationsError();
     const [{ emptyReducers, withClusterState }, { toCluster, fromCluster, betweenClusters }] = await Promise.all([
       import('../../../compose/offline.ts'),
       import('../../../migration/migrate.ts'),
@@ -79,7 +79,7 @@ function placeOf(input: Input, direction: 'from' | 'to'): DataLocation | undefin
   return other ? undefined : place;
 }
 
-function usage(): PoolError {
+function locationsError(): PoolError {
   const rule = 'needs one of --from DIR, --from-etcd URLS, --from-postgres URL, and one of --to…, of another kind';
   return new PoolError('usage', `migrate ${rule}`, { field: '--from' });
 }

@@ -1,6 +1,6 @@
 import type { Conflict } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
-import { missing } from '../../parse/input.ts';
+import { missingInputError } from '../../parse/input.ts';
 import { plural } from '../../output/output.ts';
 import type { Color, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
@@ -29,7 +29,7 @@ export const verify: Command = {
   examples: ['verify --online', 'verify --online --json'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    if (!input.on('online')) throw missing('what to verify', 'verify --online, or ippool journal verify DIR');
+    if (!input.on('online')) throw missingInputError('what to verify', 'verify --online, or ippool journal verify DIR');
     const { conflicts, networks, allocations, compared, replicas } = await (await client()).verify();
     await out.list(conflicts, CONFLICTS);
     if (out.isTable) {
