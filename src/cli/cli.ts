@@ -1,48 +1,41 @@
-import type { LazyOutput } from 'sade';
-import type { Raw } from '../config/setting-values.ts';
-import { normalize } from './parse/argv.ts';
-import { type Command, flagsOf } from './command.ts';
+import type { Command } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { help, version } from './commands/help.ts';
 import { serve } from './commands/operate/serve.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';
-import { findCommand, isHelp, unknownCommand } from './parse/find-command.ts';
+import { unknownCommandError } from './parse/command-names.ts';
 import { Input } from './parse/input.ts';
-import { programOf } from './parse/program.ts';
+import { canonicalArguments, parseLine } from './parse/line.ts';
+import { inputOf } from './parse/program.ts';
 import { runCommand } from './run-command.ts';
 
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
 export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
   try {
-    const { command, rest, words } = findCommand(argv, COMMANDS);
-    if (command) return await runLine(command, rest, io);
-    if (argv.some(isHelp)) return await runLine(help, words, io);
-    if (words.length > 0) throw unknownCommand(words, COMMANDS);
-    if (argv.some((word) => word === '-v' || word === '--version')) return await runLine(version, [], io);
-    return await runLine(serve, rest, io);
+    const { command, input } = invocationOf(argv);
+    return await runCommand(command, input, COMMANDS, io);
   } catch (error) {
     printError(io.stderr, error, { isJson: wantsJson(argv) });
     return exitCodeOf(error);
   }
 }
 
-async function runLine(command: Command, rest: readonly string[], io: Io): Promise<number> {
-  const flags = flagsOf(command);
-  const line = normalize(rest, command);
-  if (line.includes('--help')) return runLine(help, command.words.split(' '), io);
-  const parsed = programOf(command).parse(['node', 'ippool', ...command.words.split(' '), ...line], {
-    lazy: true,
-    string: flags.filter(({ kind }) => kind !== 'switch').map(({ name }) => name),
-    boolean: flags.filter(({ kind }) => kind === 'switch').map(({ name }) => name),
-  }) as LazyOutput;
-  const { _: others, ...values } = parsed.args.at(-1) as unknown as Raw & { _: string[] };
-  // Sade takes one word for each operand; one that is missing is undefined.
-  const operands = [...(parsed.args.slice(0, -1) as (string | undefined)[]).flatMap((word) => word ?? []), ...others];
-  return runCommand(command, new Input(values, operands), COMMANDS, io);
+/** What a line asks for. Without a command, that is the help, the version, or the service. @throws PoolError `usage` */
+function invocationOf(argv: readonly string[]): { readonly command: Command; readonly input: Input } {
+  const line = parseLine(argv, COMMANDS, serve);
+  const { command = serve, operands, wantsHelp } = line;
+  if (!line.command) {
+    if (wantsHelp) return { command: help, input: new Input({}, operands) };
+    if (argv.includes('-v') || argv.includes('--version')) return { command: version, input: new Input({}, []) };
+    if (operands.length > 0) throw unknownCommandError(operands, COMMANDS);
+  }
+  const args = canonicalArguments(line, command);
+  if (wantsHelp) return { command: help, input: new Input({}, command.words.split(' ')) };
+  return { command, input: inputOf(command, args) };
 }
 
-/** Also for a line that cannot be parsed. */
+/** Looks at the text, because the line may be one that cannot be parsed. */
 function wantsJson(argv: readonly string[]): boolean {
   const end = argv.indexOf('--');
   const line = ` ${argv.slice(0, end < 0 ? undefined : end).join(' ')} `;

@@ -30,6 +30,13 @@ describe('ippool allocate, list, and release', () => {
     assert.equal(await output('list', '--vm', 'vm-1'), 'No allocations found.\n');
   });
 
+  it('accept a short switch before the command', async () => {
+    const ip = await output('-q', 'allocate', '--vm', 'vm-quiet');
+    assert.match(ip, /^10\.50\.0\.\d+\n$/);
+    await output('release', '--vm', 'vm-quiet');
+    assert.match(await output('-a', 'list', '--vm', 'vm-quiet'), / released /);
+  });
+
   it('allocate a range, and release it by its first address or its id', async () => {
     const range = await json<NetworkAllocation>('allocate', '-k', '3');
     const inside = range.ip.replace(/\d+$/, (last) => String(Number(last) + 1));

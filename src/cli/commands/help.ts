@@ -1,6 +1,6 @@
 import { packageVersion } from '../../host/version.ts';
 import type { Command } from '../command.ts';
-import { commandNamed, unknownCommand } from '../parse/find-command.ts';
+import { commandNamed, unknownCommandError } from '../parse/command-names.ts';
 import { overview } from '../help/overview.ts';
 import { helpPage } from '../parse/program.ts';
 
@@ -28,7 +28,7 @@ export const help: Command = {
     const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun ?? '', commands);
     const group = commands.filter(({ words }) => noun === undefined || words.startsWith(`${noun} `));
     if (command) await out.write(helpPage(command, out.columns));
-    else if (group.length === 0 || verb !== undefined) throw unknownCommand(operands, commands);
+    else if (group.length === 0 || verb !== undefined) throw unknownCommandError(operands, commands);
     else await out.write(overview(group, out.columns));
     return 0;
   },

@@ -1,6 +1,6 @@
 import { type Command, flagsOf } from '../command.ts';
-import { findCommand } from '../parse/find-command.ts';
 import type { Completed, Flag } from '../parse/flag.ts';
+import { parseLine } from '../parse/line.ts';
 
 /** One way to continue a line. */
 export interface Candidate {
@@ -19,8 +19,8 @@ export type Completion = readonly Candidate[] | Completed;
 export function complete(line: readonly string[], commands: readonly Command[]): Completion {
   const current = line.at(-1) ?? '';
   const before = line.slice(0, -1);
-  const { command, words, rest } = findCommand(before, commands);
-  if (!command) return startingWith(current, wordsAfter(words[0], commands));
+  const { command, operands } = parseLine(before, commands);
+  if (!command) return startingWith(current, wordsAfter(operands[0], commands));
   const flags = flagsOf(command);
   const [name, value] = /^(--[^=]+)=(.*)$/.exec(current)?.slice(1) ?? [before.at(-1), current];
   const flag = flags.find((one) => `--${one.name}` === name || `-${one.short ?? '-'}` === name);
@@ -32,7 +32,7 @@ export function complete(line: readonly string[], commands: readonly Command[]):
       { text: '--help', help: 'Describe the command' },
     ]);
   }
-  if (command.words === 'help') return startingWith(current, wordsAfter(rest.at(-1), commands));
+  if (command.words === 'help') return startingWith(current, wordsAfter(operands.at(-1), commands));
   return command.operandChoices
     ? startingWith(
         current,

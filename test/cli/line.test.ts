@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { normalize } from '../../src/cli/parse/argv.ts';
 import type { Command } from '../../src/cli/command.ts';
-import { findCommand } from '../../src/cli/parse/find-command.ts';
+import { canonicalArguments, parseLine } from '../../src/cli/parse/line.ts';
 
 const run = () => Promise.resolve(0);
 const COMMANDS: readonly Command[] = [
   { words: 'serve', group: 'Service', help: '', flags: [{ name: 'memory', kind: 'switch', help: '' }], run },
-  { words: 'list', aliases: ['ls'], group: 'Addresses', help: '', flags: [], run },
+  {
+    words: 'list',
+    aliases: ['ls'],
+    group: 'Addresses',
+    help: '',
+    flags: [{ name: 'follow', short: 'f', kind: 'switch', help: '' }],
+    run,
+  },
   {
     words: 'network add',
     aliases: ['network create'],
@@ -23,34 +29,55 @@ const COMMANDS: readonly Command[] = [
     ],
     run,
   },
-  { words: 'release', group: 'Addresses', operand: '[ip]...', help: '', flags: [], run },
+  {
+    words: 'release',
+    group: 'Addresses',
+    operand: '[ip]...',
+    help: '',
+    flags: [{ name: 'format', short: 'f', kind: 'text', help: '' }],
+    run,
+  },
 ];
 
-describe('findCommand', () => {
-  const lines: readonly [line: string, command: string | undefined, rest: string][] = [
-    ['list -n x', 'list', '-n x'],
+describe('parseLine', () => {
+  const lines: readonly [line: string, command: string | undefined, operands: string][] = [
+    ['list -n x', 'list', ''],
     ['ls', 'list', ''],
-    ['--db DIR network add 10.0.0.0/8 -d text', 'network add', '--db DIR 10.0.0.0/8 -d text'],
-    ['--db=DIR network --json create x', 'network add', '--db=DIR --json x'],
-    ['--json list', 'list', '--json'],
-    ['--db list list', 'list', '--db list'],
+    ['--db DIR network add 10.0.0.0/8 -d text', 'network add', '10.0.0.0/8'],
+    ['--db=DIR network --json create x', 'network add', 'x'],
+    ['--json list', 'list', ''],
+    ['--db list list', 'list', ''],
     ['list network', 'list', 'network'],
-    ['--no-drain list', 'list', '--no-drain'],
-    ['--help list', 'list', '--help'],
-    ['--port 0 --memory', undefined, '--port 0 --memory'],
+    ['--no-drain list', 'list', ''],
+    ['--help list', 'list', ''],
+    ['--sever URL list', 'list', ''],
+    ['-q network add x', 'network add', 'x'],
+    ['-qa network add x', 'network add', 'x'],
+    ['-k3 network add x', 'network add', 'x'],
+    ['-k -1 network add x', 'network add', 'x'],
+    ['-q x network add', 'network add', 'x'],
+    ['-f list', 'list', ''],
+    ['-f csv release', 'release', ''],
+    ['release list', 'release', 'list'],
+    ['netwrok release x', undefined, 'netwrok release x'],
+    ['--port 0 --memory', undefined, ''],
+    ['--data list', undefined, ''],
     ['network', undefined, 'network'],
-    ['-- list', undefined, '-- list'],
+    ['-- list', undefined, 'list'],
     ['', undefined, ''],
   ];
-  for (const [line, command, rest] of lines) {
+  for (const [line, command, operands] of lines) {
     it(line || 'an empty line', () => {
-      const found = findCommand(line === '' ? [] : line.split(' '), COMMANDS);
-      assert.deepEqual([found.command?.words, found.rest.join(' ')], [command, rest]);
+      const parsed = parseLine(line === '' ? [] : line.split(' '), COMMANDS, COMMANDS[0]);
+      assert.deepEqual([parsed.command?.words, parsed.operands.join(' ')], [command, operands]);
     });
   }
 });
 
-describe('normalize', () => {
+const normalize = (args: readonly string[], command: Command) =>
+  canonicalArguments(parseLine([...command.words.split(' '), ...args], COMMANDS), command);
+
+describe('canonicalArguments', () => {
   const add = COMMANDS[2]!;
   const lines: readonly [line: string, normal: string][] = [
     ['x -k 3', '--count=3 -- x'],
@@ -65,7 +92,7 @@ describe('normalize', () => {
     ['--server a=b x', '--server=a=b -- x'],
     ['-', '-- -'],
     ['-- -q', '-- -q'],
-    ['-h', '--help --'],
+    ['-h', '--'],
   ];
   for (const [line, normal] of lines) {
     it(line, () => assert.equal(normalize(line.split(' '), add).join(' '), normal));
@@ -76,7 +103,7 @@ describe('normalize', () => {
     assert.throws(() => normalize(['x', '--network', ''], add), /--network has an empty value/);
     assert.throws(() => normalize(['x', '--network='], add), /--network has an empty value/);
     assert.throws(() => normalize(['x', '-n='], add), /--network has an empty value/);
-    assert.throws(() => normalize([''], add), /ippool network add got an empty word/);
+    assert.throws(() => normalize([''], add), /ippool network add got an empty argument/);
   });
 
   const refused: readonly [line: string, message: RegExp][] = [
@@ -87,7 +114,7 @@ describe('normalize', () => {
     ['x -k --quiet', /--count needs a value/],
     ['x --no-count', /--count needs a value/],
     ['x --quiet=maybe', /--quiet is a switch/],
-    ['x y', /Unexpected word y/],
+    ['x y', /Unexpected argument y/],
     ['', /ippool network add needs <cidr>/],
   ];
   for (const [line, message] of refused) {

@@ -1,0 +1,164 @@
+import { PoolError } from '../../errors.ts';
+import { type Command, flagsOf } from '../command.ts';
+import type { Flag } from './flag.ts';
+import { flagError } from './input.ts';
+import { didYouMean } from './suggest.ts';
+
+type Token =
+  | {
+      readonly kind: 'operand';
+      readonly text: string;
+      /** Set if it follows `--`, where no word names a command, or a short switch. */
+      readonly after: 'dashes' | 'switch' | undefined;
+    }
+  | { readonly kind: 'flag'; readonly flag: Flag; readonly value: string | undefined }
+  | { readonly kind: 'unknown'; readonly name: string }
+  | { readonly kind: 'help' };
+
+/** A parsed command line. It may have errors: {@link canonicalArguments} reports them. */
+export interface Line {
+  /** Undefined if the line names no command. */
+  readonly command: Command | undefined;
+  /** The words that are neither flags, nor values of flags, nor the name of the command. */
+  readonly operands: readonly string[];
+  readonly wantsHelp: boolean;
+  readonly tokens: readonly Token[];
+}
+
+/**
+ * Parses a command line, which may be incomplete.
+ *
+ * Flags may come before the command, and only the command knows which of them take a value: `-f` is a switch of `audit` and has
+ * a value in `export`. So the line names the command under whose flags it begins with that command's name.
+ *
+ * @param fallback the command whose flags apply if the line names none
+ */
+export function parseLine(argv: readonly string[], commands: readonly Command[], fallback?: Command): Line {
+  const candidates = commands
+    .flatMap((command) =>
+      [command.words, ...(command.aliases ?? [])].map((name) => ({ command, name: name.split(' ') })),
+    )
+    .filter(({ name }) => name.every((word) => argv.includes(word)))
+    .sort((a, b) => b.name.length - a.name.length); // `plan list` before `plan`
+  for (const { command, name } of candidates) {
+    const tokens = withoutName(tokenize(argv, flagsOf(command), commands), name);
+    if (tokens) return lineOf(command, tokens);
+  }
+  return lineOf(undefined, tokenize(argv, fallback ? flagsOf(fallback) : [], commands));
+}
+
+function lineOf(command: Command | undefined, tokens: readonly Token[]): Line {
+  const operands = tokens.flatMap((token) => (token.kind === 'operand' ? [token.text] : []));
+  return { command, operands, wantsHelp: tokens.some(({ kind }) => kind === 'help'), tokens };
+}
+
+/**
+ * Removes the name of a command from the first operands; undefined if they are other words. An operand that follows a short
+ * switch may come before the name, as in `-q root token create`.
+ */
+function withoutName(tokens: readonly Token[], name: readonly string[]): Token[] | undefined {
+  const expected = [...name];
+  const rest: Token[] = [];
+  for (const token of tokens) {
+    if (token.kind !== 'operand' || expected.length === 0) rest.push(token);
+    else if (token.text === expected[0] && token.after !== 'dashes') expected.shift();
+    else if (token.after === 'switch' && !name.includes(token.text)) rest.push(token);
+    else return undefined;
+  }
+  return expected.length === 0 ? rest : undefined;
+}
+
+function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): Token[] {
+  const tokens: Token[] = [];
+  const words = [...argv];
+  // A value may begin with a hyphen if a digit follows (`-k -1`), so that its error names the flag.
+  const takeValue = () => (/^-\D/.test(words[0] ?? '') ? undefined : words.shift());
+  let after: 'switch' | undefined;
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const { name, value, rest } = splitFlag(word, flags);
+    const flag = flags.find((each) => spellingsOf(each).includes(name));
+    const negated = flags.find((each) => spellingsOf(each).includes(name.replace(/^--no-/, '--')));
+    if (word === '--')
+      tokens.push(...words.splice(0).map((text) => ({ kind: 'operand', text, after: 'dashes' }) as const));
+    else if (word === '-' || !word.startsWith('-')) tokens.push({ kind: 'operand', text: word, after });
+    else if (word === '-h' || word === '--help') tokens.push({ kind: 'help' });
+    else if (flag) tokens.push({ kind: 'flag', flag, value: value ?? (flag.kind === 'switch' ? 'true' : takeValue()) });
+    else if (negated)
+      tokens.push({ kind: 'flag', flag: negated, value: negated.kind === 'switch' ? 'false' : undefined });
+    else {
+      tokens.push({ kind: 'unknown', name });
+      // Skipping its value finds the command in `--sever URL list`, so that the error can suggest one of that command's flags.
+      if (value === undefined && mayTakeValue(name, commands)) takeValue();
+    }
+    if (rest !== undefined) words.unshift(rest);
+    after = flag?.kind === 'switch' && !name.startsWith('--') ? 'switch' : undefined;
+  }
+  return tokens;
+}
+
+/** Splits `--count=3`, `-k=3`, and `-k3` into name and value, and a group of short flags such as `-qa` into `-q` and `-a`. */
+function splitFlag(word: string, flags: readonly Flag[]): { name: string; value?: string | undefined; rest?: string } {
+  const short = /^-[^-]./s.test(word) ? flags.find((flag) => flag.short === word[1]) : undefined;
+  if (short?.kind === 'switch') return { name: word.slice(0, 2), rest: `-${word.slice(2)}` };
+  if (short) return { name: word.slice(0, 2), value: word.slice(2).replace(/^=/, '') };
+  const [, name = word, value] = /^([^=]+)=(.*)$/s.exec(word) ?? [];
+  return { name, value };
+}
+
+function spellingsOf({ name, alias, short }: Flag): string[] {
+  return [`--${name}`, ...(alias === undefined ? [] : [`--${alias}`]), ...(short === undefined ? [] : [`-${short}`])];
+}
+
+/** A guess for a flag that the command does not have: no, if it is a long switch of another command. */
+function mayTakeValue(name: string, commands: readonly Command[]): boolean {
+  const isSwitch = (flag: Flag) => flag.kind === 'switch' && `--${flag.name}` === name;
+  return !name.startsWith('--no-') && !commands.some((command) => flagsOf(command).some(isSwitch));
+}
+
+/**
+ * Checks a line, and returns its flags and operands in the one form that sade cannot misread: `-k 3 x` becomes `--count=3 -- x`.
+ * The operands are not checked if the line asks for help.
+ *
+ * @throws PoolError `usage` for an unknown flag, a missing or empty value, or the wrong number of operands
+ */
+export function canonicalArguments({ tokens, operands, wantsHelp }: Line, command: Command): string[] {
+  const flags = tokens.flatMap((token) => {
+    if (token.kind === 'unknown') throw unknownFlagError(token.name, command);
+    return token.kind === 'flag' ? [canonicalFlag(token.flag, token.value)] : [];
+  });
+  if (!wantsHelp) checkOperands(operands, command);
+  return [...flags, '--', ...operands];
+}
+
+function canonicalFlag({ name, kind, allowsEmpty }: Flag, value: string | undefined): string {
+  if (value === undefined) throw flagError(name, `needs a value; write --${name}=VALUE if it begins with a hyphen`);
+  // An unset shell variable must not mean "everything" or "no owner".
+  if (value === '' && allowsEmpty !== true) throw flagError(name, 'has an empty value: is a shell variable unset?');
+  if (kind !== 'switch') return `--${name}=${value}`;
+  if (value === 'true') return `--${name}`;
+  if (value === 'false') return `--no-${name}`;
+  throw flagError(name, `is a switch and takes no value: ${value}`);
+}
+
+function checkOperands(operands: readonly string[], { words, operand = '', examples = [], isHidden }: Command): void {
+  const declared = operand.split(' ').filter((name) => name !== '');
+  const missing = declared.slice(operands.length).find((name) => name.startsWith('<'));
+  if (missing !== undefined) {
+    const example = examples[0] === undefined ? `see ippool ${words} --help` : `for example, ippool ${examples[0]}`;
+    throw new PoolError('usage', `ippool ${words} needs ${missing}: ${example}`, { field: missing });
+  }
+  // A shell that completes a line also sends an empty last word.
+  if (isHidden !== true && operands.includes('')) {
+    throw new PoolError('usage', `ippool ${words} got an empty argument: is a shell variable unset?`, {
+      field: operand,
+    });
+  }
+  const extra = operand.endsWith('...') ? undefined : operands[declared.length];
+  if (extra !== undefined) throw new PoolError('usage', `Unexpected argument ${extra}: see ippool ${words} --help`);
+}
+
+function unknownFlagError(name: string, command: Command): PoolError {
+  const known = flagsOf(command).map((flag) => `--${flag.name}`);
+  const hint = didYouMean(name, known) || `: see ippool ${command.words} --help`;
+  return new PoolError('usage', `Unknown flag ${name}${hint}`, { field: name });
+}
