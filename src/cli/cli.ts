@@ -26,9 +26,9 @@ function invocationOf(argv: readonly string[]): { readonly command: Command; rea
   const line = parseLine(argv, COMMANDS, serve);
   const { command = serve, operands, wantsHelp } = line;
   if (!line.command) {
-    if (wantsHelp) return { command: help, input: new Input({}, operands) };
-    if (argv.includes('-v') || argv.includes('--version')) return { command: version, input: new Input({}, []) };
+    if (wantsHelp) return { command: help, input: new Input({ all: argv.includes('--all') }, operands) };
     if (operands.length > 0) throw unknownCommandError(operands, COMMANDS);
+    if (argv.includes('-v') || argv.includes('--version')) return { command: version, input: new Input({}, []) };
   }
   const args = canonicalArguments(line, command);
   if (wantsHelp) return { command: help, input: new Input({}, command.words.split(' ')) };

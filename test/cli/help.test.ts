@@ -27,13 +27,31 @@ describe('the table of commands', () => {
 });
 
 describe('ippool help', () => {
-  it('lists every command', async () => {
-    const text = await output('help');
+  it('says what ippool is and lists the common commands first, in 50 lines of 80 columns', async () => {
+    const text = await output('--help');
+    const lines = text.trimEnd().split('\n');
+    assert.ok(lines.length <= 50, `${lines.length} lines`);
+    assert.deepEqual(
+      lines.filter(({ length }) => length > 80),
+      [],
+    );
+    assert.match(text, /^ +ippool gives every VM its own IP address[^]*?\n {4}serve .*\n {4}status .*\n {4}allocate /);
+    assert.equal(await output('help'), text);
+    assert.equal(await output('--json', '-h'), text);
+  });
+
+  it('names every noun and verb on that page, and no others', async () => {
+    const [described = '', others = ''] = (await output('--help')).split(/Other commands|More help/);
+    const named = [...(described.match(/(?<=^ {4})[a-z]+/gm) ?? []), ...others.trim().split(/,\s+/)];
+    assert.deepEqual(named.sort(), [...new Set(VISIBLE.map(({ words }) => words.split(' ')[0]))].sort());
+  });
+
+  it('lists every command with --all', async () => {
+    const text = await output('help', '--all');
     for (const { words, help } of VISIBLE) assert.match(text, new RegExp(`^ {4}${words} +${help.slice(0, 20)}`, 'm'));
     const indents = text.split('\n').flatMap((line) => /^ {4}[a-z-]+(?: [a-z-]+)? {2,}/.exec(line)?.[0].length ?? []);
     assert.deepEqual([indents.length > VISIBLE.length, new Set(indents).size], [true, 1]);
-    assert.equal(await output('--help'), text);
-    assert.equal(await output('--json', '-h'), text);
+    assert.equal(await output('--help', '--all'), text);
   });
 
   it('lists the commands of a noun', async () => {
@@ -41,6 +59,18 @@ describe('ippool help', () => {
     const commands = text.split('\n').filter((line) => /^ {4}[a-z]/.test(line));
     assert.equal(commands.length, COMMANDS.filter(({ words }) => words.startsWith('network ')).length);
     assert.equal(await output('network', '--help'), text);
+  });
+
+  it('lists the commands that have the noun only as an alias', async () => {
+    assert.match(await output('help', 'allocation'), /^ {4}allocation list +List allocations$/m);
+  });
+
+  it('describes a command that is also a noun, and lists the commands of that noun', async () => {
+    assert.match(await output('plan', '--help'), /ippool plan <file>[^]* --save [^]*\n {4}plan apply /);
+  });
+
+  it('fits the help of every command into 120 columns', async () => {
+    for (const { words } of VISIBLE) await output('help', ...words.split(' '));
   });
 
   it('describes a command under each of its names, also after global flags', async () => {

@@ -1,7 +1,7 @@
 import { packageVersion } from '../../host/version.ts';
 import type { Command } from '../command.ts';
 import { commandNamed, unknownCommandError } from '../parse/command-names.ts';
-import { overview } from '../help/overview.ts';
+import { allCommandsPage, firstPage, nounSection } from '../help/overview.ts';
 import { helpPage } from '../parse/program.ts';
 
 export const version: Command = {
@@ -20,16 +20,25 @@ export const help: Command = {
   words: 'help',
   group: 'Shell',
   operand: '[command]...',
-  help: 'Describe a command, or list all commands',
-  flags: [],
-  examples: ['help allocate', 'help network', 'help network add'],
-  run: async ({ input: { operands }, out, commands }) => {
-    const [noun, verb] = operands;
-    const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun ?? '', commands);
-    const group = commands.filter(({ words }) => noun === undefined || words.startsWith(`${noun} `));
-    if (command) await out.write(helpPage(command, out.columns));
-    else if (group.length === 0 || verb !== undefined) throw unknownCommandError(operands, commands);
-    else await out.write(overview(group, out.columns));
+  help: 'Describe a command, or list commands',
+  flags: [{ name: 'all', short: 'a', kind: 'switch', help: 'List every command' }],
+  examples: ['help allocate', 'help network', 'help network add', 'help --all'],
+  run: async ({ input, out, commands }) => {
+    const [noun, verb] = input.operands;
+    const visible = commands.filter(({ isHidden }) => isHidden !== true);
+    if (noun === undefined) {
+      await out.write(input.on('all') ? allCommandsPage(visible, out.columns) : firstPage(visible, out.columns));
+      return 0;
+    }
+    const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun, commands);
+    const verbs = verb === undefined ? nounSection(noun, visible, out.columns) : undefined;
+    // A word such as `plan` is both a command and the noun of others.
+    if (command)
+      await out.write(
+        verbs === undefined ? helpPage(command, out.columns) : `${helpPage(command, out.columns).trimEnd()}\n${verbs}`,
+      );
+    else if (verbs === undefined) throw unknownCommandError(input.operands, commands);
+    else await out.write(`\n  Usage\n    $ ippool ${noun} <verb> [options]\n${verbs}`);
     return 0;
   },
 };

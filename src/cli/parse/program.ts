@@ -7,6 +7,8 @@ import { Input } from './input.ts';
 
 /** Spaces before a flag in sade's help, and between the longest flag and the descriptions. */
 const INDENT = 4;
+/** Longer lines are wrapped even in a pipe. */
+const MAX_WIDTH = 120;
 
 /** A sade program with one command. Registering all commands would take longer than most of them run. */
 function programOf({ words, operand, aliases = [] }: Command): Sade {
@@ -27,8 +29,9 @@ export function inputOf(command: Command, args: readonly string[]): Input {
   return new Input(values, [...declared, ...others]);
 }
 
-/** The help page of a command, as sade lays it out. @param columns the width to wrap at */
-export function helpPage(command: Command, columns: number): string {
+/** The help page of a command, as sade lays it out. @param available columns of the terminal */
+export function helpPage(command: Command, available: number): string {
+  const columns = Math.min(MAX_WIDTH, available);
   const flags = flagsOf(command);
   const program = programOf(command).describe([wrap(command.help, INDENT, columns)]);
   const indent = INDENT + Math.max(...['-h, --help', ...flags.map(namesOf)].map(({ length }) => length)) + INDENT;
