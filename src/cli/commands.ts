@@ -30,7 +30,12 @@ import { observe } from './commands/cloud/observe.ts';
 import { plan, planApply, planDiscard, planList, planRebase, planShow } from './commands/plan.ts';
 import { RENUMBER_COMMANDS } from './commands/renumber.ts';
 import { providerAdd, providerList, providerRemove, providerTest, providerTypes } from './commands/cloud/provider.ts';
-import { providerFreeze, providerFreezes, providerLimits, providerUnfreeze } from './commands/cloud/provider-control.ts';
+import {
+  providerFreeze,
+  providerFreezes,
+  providerLimits,
+  providerUnfreeze,
+} from './commands/cloud/provider-control.ts';
 import { recommendationDismiss, recommendationList, recommendationPlan } from './commands/recommendation.ts';
 import { reconcile } from './commands/reconcile.ts';
 import { release } from './commands/release.ts';
@@ -44,6 +49,7 @@ import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
 import { stats } from './commands/stats.ts';
+import { status } from './commands/status.ts';
 import { providerCancel, providerSync, providerSyncs } from './commands/cloud/sync.ts';
 import { tenantDelete, tenantList, tenantSet } from './commands/tenant.ts';
 import { networkBlocks, networkCarve } from './commands/carve.ts';
@@ -135,6 +141,7 @@ export const COMMANDS: readonly Command[] = [
   ...POLICY_COMMANDS,
   serve,
   server,
+  status,
   install,
   doctor,
   verify,

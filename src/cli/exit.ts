@@ -29,6 +29,7 @@ const EXIT: Readonly<Partial<Record<ErrorCode, number>>> = {
 /** The request was understood and refused, for example because no address is free. */
 export const EXIT_REFUSED = 1;
 const EXIT_UNREACHABLE = 3;
+export const EXIT_TRY_AGAIN = 75;
 
 export function exitCodeOf(error: unknown): number {
   if (error instanceof Unreachable) return EXIT_UNREACHABLE;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { stripVTControlCharacters } from 'node:util';
 import type { AuditEntry, NetworkAllocation, Tenure } from '../../src/client/client.ts';
 import { ippool } from './in-process.ts';
 import { served } from './served.ts';
@@ -60,6 +61,18 @@ describe('ippool allocate, list, and release', () => {
 });
 
 describe('ippool stats', () => {
+  it('shows the name and the VRF of each network at a terminal, but not in a pipe', async () => {
+    await output('network', 'add', '10.54.0.0/24', '--name', 'racks', '--vrf', 'blue');
+    for (const args of [[], ['racks']]) {
+      const { stdout } = await ippool(['stats', ...args, '--server', server.url], { columns: 80 });
+      assert.match(
+        stripVTControlCharacters(stdout),
+        /^Network +Name +VRF [^]*\n10\.54\.0\.0\/24 +racks +blue .* 0\.0%/,
+      );
+      assert.doesNotMatch(await output('stats', ...args), /racks|blue/);
+    }
+  });
+
   it('counts addresses and lists free ranges', async () => {
     await output('network', 'add', '10.52.0.0/29', '--name', 'tiny');
     await output('allocate', '-n', 'tiny', '--vm', 'vm-tiny');

@@ -16,7 +16,7 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'total_ips',
       head: 'Total IPs',
-      rank: 5,
+      rank: 7,
       right: true,
       cell: ({ total_ips }) => countOf(total_ips),
       exact: ({ total_ips }) => String(total_ips),
@@ -24,7 +24,7 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'allocated_ips',
       head: 'Allocated',
-      rank: 4,
+      rank: 6,
       right: true,
       cell: ({ allocated_ips }) => countOf(allocated_ips),
       exact: ({ allocated_ips }) => String(allocated_ips),
@@ -32,7 +32,7 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'available_ips',
       head: 'Available',
-      rank: 3,
+      rank: 5,
       right: true,
       cell: ({ available_ips }) => countOf(available_ips),
       exact: ({ available_ips }) => String(available_ips),
@@ -40,7 +40,7 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'reserved_ips',
       head: 'Reserved',
-      rank: 7,
+      rank: 9,
       right: true,
       cell: ({ reserved_ips }) => countOf(reserved_ips),
       exact: ({ reserved_ips }) => String(reserved_ips),
@@ -48,7 +48,7 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'cooling_ips',
       head: 'Cooling',
-      rank: 8,
+      rank: 10,
       right: true,
       cell: ({ cooling_ips }) => countOf(cooling_ips),
       exact: ({ cooling_ips }) => String(cooling_ips),
@@ -56,15 +56,31 @@ const STATS: Listed<NetworkStats> = {
     {
       name: 'utilization_percent',
       head: 'Utilization',
-      rank: 2,
+      rank: 4,
       right: true,
       cell: ({ utilization_percent }) => `${utilization_percent.toFixed(1)}%`,
       exact: ({ utilization_percent }) => utilization_percent.toFixed(3),
       color: ({ utilization_percent: percent }) => (percent >= FULL ? 'red' : percent >= HIGH ? 'yellow' : 'green'),
     },
-    { name: 'network_id', head: 'ID', rank: 6, cell: ({ network_id }) => network_id },
+    { name: 'network_id', head: 'ID', rank: 8, cell: ({ network_id }) => network_id },
   ],
 };
+
+/** Adds the name and the VRF of each network. Only for a terminal: scripts count on the positions of the columns in a pipe. */
+function withNames(networks: readonly Network[]): Listed<NetworkStats> {
+  const byId = new Map(networks.map((network) => [network.id, network]));
+  const nameOf = ({ network_id: id }: NetworkStats) => {
+    const name = byId.get(id)?.name ?? '';
+    return name === '' ? id : name;
+  };
+  const columns = STATS.columns.toSpliced(
+    1,
+    0,
+    { name: 'name', head: 'Name', rank: 3, shrinksTo: 12, cell: nameOf },
+    { name: 'vrf', head: 'VRF', rank: 2, shrinksTo: 12, cell: ({ network_id }) => byId.get(network_id)?.vrf ?? '' },
+  );
+  return { ...STATS, columns };
+}
 
 export const stats: Command = {
   words: 'stats',
@@ -84,10 +100,10 @@ export const stats: Command = {
     const name = input.operand ?? input.text('network');
     const [freeRanges, vrf] = [input.on('free'), input.text('vrf')];
     const { networks } = await client();
-    const found: readonly Pick<Network, 'id'>[] = name === undefined ? await networks.list({ vrf }) : [{ id: name }];
+    const found = name === undefined ? await networks.list({ vrf }) : [await networks.get(name, { vrf })];
     const rows: NetworkStats[] = [];
     for (const { id } of found) rows.push(await networks.stats(id, { vrf, ...(freeRanges ? { freeRanges } : {}) }));
-    await out.list(rows, STATS);
+    await out.list(rows, out.isTable && out.stdout.isTTY === true ? withNames(found) : STATS);
     if (freeRanges && out.isTable) {
       for (const { cidr, free_ranges = [] } of rows) {
         await out.line(`Free in ${cidr}: ${free_ranges.length === 0 ? 'nothing' : free_ranges.join(', ')}`);

@@ -4,6 +4,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { SECRET, startReceiver } from '../../webhooks/receiver.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
+import { runCli } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
@@ -59,6 +60,8 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       const { servers } = await nodes(t);
       const [a, b] = servers;
       assert.equal((await body(await ask(a, '/api/v1/health'))).cluster_mode, true);
+      const { stdout } = await runCli(['status', '--server', a.url]);
+      assert.match(stdout, /Store: +cluster \(node a of \d\), 1 of 1 database member healthy\n/);
       const first = await allocate(a, 'vm1');
       assert.equal(first.status, 201);
       const again = await allocate(b, 'vm1');

@@ -1,0 +1,140 @@
+import { ApiError, type Client, type ClusterStatus, type HealthReport, type Summary } from '../client/client.ts';
+import type { Context } from './command.ts';
+import { targetOf } from './connect/target.ts';
+import { EXIT_TRY_AGAIN } from './exit.ts';
+import { plural } from './output/output.ts';
+import { printable } from './output/printable.ts';
+
+/** Something that an operator should look at. */
+interface Attention {
+  /** For programs; stable. */
+  readonly kind: string;
+  readonly problem: string;
+  /** The command that shows more. */
+  readonly command: string;
+}
+
+type Health = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
+type Fact = readonly [name: string, text: string | undefined];
+
+/** Percent in use from which a network needs attention. The service counts networks at this level. */
+const NEARLY_FULL = 80;
+const FULLEST = 'ippool stats --sort utilization_percent --reverse';
+
+/**
+ * Prints the state of the service. What needs attention does not change the exit code: a service with a full network is ready.
+ *
+ * @throws Unreachable; ApiError `unauthorized`, after it has printed what needs no token
+ */
+export async function showStatus({ input, out, env, client }: Context): Promise<number> {
+  const service = await client();
+  const { db } = targetOf(input.flags, env);
+  const health = await healthOf(service);
+  const found = await service.summary({ include: 'cluster' }).catch((error: unknown) => {
+    if (error instanceof ApiError) return error;
+    throw error;
+  });
+  const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
+  const ready = health.status === 'healthy';
+  const attention = summary ? [...clusterAttention(summary), ...networkAttention(summary)] : [];
+  const place = db === undefined ? { server: service.server } : { folder: db };
+  const report = { ...place, ready, ...health, summary: summary ?? null, attention };
+  const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
+  await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
+    ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
+    ...(summary ? networkFacts(summary) : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
+  ]);
+  if (summary && !out.isJson) {
+    await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
+    for (const { problem, command } of attention) await out.line(`  ${printable(problem)}\n    → ${command}`);
+  }
+  if (!ready) return EXIT_TRY_AGAIN;
+  // A token of an auditor or of one hypervisor may not read the summary, which is no fault.
+  if (refusal && refusal.code !== 'forbidden') throw refusal;
+  return 0;
+}
+
+/** A service that is shutting down responds with 503, and so does a proxy without a backend. */
+async function healthOf(client: Client): Promise<Health> {
+  try {
+    return await client.health();
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 503) throw error;
+    return { status: 'unavailable', reason: 'shutting down, or unavailable behind a proxy' };
+  }
+}
+
+function whyHidden(refusal: ApiError | undefined): string {
+  if (refusal?.code === 'forbidden') return 'this token may not read their utilization';
+  return refusal?.code === 'unauthorized' ? 'a valid token is required' : 'the service did not report them';
+}
+
+function serviceFacts(server: string, health: Health, cluster: ClusterStatus | undefined): Fact[] {
+  const { version, uptime_seconds, cluster_mode } = health;
+  const mode = cluster ? clusterText(cluster) : cluster_mode === true ? 'cluster' : 'single node';
+  return [
+    ['Server', server],
+    ['Version', version],
+    ['Uptime', uptime_seconds === undefined ? undefined : durationText(uptime_seconds)],
+    ['Store', cluster_mode === undefined ? undefined : mode],
+  ];
+}
+
+function clusterText({ node_id, members, clients }: ClusterStatus): string {
+  const healthy = members.filter((member) => member.healthy).length;
+  return `cluster (node ${node_id} of ${clients.length}), ${healthy} of ${plural(members.length, 'database member')} healthy`;
+}
+
+function durationText(seconds: number): string {
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
+}
+
+function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Summary): Fact[] {
+  const name =
+    fullest && [fullest.name, fullest.vrf === 'default' ? '' : `VRF ${fullest.vrf}`].filter(Boolean).join(', ');
+  return [
+    ['Networks', networks === 0 ? 'none; add one with ippool network add' : String(networks)],
+    ...addresses.map(({ family, allocated, available }): Fact => [
+      `IPv${family}`,
+      `${countText(allocated)} allocated, ${countText(available)} available`,
+    ]),
+    [
+      'Fullest',
+      fullest &&
+        `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${fullest.stats.utilization_percent.toFixed(1)}%`,
+    ],
+    [
+      'Expiring',
+      expiring === 0 ? undefined : `${expiring >= 1000 ? 'at least ' : ''}${plural(expiring, 'lease')} within 24 hours`,
+    ],
+  ];
+}
+
+function countText(count: number): string {
+  return count < 1e12 ? String(count) : count.toExponential(1);
+}
+
+function networkAttention({ levels, missing, critical_drift, pending_proposals }: Summary): Attention[] {
+  const atLeast = (level: number) => levels.find(({ percent }) => percent === level)?.networks ?? 0;
+  const counts = [
+    ['networks_full', 'Full networks', atLeast(100), FULLEST],
+    ['networks_nearly_full', `Networks at least ${NEARLY_FULL}% full`, atLeast(NEARLY_FULL) - atLeast(100), FULLEST],
+    ['vms_missing', 'Addresses of VMs that no longer seem to exist', missing, 'ippool reconcile --live FILE'],
+    ['critical_drift', 'Critical drift', critical_drift, 'ippool drift list --severity critical'],
+    ['proposals_pending', 'Proposals awaiting approval', pending_proposals, 'ippool proposal list --status pending'],
+  ] as const;
+  return counts.flatMap(([kind, what, count, command]) =>
+    count > 0 ? [{ kind, problem: `${what}: ${count}`, command }] : [],
+  );
+}
+
+function clusterAttention({ cluster_mode, cluster }: Summary): Attention[] {
+  const attention = (kind: string, problem: string) => [{ kind, problem, command: 'ippool cluster status' }];
+  if (!cluster) return cluster_mode ? attention('cluster_unknown', 'The state of the cluster could not be read') : [];
+  return cluster.members.flatMap(({ node_id, healthy, db_nearly_full }) => [
+    ...(healthy ? [] : attention('member_unhealthy', `Database member ${node_id} is unhealthy`)),
+    ...(db_nearly_full ? attention('database_nearly_full', `The database of member ${node_id} is nearly full`) : []),
+  ]);
+}

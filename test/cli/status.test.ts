@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { describe, it, type TestContext } from 'node:test';
+import { ippool } from './in-process.ts';
+import { served } from './served.ts';
+
+const { dir, server, run, output, json } = served();
+
+interface Status {
+  readonly server: string;
+  readonly ready: boolean;
+  readonly summary: { readonly networks: number } | null;
+  readonly attention: readonly { readonly kind: string }[];
+}
+
+describe('ippool status', () => {
+  it('shows the server, its version, its store, and the use of its networks', async () => {
+    await output('allocate', '--ttl', '1h');
+    const text = await output('status');
+    assert.match(text, new RegExp(`^ippool is ready:\n +Server: +${server.url}\n +Version: +\\d+\\.\\d+`));
+    assert.match(text, /Store: +single node\n +Networks: +1\n +IPv4: +1 allocated, 252 available\n/);
+    assert.match(text, /Fullest: +10\.50\.0\.0\/24, 0\.4%\n +Expiring: +1 lease .*\n\nNothing needs attention\.\n$/);
+  });
+
+  it('lists what needs attention, and still succeeds', async () => {
+    for (const [name, cidr, count] of [
+      ['full', '10.1.0.0/29', '6'],
+      ['tight', '10.2.0.0/29', '5'],
+    ] as const) {
+      await output('network', 'add', cidr, '--name', name);
+      await output('allocate', '-n', name, '-k', count);
+    }
+    assert.match(await output('status'), /Needs attention:\n +Full networks: 1\n +→ ippool stats .*\n.* 80% full: 1\n/);
+    const status = await json<Status>('status');
+    assert.deepEqual(
+      [status.server, status.ready, status.summary?.networks, status.attention.map(({ kind }) => kind)],
+      [server.url, true, 3, ['networks_full', 'networks_nearly_full']],
+    );
+  });
+
+  it('shows a limited token what it may see, and fails without a token', async () => {
+    const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
+    const statusWith = async (name: string, ...flags: string[]) => {
+      const secret = await output('token', 'create', name, ...flags, '-q', '--token', admin);
+      return output('status', '--token', secret.trim());
+    };
+    assert.match(await statusWith('one', '--role', 'viewer', '-n', 'tight'), /Networks: +1\n[^]*\(tight\), 83\.3%/);
+    const hidden = /^ippool is ready[^]*Networks: +not shown \(this token may not .*\n$/;
+    assert.match(await statusWith('hv-1', '--role', 'allocator', '--own'), hidden);
+    assert.match(await statusWith('auditor', '--role', 'auditor'), hidden);
+    const { code, stdout, stderr } = await run('status');
+    assert.equal(code, 1);
+    assert.match(stdout, /^ippool is ready/);
+    assert.match(stderr, /IPPOOL_TOKEN.*\(unauthorized\)\n$/);
+  });
+
+  it('describes a data folder', async () => {
+    await output('network', 'add', 'fd00::/64', '--db', 'data');
+    const { stdout } = await ippool(['status'], { env: { IPAM_DB_PATH: 'data' }, cwd: dir });
+    assert.match(stdout, /^Data folder data:\n +Networks: +1\n +IPv6: +0 allocated, 1\.8e\+19 available\n/);
+  });
+
+  it('exits with 3 if the service is unreachable', async () => {
+    assert.equal((await run('status', '--server', `unix:${dir}/none`)).code, 3);
+  });
+
+  it('exits with 75 while the service is loading or shutting down', async (t) => {
+    for (const [code, status, reason, says] of [
+      [200, 'loading', 'reading the data folder, 40 %', /^ippool is not ready \(reading the data folder, 40 %\)/],
+      [503, 'draining', 'shutting down', /^ippool is not ready \(shutting down/],
+    ] as const) {
+      const finished = await run('status', '--server', await serveHealth(t, code, { status, reason }));
+      assert.deepEqual([finished.code, finished.stderr], [75, '']);
+      assert.match(finished.stdout, says);
+    }
+  });
+});
+
+/** A server that stays in a phase which the real service leaves at once. Returns its URL. */
+async function serveHealth(t: TestContext, code: number, health: object): Promise<string> {
+  const http = createServer(({ url }, response) => {
+    const [status, body] = url === '/api/v1/health' ? [code, health] : [503, { error: 'Not now', code: 'loading' }];
+    response.writeHead(status).end(JSON.stringify(body));
+  }).listen(0, '127.0.0.1');
+  t.after(() => http.close());
+  await once(http, 'listening');
+  return `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+}
