@@ -30,7 +30,7 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   warnOfColumns(out, ignored);
   if (allocations.length === 0) throw new PoolError('usage', `${file} has no rows`, { field: '--from' });
   if (atomic && allocations.length > BULK_LIMIT) {
-    throw new PoolError('usage', `${file} has more than ${BULK_LIMIT} rows: too many for --atomic`, {
+    throw new PoolError('usage', `${file} has more than ${BULK_LIMIT} rows, the limit for --atomic: split the file`, {
       field: '--from',
     });
   }

@@ -60,23 +60,23 @@ export const CONNECTION_FLAGS: readonly Flag[] = [
     name: 'db',
     kind: 'text',
     completes: 'folder',
-    help: 'Work on this data folder, which no server may use (IPAM_DB_PATH)',
+    help: 'Work directly on this data folder, while no server uses it (IPAM_DB_PATH)',
   },
   {
     name: 'cacert',
     kind: 'text',
     completes: 'file',
-    help: 'PEM file with the authority of an https service (IPPOOL_CACERT, default: those of Node)',
+    help: 'PEM file with the CA certificate of an HTTPS service (IPPOOL_CACERT)',
   },
   { name: 'cert', kind: 'text', completes: 'file', help: 'PEM file with your client certificate (IPPOOL_CERT)' },
   { name: 'key', kind: 'text', completes: 'file', help: 'PEM file with the key of that certificate (IPPOOL_KEY)' },
-  { name: 'token', kind: 'text', help: 'Token of the service; other users may see it here, and not in IPPOOL_TOKEN' },
-  { name: 'actor', kind: 'text', help: 'Who makes the change, for history and audit (default $USER)' },
-  { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+  { name: 'token', kind: 'text', help: 'API token; prefer IPPOOL_TOKEN, because other users can see arguments' },
+  { name: 'actor', kind: 'text', help: 'User name to record in the history and the audit log (default $USER)' },
+  { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
 ];
 
 /** The VRF of the network or address that a command names. */
-export const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'VRF, if several have this network or address' };
+export const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'VRF, if the network or address exists in several' };
 
 /** The network by its id, name, or CIDR. */
 export const NETWORK_FLAG: Flag = {
@@ -85,7 +85,7 @@ export const NETWORK_FLAG: Flag = {
   alias: 'network-id',
   kind: 'text',
   completes: 'network',
-  help: 'Network: its id, name, or CIDR',
+  help: 'Network ID, name, or CIDR',
 };
 
 /** All flags that a command accepts. */

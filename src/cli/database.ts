@@ -6,16 +6,16 @@ import { defined, type Input } from './parse/input.ts';
 
 /** Settings of `serve` that say how to reach a database. */
 export const DATABASE_FLAGS: readonly Flag[] = [
-  { name: 'etcd-ca', kind: 'text', completes: 'file', help: 'As for serve' },
-  { name: 'etcd-cert', kind: 'text', completes: 'file', help: 'As for serve' },
-  { name: 'etcd-key', kind: 'text', completes: 'file', help: 'As for serve' },
-  { name: 'etcd-prefix', kind: 'text', help: 'As for serve' },
-  { name: 'postgres-schema', kind: 'text', help: 'As for serve' },
+  { name: 'etcd-ca', kind: 'text', completes: 'file', help: 'See ippool help serve' },
+  { name: 'etcd-cert', kind: 'text', completes: 'file', help: 'See ippool help serve' },
+  { name: 'etcd-key', kind: 'text', completes: 'file', help: 'See ippool help serve' },
+  { name: 'etcd-prefix', kind: 'text', help: 'See ippool help serve' },
+  { name: 'postgres-schema', kind: 'text', help: 'See ippool help serve' },
 ];
 
 /** The same for a node that runs its own etcd. */
 export const NODE_FLAGS: readonly Flag[] = [
-  { name: 'etcd-binary', kind: 'text', help: 'As for serve' },
+  { name: 'etcd-binary', kind: 'text', help: 'See ippool help serve' },
   ...DATABASE_FLAGS,
 ];
 

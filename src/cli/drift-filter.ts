@@ -6,9 +6,9 @@ import type { Input } from './parse/input.ts';
 
 /** The flags that select drift, to show it or to remedy it. */
 export const DRIFT_FILTER_FLAGS: readonly Flag[] = [
-  { name: 'kind', kind: 'list', help: `Only these, separated by commas: ${DRIFT_KINDS.join(', ')}` },
-  { name: 'provider', kind: 'text', help: 'Only of this provider' },
-  { name: 'account', kind: 'text', help: 'Only of this account' },
+  { name: 'kind', kind: 'list', help: `Only these kinds, separated by commas: ${DRIFT_KINDS.join(', ')}` },
+  { name: 'provider', kind: 'text', help: 'Only from this provider' },
+  { name: 'account', kind: 'text', help: 'Only in this account' },
   { name: 'region', kind: 'text', help: 'Only in this region' },
   { name: 'vrf', kind: 'text', help: 'Only in this VRF' },
   NETWORK_FLAG,

@@ -4,7 +4,7 @@ import { type Input, flagError } from './parse/input.ts';
 export const IF_MATCH_FLAG: Flag = {
   name: 'if-match',
   kind: 'text',
-  help: 'Only if nobody has changed it since: the ETag that show --json prints',
+  help: 'Only if it is unchanged: the ETag from network show --json',
 };
 
 /** The ETag without its quotes, which a shell would remove. */
@@ -16,6 +16,6 @@ export function shownEtag(etag: string): string {
 export function ifMatch(input: Input): string | undefined {
   const text = input.text('if-match')?.replaceAll('"', '');
   if (text === undefined || text === '*') return text;
-  if (!/^\w+$/.test(text)) throw flagError('if-match', `must be an ETag as show --json prints it, not ${text}`);
+  if (!/^\w+$/.test(text)) throw flagError('if-match', `must be an ETag from network show --json, not ${text}`);
   return `"${text}"`;
 }

@@ -25,7 +25,7 @@ export async function findAllocation(client: Client, text: string, place: Search
   if (!parseAddress(text) && !isLikeAddress(text)) return allocationWithId(client, text);
   for await (const allocation of client.allocations.list({ ...place, ip: text })) return allocation;
   const isKnown = place.network !== undefined || (await hasNetwork(client, text));
-  const why = isKnown ? 'it is not allocated' : 'no network contains it, see ippool network list';
+  const why = isKnown ? 'it is not allocated' : 'no network contains it; see ippool network list';
   throw new PoolError('allocation_not_found', `IP ${text} not found: ${why}`, { ip: text });
 }
 
@@ -39,9 +39,13 @@ export async function findWhole(client: Client, text: string, place: SearchArea)
   const address = parseAddress(text);
   if (allocation.end_ip === undefined || !address || parseAddress(allocation.ip)?.value === address.value)
     return allocation;
-  throw new PoolError('address_mismatch', `${text} belongs to ${spanOf(allocation)}: use ${allocation.ip}`, {
-    ip: allocation.ip,
-  });
+  throw new PoolError(
+    'address_mismatch',
+    `${text} is part of ${spanOf(allocation)}: use its first address, ${allocation.ip}`,
+    {
+      ip: allocation.ip,
+    },
+  );
 }
 
 async function allocationWithId(client: Client, id: string): Promise<NetworkAllocation> {
@@ -49,7 +53,7 @@ async function allocationWithId(client: Client, id: string): Promise<NetworkAllo
     return await client.allocations.get(id);
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
-    const message = `No allocation has the id ${id}: see ippool list, or ippool list --vm ${id} for a VM`;
+    const message = `No allocation has the ID ${id}: see ippool list, or ippool list --vm ${id} for a VM`;
     throw new PoolError('allocation_not_found', message, { id }, error);
   }
 }

@@ -3,9 +3,9 @@ import { defined, type Input } from './parse/input.ts';
 
 /** Of networks that are added or carved, whatever their CIDR. */
 export const NEW_NETWORK_FLAGS: readonly Flag[] = [
-  { name: 'template', kind: 'text', help: 'Template of the service, for what is not said here' },
-  { name: 'reserve-first', kind: 'text', help: 'How many of the first host addresses are never allocated' },
-  { name: 'reserve-last', kind: 'text', help: 'How many of the last host addresses are never allocated' },
+  { name: 'template', kind: 'text', help: 'Template on the server that supplies defaults for the other flags' },
+  { name: 'reserve-first', kind: 'text', help: 'Never allocate this many addresses at the start of the network' },
+  { name: 'reserve-last', kind: 'text', help: 'Never allocate this many addresses at the end of the network' },
 ];
 
 export function newNetworkIn(input: Input) {

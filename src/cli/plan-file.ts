@@ -11,7 +11,9 @@ export function readPlan(file: string): PlanRequest {
     if (typeof request === 'object' && request !== null) return request;
   } catch (cause) {
     const [line = ''] = (cause as Error).message.split('\n');
-    throw new PoolError('usage', `${file} is no YAML: ${line}`, { field: 'FILE' }, cause);
+    throw new PoolError('usage', `${file} is not valid YAML: ${line}`, { field: 'FILE' }, cause);
   }
-  throw new PoolError('usage', `${file} is no plan: it must have requirements`, { field: 'FILE' });
+  throw new PoolError('usage', `${file} is not a plan: expected an object with a list of requirements`, {
+    field: 'FILE',
+  });
 }

@@ -12,14 +12,18 @@ interface CallerQuota extends Quota {
 }
 
 export const QUOTA_FLAGS: readonly Flag[] = [
-  { name: 'quota', kind: 'text', help: 'How many addresses it has at most, or none for any number' },
-  { name: 'prefixes', kind: 'text', help: 'How many delegated prefixes; with --quota alone, it gets no prefix' },
+  { name: 'quota', kind: 'text', help: 'Maximum number of addresses, or none for no limit' },
+  {
+    name: 'prefixes',
+    kind: 'text',
+    help: 'Maximum number of delegated prefixes; with only --quota, no prefix is allowed',
+  },
 ];
 
 export const REQUESTS_FLAG: Flag = {
   name: 'requests',
   kind: 'text',
-  help: 'How many requests within a minute, except releases; counts where --limits does',
+  help: 'Maximum requests per minute, not counting releases; needs serve --limits',
 };
 
 /** Undefined: without the flag; null: any number. */

@@ -5,22 +5,26 @@ import { type Output, plural } from './output/output.ts';
 import { printable } from './output/printable.ts';
 
 export const APPLY_FLAGS: readonly Flag[] = [
-  { name: 'apply', kind: 'switch', help: 'Make the proposal; without it, whatever would make one is a dry run' },
-  { name: 'reason', kind: 'text', help: 'Why, for those who approve' },
+  {
+    name: 'apply',
+    kind: 'switch',
+    help: 'Create the proposal; without this flag, a change that needs one is a dry run',
+  },
+  { name: 'reason', kind: 'text', help: 'Reason, shown to the approvers' },
 ];
 
 /** Of networks that get subnets at a provider. */
 export const PLACEMENT_FLAGS: readonly Flag[] = [
-  { name: 'realize', kind: 'switch', help: 'Propose a subnet at a provider; --no-realize lets go of it' },
+  { name: 'realize', kind: 'switch', help: 'Propose a subnet at a provider; --no-realize stops managing the subnet' },
   { name: 'provider', kind: 'text', help: 'With --realize: the provider' },
-  { name: 'provider-network', kind: 'text', help: 'With --realize: the VPC, unless only one fits' },
+  { name: 'provider-network', kind: 'text', help: 'With --realize: the VPC, if several match' },
   { name: 'zone', kind: 'text', help: 'With --realize: the zone' },
   ...APPLY_FLAGS,
 ];
 
 export const REALIZATION_FLAGS: readonly Flag[] = [
   ...PLACEMENT_FLAGS,
-  { name: 'range-of', kind: 'text', help: 'With --realize: as a secondary range of the subnet of this network' },
+  { name: 'range-of', kind: 'text', help: "With --realize: add it as a secondary range to this network's subnet" },
 ];
 
 export function placementIn(input: Input) {

@@ -140,7 +140,7 @@ describe('a folder of backups', () => {
     ]) {
       const { code, stderr } = await ippool(['backup', FIXTURE, ...flags, '--db', join(dir, 'one')]);
       assert.equal(code, 74);
-      assert.match(stderr, /^ippool: Cannot write backups to \S+: a file exists at this path\. Name a folder\n$/);
+      assert.match(stderr, /^ippool: Cannot write backups to \S+: it is a file, not a folder\n$/);
     }
   });
 
@@ -169,7 +169,7 @@ describe('a folder of backups', () => {
     };
     await until(() => backups().length === 2);
     await first.stop();
-    await until(() => errors.split('The next attempt is in 1 s').length > 3);
+    await until(() => errors.split('Retrying in 1 s').length > 3);
     const left = backups();
     assert.equal(left.length, 2);
     assert.match(errors, /^ippool: .*127\.0\.0\.1/);

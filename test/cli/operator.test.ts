@@ -37,7 +37,7 @@ describe('ippool allocation', () => {
 
   it('refuses an edit without a change, and an address that is free', async () => {
     assert.equal((await run('allocation', 'edit', '10.60.0.200')).code, 2);
-    assert.match((await run('get', 'vm-1')).stderr, /No allocation has the id vm-1: .*list --vm vm-1/);
+    assert.match((await run('get', 'vm-1')).stderr, /No allocation has the ID vm-1: .*list --vm vm-1/);
     assert.match(
       (await run('allocation', 'show', '10.60.0.200')).stderr,
       /10\.60\.0\.200 not found: it is not allocated/,
@@ -114,7 +114,7 @@ describe('ippool pool', () => {
   it('adds, changes, lists, and deletes pools, and allocate uses them', async () => {
     const range = '10.60.0.208-10.60.0.217';
     await output('pool', 'add', 'vip', '--range', range, '--purpose', 'vip', '--max-ttl', '1h');
-    assert.match((await run('pool', 'add', 'vip', '--share', '1')).stderr, /vip exists already/);
+    assert.match((await run('pool', 'add', 'vip', '--share', '1')).stderr, /vip already exists/);
     await output('pool', 'update', 'vip', '--max-ttl', '2h');
     assert.equal(await output('allocate', '--pool', 'vip', '--vm', 'lb-1', '-q'), '10.60.0.208\n');
     const floating = ['--ip', '10.60.0.209', '--nic', 'vip', '--floating'];

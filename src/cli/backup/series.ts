@@ -27,7 +27,7 @@ export async function makeSeries(folder: string): Promise<void> {
     await access(folder, constants.R_OK | constants.W_OK);
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
-    const why = code === 'EEXIST' ? 'a file exists at this path. Name a folder' : message;
+    const why = code === 'EEXIST' ? 'it is a file, not a folder' : message;
     throw new PoolError('data_io', `Cannot write backups to ${folder}: ${why}`, { errno: code }, cause);
   }
 }

@@ -16,7 +16,7 @@ export async function linesOf(context: Context, receive: Receive): Promise<void>
   const [place, other] = [...folder, ...locationsOf(input, DATABASES)];
   const node = input.text('node-data');
   if (other || (place && node !== undefined))
-    throw new PoolError('usage', 'Name one of --db, --etcd, --postgres, and --node-data', { field: '--db' });
+    throw new PoolError('usage', 'Specify only one of --db, --etcd, --postgres, and --node-data', { field: '--db' });
   if (!place && node === undefined) return receive((await client()).backup({ history }));
   const [{ emptyReducers, withClusterState, withLoneMember }, { backupCluster, backupFolder }, { packageVersion }] =
     await Promise.all([

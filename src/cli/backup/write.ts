@@ -25,7 +25,7 @@ export async function writeBackup(file: string, lines: AsyncIterable<string>): P
   const existing = await stat(file).catch(() => undefined);
   if (existing?.isFile() === false) {
     // Such as /dev/null, which the new file would replace.
-    const text = `${file} is not a regular file: back up to -, which is standard output, and redirect that`;
+    const text = `${file} is not a regular file: use - to write to standard output, and redirect it`;
     throw new PoolError('usage', text, { field: 'FILE' });
   }
   const temporary = `${file}.tmp`;

@@ -28,13 +28,13 @@ const FINDINGS: Listed<Finding> = {
 export const check: Command = {
   words: 'check',
   group: 'Networks',
-  help: 'Find what is wrong with networks and allocations; exit code 1 if there is anything',
+  help: 'Check networks and allocations for problems; exit code 1 if any are found',
   flags: [
     {
       name: 'severity',
       kind: 'text',
       choices: SEVERITIES,
-      help: 'The least to show, and to fail for (default: warning)',
+      help: 'Minimum severity to show and to fail on (default: warning)',
     },
     NETWORK_FLAG,
     VRF_FLAG,

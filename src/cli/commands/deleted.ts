@@ -10,11 +10,11 @@ export const networkDelete: Command = {
   group: 'Networks',
   operand: '<network>...',
   operandCompletes: 'network',
-  help: 'Delete networks without allocations',
+  help: 'Delete networks that have no allocations',
   flags: [
     VRF_FLAG,
-    { name: 'force', kind: 'switch', help: 'Release the allocations of a drained network too' },
-    { name: 'purge', kind: 'switch', help: 'Nothing can restore them, also those that are deleted already' },
+    { name: 'force', kind: 'switch', help: 'Also release the allocations of a drained network' },
+    { name: 'purge', kind: 'switch', help: 'Delete permanently; also works on networks that are already deleted' },
     IGNORE_FLAG,
     IF_MATCH_FLAG,
   ],
@@ -39,7 +39,7 @@ export const networkDecommission: Command = {
   group: 'Networks',
   operand: '<network>',
   operandCompletes: 'network',
-  help: 'Propose to delete the subnet of a realized network, and then the network',
+  help: 'Propose to delete a network and its cloud subnet',
   flags: [...APPLY_FLAGS, VRF_FLAG, IF_MATCH_FLAG],
   examples: ['network decommission web', 'network decommission web --apply'],
   run: async ({ input, out, client }) => {

@@ -6,28 +6,29 @@ const FORMATS = ['csv', 'json'] as const;
 export const exporting: Command = {
   words: 'export',
   group: 'Service',
-  help: 'Write the complete state to a file, from which import restores it',
+  help: 'Export networks and allocations in a form that import can read',
   flags: [
     {
       name: 'format',
       short: 'f',
       kind: 'text',
       choices: FORMATS,
-      help: 'json: everything, for a backup (default); csv: allocations, for a spreadsheet',
+      help: 'json: all but tokens and history (default); csv: allocations, for a spreadsheet',
     },
     {
       name: 'networks',
       kind: 'switch',
-      help: 'With csv: networks and containers with their metadata, not allocations',
+      help: 'Export networks and containers as CSV, instead of allocations',
     },
     { name: 'out', short: 'o', kind: 'text', completes: 'file', help: 'File to write instead of standard output' },
-    { ...NETWORK_FLAG, help: 'Only this network: its id, name, or CIDR' },
+    { ...NETWORK_FLAG, help: 'Only this network: ID, name, or CIDR' },
   ],
-  examples: ['export --out backup.json', 'export --format csv -n default', 'export --networks -o networks.csv'],
+  examples: ['export --out ippool.json', 'export --format csv -n default', 'export --networks -o networks.csv'],
   run: async ({ input, out, client }) => {
     const [file, network, isOfNetworks] = [input.text('out'), input.text('network'), input.on('networks')];
     const format = input.oneOf('format', FORMATS) ?? (isOfNetworks || file?.endsWith('.csv') ? 'csv' : 'json');
-    if (isOfNetworks && format === 'json') throw flagError('networks', 'needs --format csv: json has everything');
+    if (isOfNetworks && format === 'json')
+      throw flagError('networks', 'needs --format csv; a JSON export always includes the networks');
     if (isOfNetworks && network !== undefined) throw flagError('networks', 'cannot be combined with --network');
     const { CSV_LEAVES_OUT, exportCsv, exportNetworks, writeFile } = await import('../exchange/export.ts');
     const service = await client();
@@ -36,7 +37,8 @@ export const exporting: Command = {
     if (file === undefined) {
       for await (const part of text) await (format === 'csv' ? out.data(part) : out.write(part));
     } else await writeFile(file, text);
-    if (format === 'csv' && !isOfNetworks) out.note(`CSV leaves out ${CSV_LEAVES_OUT}: back up with --format json`);
+    if (format === 'csv' && !isOfNetworks)
+      out.note(`CSV leaves out ${CSV_LEAVES_OUT}: use --format json to keep them, or ippool backup for everything`);
     return 0;
   },
 };

@@ -5,7 +5,7 @@ export const networkForecast: Command = {
   words: 'network forecast',
   group: 'Networks',
   operand: '<network>',
-  help: 'Forecast when a network is full, from its use in the last weeks',
+  help: 'Forecast from recent growth when a network will be full',
   flags: [VRF_FLAG],
   examples: ['network forecast default'],
   run: async ({ input, out, client }) => {

@@ -10,23 +10,23 @@ export const importing: Command = {
   group: 'Service',
   operand: '<file>',
   operandCompletes: 'file',
-  help: 'Restore an export, or import networks and allocations of another program',
+  help: 'Import networks and allocations from an export, a spreadsheet, or NetBox',
   flags: [
     {
       name: 'format',
       short: 'f',
       kind: 'text',
       choices: FORMATS,
-      help: 'csv or json, if neither the name nor the first character of the file says it',
+      help: 'Format of the file: csv or json (default: detected)',
     },
     {
       name: 'strict',
       kind: 'switch',
-      help: 'Refuse the file if a row of another program cannot be imported as it is',
+      help: 'Refuse a NetBox file if any row would have to be changed or skipped',
     },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would happen and which rows are refused' },
   ],
-  examples: ['import netbox_ip_addresses.csv --dry-run', 'import backup.json'],
+  examples: ['import netbox_ip_addresses.csv --dry-run', 'import ippool.json'],
   missingFolder: 'create',
   run: async ({ input, out, client }) => {
     const { operand: file = '' } = input;

@@ -17,14 +17,14 @@ const POLICIES = ['refuse', 'oldest'] as const;
 const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
 
 const SETTINGS_FLAGS: readonly Flag[] = [
-  { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'What it is for' },
+  { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
   { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; none clears them' },
-  { name: 'name', kind: 'text', help: 'Name for other commands' },
+  { name: 'name', kind: 'text', help: 'Name by which other commands can refer to the network' },
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
   { name: 'strategy', kind: 'text', choices: STRATEGIES, help: `How an address is chosen: ${STRATEGIES.join(', ')}` },
   { name: 'range', kind: 'list', help: 'Allocate only these: addresses, ranges a-b, CIDRs; none: the whole network' },
   { name: 'exclude', kind: 'list', help: 'Never allocate these; none clears them' },
-  { name: 'cooldown', kind: 'text', help: 'How long no other VM gets a released address: seconds, 90m, 12h, 7d' },
+  { name: 'cooldown', kind: 'text', help: 'Time before another VM can get a released address: seconds, 90m, 12h, 7d' },
   {
     name: 'cooldown-policy',
     kind: 'text',
@@ -33,10 +33,10 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   },
   { name: 'sticky', kind: 'text', help: 'How long a returning VM gets its old address, if that is free' },
   { name: 'special', kind: 'switch', help: 'Accept a CIDR whose addresses no VM can use, such as 127.0.0.0/8' },
-  { name: 'unique-mac', kind: 'switch', help: 'Refuse a MAC that another VM of the network has' },
+  { name: 'unique-mac', kind: 'switch', help: 'Refuse a MAC that another VM in the network already uses' },
   ...QUOTA_FLAGS,
-  { name: 'status', kind: 'text', choices: STATUSES, help: `${STATUSES.join(', ')}: only active gives anything new` },
-  { name: 'drain', kind: 'switch', help: 'The same as --status deprecated; --no-drain: as --status active' },
+  { name: 'status', kind: 'text', choices: STATUSES, help: `${STATUSES.join(', ')}; only an active network allocates` },
+  { name: 'drain', kind: 'switch', help: 'Same as --status deprecated; --no-drain is the same as --status active' },
   ...METADATA_FLAGS,
   ...REALIZATION_FLAGS,
 ];
@@ -69,9 +69,9 @@ export const networkAdd: Command = {
   operand: '[cidr]',
   help: 'Add a network',
   flags: [
-    { name: 'cidr', short: 'c', kind: 'text', help: 'The network, instead of the word after the command' },
+    { name: 'cidr', short: 'c', kind: 'text', help: 'CIDR of the network, instead of the argument' },
     { name: 'vrf', kind: 'text', help: 'VRF; networks of different VRFs may overlap (default: default)' },
-    { name: 'container', kind: 'switch', help: 'Make it a container: it has networks in it, and gives no addresses' },
+    { name: 'container', kind: 'switch', help: 'Add a container, which holds networks instead of addresses' },
     ...NEW_NETWORK_FLAGS,
     ...SETTINGS_FLAGS,
   ],
@@ -106,8 +106,8 @@ export const networkList: Command = {
   help: 'List networks',
   flags: [
     { ...VRF_FLAG, help: 'Only networks of this VRF' },
-    { name: 'status', kind: 'text', choices: STATUSES, help: `Only those: ${STATUSES.join(', ')}` },
-    { name: 'deleted', kind: 'switch', help: 'Those that network restore can restore' },
+    { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
+    { name: 'deleted', kind: 'switch', help: 'List deleted networks, which network restore can bring back' },
     ...viewFlags(NETWORKS.columns),
   ],
   missingFolder: 'empty',

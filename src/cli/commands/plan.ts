@@ -13,7 +13,7 @@ const FORMAT_FLAG = {
   short: 'f',
   kind: 'text',
   choices: PLAN_FORMATS,
-  help: 'text for a drawing (default), csv, or tfvars for the variables of Terraform',
+  help: 'Format: text (default), csv, or tfvars for Terraform variables',
 } as const;
 
 /** Returns the exit code. */
@@ -35,11 +35,11 @@ export const plan: Command = {
   group: 'Networks',
   operand: '<file>',
   operandCompletes: 'file',
-  help: 'Find room for the networks that a YAML or JSON file requires',
+  help: 'Plan a layout for the networks described in a YAML or JSON file',
   flags: [
     FORMAT_FLAG,
-    { name: 'save', kind: 'switch', help: 'Keep the plan, for plan apply' },
-    { name: 'apply', kind: 'switch', help: 'Add the networks, if there is room for all, and propose their subnets' },
+    { name: 'save', kind: 'switch', help: 'Save the plan for plan apply' },
+    { name: 'apply', kind: 'switch', help: 'Add the networks if all of them fit, and propose their subnets' },
   ],
   examples: ['plan site.yaml', 'plan site.yaml --apply', 'plan site.yaml --format tfvars > site.auto.tfvars'],
   missingFolder: 'empty',
@@ -75,7 +75,7 @@ export const planList: Command = {
   words: 'plan list',
   aliases: ['plan ls', 'plans'],
   group: 'Networks',
-  help: 'List the plans that are kept',
+  help: 'List saved plans',
   flags: viewFlags(PLANS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -98,12 +98,12 @@ export const planApply: Command = {
   words: 'plan apply',
   group: 'Networks',
   operand: '<id>',
-  help: 'Add the networks of a plan, all or none',
+  help: 'Add the networks of a saved plan, either all or none',
   flags: [
     FORMAT_FLAG,
     ...PLACEMENT_FLAGS,
-    { name: 'account', kind: 'text', help: 'Account of the networks that name none' },
-    { name: 'region', kind: 'text', help: 'Region of the networks that name none' },
+    { name: 'account', kind: 'text', help: 'Default account of the networks' },
+    { name: 'region', kind: 'text', help: 'Default region of the networks' },
   ],
   run: async (context) => {
     const { input, client } = context;
@@ -117,7 +117,7 @@ export const planRebase: Command = {
   words: 'plan rebase',
   group: 'Networks',
   operand: '<id>',
-  help: 'Make a plan again, for what is free now',
+  help: 'Recompute a plan for the space that is free now',
   flags: [FORMAT_FLAG],
   run: async (context) => print(context, await (await context.client()).plans.rebase(context.input.operand ?? '')),
 };
@@ -127,7 +127,7 @@ export const planDiscard: Command = {
   aliases: ['plan delete', 'plan rm'],
   group: 'Networks',
   operand: '<id>...',
-  help: 'Discard plans; what they have added stays',
+  help: 'Discard plans; the networks that they added are kept',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { plans } = await context.client();

@@ -37,19 +37,23 @@ const FLAGS: readonly Flag[] = [
   { ...NETWORK_FLAG, help: 'Network of the pool (default: default)' },
   VRF_FLAG,
   { name: 'range', kind: 'text', help: 'An address, a range a-b, or a CIDR' },
-  { name: 'share', kind: 'text', help: 'Instead: percent of the network, wherever there is room' },
-  { name: 'purpose', kind: 'text', allowsEmpty: true, help: 'What it is for: dhcp, static, vip, nat, or another text' },
+  { name: 'share', kind: 'text', help: 'Instead of --range: a percentage of the network, placed where there is room' },
+  { name: 'purpose', kind: 'text', allowsEmpty: true, help: 'Purpose: dhcp, static, vip, nat, or any other text' },
   {
     name: 'strategy',
     kind: 'text',
     choices: STRATEGIES,
     help: 'How an address is chosen (default: as in the network)',
   },
-  { name: 'ttl', short: 'T', kind: 'text', help: 'Lease of an allocation that names none: seconds, 90m, 12h, 7d' },
-  { name: 'min-ttl', kind: 'text', help: 'Shortest lease' },
-  { name: 'max-ttl', kind: 'text', help: 'Longest lease' },
-  { name: 'cooldown', kind: 'text', help: 'How long no other VM gets a released address (default: as in the network)' },
-  { name: 'quota', kind: 'text', help: 'How many addresses are allocated at most, or none for any number' },
+  { name: 'ttl', short: 'T', kind: 'text', help: 'Default lease time: seconds, 90m, 12h, 7d' },
+  { name: 'min-ttl', kind: 'text', help: 'Minimum lease time' },
+  { name: 'max-ttl', kind: 'text', help: 'Maximum lease time' },
+  {
+    name: 'cooldown',
+    kind: 'text',
+    help: 'Time before another VM can get a released address (default: as in the network)',
+  },
+  { name: 'quota', kind: 'text', help: 'Maximum number of allocated addresses, or none for no limit' },
 ];
 
 export const poolAdd: Command = {
@@ -57,7 +61,7 @@ export const poolAdd: Command = {
   aliases: ['pool create'],
   group: 'Networks',
   operand: '<name>',
-  help: 'Add a pool to a network: a range with a purpose',
+  help: 'Add a pool, which is a named range within a network',
   flags: FLAGS,
   examples: ['pool add dhcp -n vms --share 50 --max-ttl 1d', 'pool add vip -n vms --range 10.1.0.240-10.1.0.249'],
   run: async (context) => {
@@ -65,7 +69,7 @@ export const poolAdd: Command = {
     const pool = { name, ...settingsOf(context.input) };
     const add = (pools: readonly PoolRequest[]) => {
       if (!pools.some((other) => other.name === name)) return [...pools, pool];
-      throw new PoolError('network_exists', `Pool ${name} exists already: see ippool pool update`);
+      throw new PoolError('network_exists', `Pool ${name} already exists: change it with ippool pool update`);
     };
     return show(context, await change(context, add), 'added');
   },
@@ -119,7 +123,7 @@ export const poolList: Command = {
   aliases: ['pool ls', 'pools'],
   group: 'Networks',
   help: 'List the pools of networks, and how full they are',
-  flags: [{ ...NETWORK_FLAG, help: 'Only of this network' }, VRF_FLAG, ...viewFlags(POOLS.columns)],
+  flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, VRF_FLAG, ...viewFlags(POOLS.columns)],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const { networks } = await client();

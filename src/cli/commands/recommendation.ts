@@ -21,7 +21,7 @@ export const recommendationList: Command = {
   words: 'recommendation list',
   aliases: ['recommend'],
   group: 'Networks',
-  help: 'Recommend how to make better use of the addresses',
+  help: 'List ways to make better use of the address space',
   flags: viewFlags(RECOMMENDATIONS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -35,17 +35,14 @@ export const recommendationPlan: Command = {
   group: 'Networks',
   operand: '<id>',
   help: 'Show the steps that carry out a recommendation',
-  flags: [{ name: 'apply', kind: 'switch', help: 'Take these steps' }],
+  flags: [{ name: 'apply', kind: 'switch', help: 'Carry out the steps' }],
   examples: ['recommendation plan resize:default --apply'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const { recommendations } = await client();
     const found = (await recommendations.list()).find((each) => each.id === id);
     if (!found)
-      throw new PoolError(
-        'recommendation_not_found',
-        `There is no recommendation ${id}: see ippool recommendation list`,
-      );
+      throw new PoolError('recommendation_not_found', `Recommendation ${id} not found: see ippool recommendation list`);
     if (found.plan.length === 0) {
       await out.value(found, `${id} has no plan. Start with: ${found.command}`);
       return EXIT_REFUSED;
@@ -65,8 +62,8 @@ export const recommendationDismiss: Command = {
   words: 'recommendation dismiss',
   group: 'Networks',
   operand: '<id>',
-  help: 'Silence a recommendation until what it depends on changes',
-  flags: [{ name: 'reason', short: 'd', kind: 'text', help: 'Why, for the audit log' }],
+  help: 'Hide a recommendation until its cause changes',
+  flags: [{ name: 'reason', short: 'd', kind: 'text', help: 'Reason, recorded in the audit log' }],
   examples: ['recommendation dismiss resize:default --reason "moves next month"'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;

@@ -36,21 +36,21 @@ export const reconcile: Command = {
       name: 'live',
       kind: 'text',
       completes: 'file',
-      help: 'File with the id of every VM that exists, one per line; - for standard input',
+      help: 'File with the ID of every existing VM, one per line; - for standard input',
     },
     NETWORK_FLAG,
     VRF_FLAG,
-    { name: 'vm-prefix', kind: 'text', help: 'Only VMs whose id starts with this, such as those of one host' },
+    { name: 'vm-prefix', kind: 'text', help: 'Only VMs whose ID starts with this text, such as those of one host' },
     { name: 'tag', short: 't', kind: 'text', help: 'Only allocations with this tag' },
     { name: 'grace', kind: 'text', help: 'How long a VM must be missing: seconds, 90m, 12h (default 600)' },
-    { name: 'apply', kind: 'switch', help: 'Release what is due; without it, nothing is released' },
+    { name: 'apply', kind: 'switch', help: 'Release the allocations whose grace period is over' },
     { name: 'force', kind: 'switch', help: 'Accept an empty list, or one that releases more than half' },
     ...viewFlags(MISSING.columns).filter(({ name }) => name !== 'watch'),
   ],
   examples: ['reconcile --live vms.txt --tag host-7', 'reconcile --live - --vm-prefix host7- --apply'],
   run: async ({ input, out, client }) => {
     const file = input.text('live');
-    if (file === undefined) throw missingInputError('the file with the VMs that exist', 'reconcile --live vms.txt');
+    if (file === undefined) throw missingInputError('the file that lists the existing VMs', 'reconcile --live vms.txt');
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
       live: readLines(file),

@@ -11,11 +11,11 @@ export const release: Command = {
   aliases: ['rm', 'allocation release', 'allocation delete', 'allocation rm'],
   group: 'Addresses',
   operand: '[ip]...',
-  help: 'Release addresses, ranges, or prefixes: by first address, by id, or by VM',
+  help: 'Release addresses, ranges, or prefixes by first address, ID, or VM',
   flags: [
     NETWORK_FLAG,
     VRF_FLAG,
-    { name: 'vm', kind: 'text', help: 'Everything that this VM has, in --network or everywhere' },
+    { name: 'vm', kind: 'text', help: 'Release all allocations of this VM, or those in --network' },
     { name: 'nic', kind: 'text', help: 'With --vm: only this NIC' },
     IGNORE_FLAG,
   ],

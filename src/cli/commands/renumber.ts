@@ -9,7 +9,7 @@ const OF_NETWORK = { group: 'Networks', operand: '<network>', operandCompletes: 
 const DATE_FLAG: Flag = {
   name: 'release-at',
   kind: 'text',
-  help: 'When old addresses are released unconfirmed: RFC 3339, a date, or none',
+  help: 'When to release old addresses without confirmation: RFC 3339, a date, or none',
 };
 
 const RENUMBERINGS: Listed<Renumbering> = {
@@ -84,7 +84,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
   command(
     {
       words: 'renumber start',
-      help: 'Give each VM of a network a second address in another one',
+      help: 'Give each VM in a network a second address in a new network',
       flags: [{ name: 'to', kind: 'text', completes: 'network', help: 'The new network' }, DATE_FLAG],
       examples: ['renumber start web --to 10.2.0.0/24'],
     },
@@ -97,7 +97,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
   {
     words: 'renumber list',
     group: 'Networks',
-    help: 'List the renumberings',
+    help: 'List renumberings',
     flags: viewFlags(RENUMBERINGS.columns),
     missingFolder: 'empty',
     run: async ({ out, client }) => {
@@ -111,7 +111,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
   {
     ...OF_NETWORK,
     words: 'renumber addresses',
-    help: 'List the old addresses, each with its new one',
+    help: 'List the old addresses and their replacements',
     flags: [VRF_FLAG, ...viewFlags(ADDRESSES.columns)],
     run: async ({ input, out, client }) => {
       await out.list(await (await client()).renumberings.addresses(input.operand ?? '', input.text('vrf')), ADDRESSES);
@@ -122,7 +122,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     {
       words: 'renumber confirm',
       help: 'Release the old addresses of VMs that use their new ones',
-      flags: [{ name: 'vm-id', kind: 'list', help: 'The VMs, at most 100' }],
+      flags: [{ name: 'vm-id', kind: 'list', help: 'VM IDs, separated by commas; at most 100' }],
       examples: ['renumber confirm web --vm-id vm-1,vm-2'],
     },
     (api, network, vrf, input) => {
@@ -135,17 +135,17 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     api.update(network, { status: 'paused' }, vrf),
   ),
   command(
-    { words: 'renumber resume', help: 'Resume a renumbering, or change its date', flags: [DATE_FLAG] },
+    { words: 'renumber resume', help: 'Resume a renumbering, or change its release date', flags: [DATE_FLAG] },
     (api, network, vrf, input) => api.update(network, { status: 'running', ...dateOf(input) }, vrf),
   ),
   command(
-    { words: 'renumber abort', help: 'Release the new addresses of VMs that are not confirmed' },
+    { words: 'renumber abort', help: 'Abort, and release the new addresses of unconfirmed VMs' },
     (api, network, vrf) => api.abort(network, vrf),
   ),
   {
     ...OF_NETWORK,
     words: 'renumber delete',
-    help: 'Forget a renumbering that has ended',
+    help: 'Delete a renumbering that has ended',
     flags: [VRF_FLAG],
     run: async ({ input, out, client }) => {
       const { operand: network = '' } = input;

@@ -36,14 +36,14 @@ export const reservationAdd: Command = {
   aliases: ['reservation create', 'reserve'],
   group: 'Networks',
   operand: '<range>',
-  help: 'Reserve addresses, so that no other VM gets them',
+  help: 'Reserve addresses so that they are not allocated',
   flags: [
     { ...NETWORK_FLAG, help: 'Network (default: the one that contains the range)' },
-    { name: 'reason', short: 'd', alias: 'description', kind: 'text', help: 'Why' },
-    { name: 'vm', kind: 'text', help: 'VM that may still get an address of the range' },
+    { name: 'reason', short: 'd', alias: 'description', kind: 'text', help: 'Reason for the reservation' },
+    { name: 'vm', kind: 'text', help: 'VM that may still be given an address from the range' },
     { name: 'nic', kind: 'text', help: 'With --vm: only for this NIC' },
-    { name: 'ttl', short: 'T', kind: 'text', help: 'Ends after seconds, 90m, 12h, 7d (default: never)' },
-    { name: 'until', kind: 'text', help: 'Ends at this time: RFC 3339, or a date' },
+    { name: 'ttl', short: 'T', kind: 'text', help: 'Expire after this long: seconds, 90m, 12h, 7d (default: never)' },
+    { name: 'until', kind: 'text', help: 'Expire at this time: RFC 3339, or a date' },
   ],
   examples: ['reservation add 10.1.0.10-10.1.0.20 --reason printers', 'reservation add 10.1.0.7 --vm vm-4711 --ttl 7d'],
   run: async ({ input, out, client }) => {
@@ -74,7 +74,7 @@ export const reservationList: Command = {
   aliases: ['reservation ls', 'reservations'],
   group: 'Networks',
   help: 'List reservations',
-  flags: [{ ...NETWORK_FLAG, help: 'Only of this network' }, ...viewFlags(RESERVATIONS.columns)],
+  flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, ...viewFlags(RESERVATIONS.columns)],
   missingFolder: 'empty',
   run: async (context) => {
     await context.out.list(await reservationsOf(context), RESERVATIONS);
@@ -87,8 +87,8 @@ export const reservationDelete: Command = {
   aliases: ['reservation rm', 'reservation remove'],
   group: 'Networks',
   operand: '<id>...',
-  help: 'Delete reservations, by id or by the same range',
-  flags: [{ ...NETWORK_FLAG, help: 'Only of this network' }, IGNORE_FLAG],
+  help: 'Delete reservations by ID or exact range',
+  flags: [{ ...NETWORK_FLAG, help: 'Only in this network' }, IGNORE_FLAG],
   examples: ['reservation delete 10.1.0.10-10.1.0.20'],
   run: async (context) => {
     const { networks } = await context.client();
@@ -112,7 +112,8 @@ function withName(name: string, known: readonly Row[]): Row {
   const [found, second] = known.filter(({ id, range }) => id === name || range === same);
   if (!found)
     throw new PoolError('reservation_not_found', `Reservation ${name} not found: see ippool reservation list`);
-  if (second) throw flagError('network', `is needed: several networks have a reservation ${name}; or use its id`);
+  if (second)
+    throw flagError('network', `is required, because several networks have the reservation ${name}; or use its ID`);
   return found;
 }
 
@@ -142,6 +143,7 @@ async function networkWith(client: Client, text: string): Promise<string> {
   });
   const [first, second] = found;
   if (!first) throw new PoolError('network_not_found', `No network contains ${text}: see ippool network list`);
-  if (second) throw flagError('network', `is needed: ${found.map(({ id }) => id).join(' and ')} contain ${text}`);
+  if (second)
+    throw flagError('network', `is required, because ${found.map(({ id }) => id).join(' and ')} contain ${text}`);
   return first.id;
 }

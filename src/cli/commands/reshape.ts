@@ -12,7 +12,7 @@ const COMMON: readonly Flag[] = [
   IF_MATCH_FLAG,
 ];
 const FLAGS: readonly Flag[] = [
-  { name: 'gateway', short: 'g', kind: 'text', help: 'Another gateway: an address, first, last, or none' },
+  { name: 'gateway', short: 'g', kind: 'text', help: 'New gateway: an address, first, last, or none' },
   ...COMMON,
 ];
 
@@ -58,17 +58,17 @@ export const networkSplit: Command = {
   group: 'Networks',
   operand: '<network>',
   operandCompletes: 'network',
-  help: 'Split a network into smaller ones, each with what lies in it',
+  help: 'Split a network into smaller ones, keeping its allocations',
   flags: [
-    { name: 'length', short: 'l', kind: 'text', help: 'Prefix length of each, such as 25' },
+    { name: 'length', short: 'l', kind: 'text', help: 'Prefix length of the new networks, such as 25' },
     {
       name: 'gateway',
       short: 'g',
       kind: 'text',
       choices: GATEWAYS,
-      help: 'Of those without one: first, last, or none',
+      help: 'Gateway of the new networks that would have none: first, last, or none',
     },
-    { name: 'gateways', kind: 'list', help: 'Gateways by address, each for the network that has it' },
+    { name: 'gateways', kind: 'list', help: 'Gateway addresses, each for the new network that contains it' },
     ...COMMON,
   ],
   examples: ['network split web --length 25 --gateway first --dry-run'],
@@ -94,9 +94,9 @@ export const networkMerge: Command = {
   group: 'Networks',
   operand: '<network>',
   operandCompletes: 'network',
-  help: 'Merge a network with its neighbors, with all that lies in them',
+  help: 'Merge a network with its neighbors, keeping their allocations',
   flags: [
-    { name: 'length', short: 'l', kind: 'text', help: 'Prefix length that they have together, such as 24' },
+    { name: 'length', short: 'l', kind: 'text', help: 'Prefix length of the merged network, such as 24' },
     ...FLAGS,
   ],
   examples: ['network merge web --length 24 --dry-run'],
@@ -117,8 +117,8 @@ export const networkResize: Command = {
   group: 'Networks',
   operand: '<network>',
   operandCompletes: 'network',
-  help: 'Let a network grow or shrink while it is in use',
-  flags: [{ name: 'cidr', short: 'c', kind: 'text', help: 'Its CIDR from now on' }, ...FLAGS],
+  help: 'Grow or shrink a network while it is in use',
+  flags: [{ name: 'cidr', short: 'c', kind: 'text', help: 'The new CIDR' }, ...FLAGS],
   examples: ['network resize web --cidr 10.0.0.0/23 --dry-run'],
   run: async (context) => {
     const { input, client } = context;
@@ -134,14 +134,14 @@ export const networkMove: Command = {
   group: 'Networks',
   operand: '<network>',
   operandCompletes: 'network',
-  help: 'Move a network to another VRF, with all that lies in it',
-  flags: [{ name: 'to', kind: 'text', help: 'The other VRF' }, ...COMMON],
+  help: 'Move a network and its allocations to another VRF',
+  flags: [{ name: 'to', kind: 'text', help: 'The VRF to move it to' }, ...COMMON],
   examples: ['network move web --to blue --dry-run'],
   run: async (context) => {
     const { input, client } = context;
     const { operand = '' } = input;
     const vrf = input.text('to');
-    if (vrf === undefined) throw missingInputError('the other VRF', `network move ${operand} --to blue`);
+    if (vrf === undefined) throw missingInputError('the new VRF', `network move ${operand} --to blue`);
     return show(context, await (await client()).networks.move(operand, { vrf, ...commonOf(input) }, whereOf(input)));
   },
 };

@@ -10,8 +10,10 @@ export const search: Command = {
   aliases: ['find'],
   group: 'Addresses',
   operand: '<text>',
-  help: 'Find networks and allocations by an address, a MAC, or a part of any text',
-  flags: [{ name: 'limit', kind: 'text', help: 'The most networks, and the most allocations (default 20)' }],
+  help: 'Find networks and allocations by address, MAC, or text',
+  flags: [
+    { name: 'limit', kind: 'text', help: 'Maximum number of networks, and of allocations, to show (default 20)' },
+  ],
   examples: ['search web-1', 'search 10.1.0.7', 'search team=web'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
@@ -35,7 +37,7 @@ export const address: Command = {
   words: 'address',
   group: 'Addresses',
   operand: '<ip>',
-  help: 'Tell the state of an address, who has it, and why it is not available',
+  help: 'Show the state and owner of an address, and why it is unavailable',
   flags: [NETWORK_FLAG, VRF_FLAG],
   examples: ['address 10.1.0.7'],
   run: async ({ input, out, client }) => {
@@ -57,7 +59,7 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
   const [network, another] = found;
   if (another) throw missingInputError('the VRF', `address ${ip} --vrf ${another.vrf}`);
   if (network) return network.id;
-  throw new PoolError('usage', `${ip} is in no network: ippool network list shows all`, { field: 'ip' });
+  throw new PoolError('usage', `${ip} is not in any network: see ippool network list`, { field: 'ip' });
 }
 
 function factsAbout({ reason, allocation, alternatives, history = [] }: AddressReport): [string, string | undefined][] {

@@ -21,10 +21,16 @@ export const tenantSet: Command = {
   words: 'tenant set',
   group: 'Service',
   operand: '<name>',
-  help: 'Say which VRFs and networks a tenant has: these, and no others',
+  help: 'Create a tenant, or replace its VRFs and networks',
   flags: [
-    { name: 'vrf', kind: 'list', help: 'VRFs that belong to it' },
-    { name: 'network', short: 'n', kind: 'list', completes: 'network', help: 'Networks in shared VRFs' },
+    { name: 'vrf', kind: 'list', help: 'VRFs that belong to the tenant' },
+    {
+      name: 'network',
+      short: 'n',
+      kind: 'list',
+      completes: 'network',
+      help: 'Networks in shared VRFs that belong to the tenant',
+    },
     ...QUOTA_FLAGS,
     REQUESTS_FLAG,
   ],
@@ -51,7 +57,7 @@ export const tenantList: Command = {
   words: 'tenant list',
   aliases: ['tenant ls', 'tenants'],
   group: 'Service',
-  help: 'List tenants and what they have',
+  help: 'List tenants with their VRFs, networks, and quotas',
   flags: viewFlags(TENANTS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -65,7 +71,7 @@ export const tenantDelete: Command = {
   aliases: ['tenant rm'],
   group: 'Service',
   operand: '<name>...',
-  help: 'Delete tenants without tokens; their networks stay',
+  help: 'Delete tenants that have no tokens; their networks are kept',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { tokens } = await context.client();

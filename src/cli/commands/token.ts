@@ -37,20 +37,20 @@ export const tokenCreate: Command = {
   aliases: ['token add'],
   group: 'Service',
   operand: '<name>',
-  help: 'Create a token; from the first one on, every request needs one',
+  help: 'Create an API token; once one exists, every request needs a token',
   flags: [
     {
       name: 'role',
       kind: 'text',
       choices: ['viewer', 'auditor', 'allocator', 'operator', 'admin', 'read', 'write'],
-      help: 'What it may do: viewer, auditor, allocator, operator, or admin',
+      help: 'Role: viewer, auditor, allocator, operator, or admin',
     },
-    { name: 'network', short: 'n', kind: 'list', completes: 'network', help: 'Only in these networks' },
-    { name: 'tenant', kind: 'text', help: 'Only what this tenant has' },
-    { name: 'own', kind: 'switch', help: 'Only allocations of the hypervisor with this name' },
+    { name: 'network', short: 'n', kind: 'list', completes: 'network', help: 'Limit the token to these networks' },
+    { name: 'tenant', kind: 'text', help: 'Limit the token to the VRFs and networks of this tenant' },
+    { name: 'own', kind: 'switch', help: "Limit the token to the allocations of the hypervisor with the token's name" },
     ...QUOTA_FLAGS,
     REQUESTS_FLAG,
-    { name: 'expires', kind: 'text', help: 'When it ends: a time, a date, or after 12h, 90d (default: never)' },
+    { name: 'expires', kind: 'text', help: 'Expiry: a time, a date, or a duration such as 90d (default: never)' },
     { name: 'from-env', kind: 'switch', help: 'Use the secret in IPPOOL_TOKEN instead of a new one' },
     { name: 'from-file', kind: 'text', completes: 'file', help: 'Use the secret in this file' },
     QUIET,
@@ -93,7 +93,10 @@ export const tokenRotate: Command = {
   group: 'Service',
   operand: '<name>',
   help: 'Give a token a new secret',
-  flags: [{ name: 'grace', kind: 'text', help: 'Accept the old one for 90m, 12h, 7d (default: not at all)' }, QUIET],
+  flags: [
+    { name: 'grace', kind: 'text', help: 'Keep accepting the old secret for this long: 90m, 12h, 7d (default 0)' },
+    QUIET,
+  ],
   examples: ['token rotate hv-7 --grace 1h'],
   run: async ({ input, out, client }) => {
     const grace = input.seconds('grace');
@@ -106,7 +109,7 @@ export const tokenRevoke: Command = {
   aliases: ['token rm', 'token delete'],
   group: 'Service',
   operand: '<name>...',
-  help: 'Revoke tokens, at once',
+  help: 'Revoke tokens immediately',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { tokens } = await context.client();

@@ -36,7 +36,7 @@ export const networkTree: Command = {
   group: 'Networks',
   operand: '[container]',
   operandCompletes: 'network',
-  help: 'Show containers and what lies in them',
+  help: 'Show containers and networks as a tree',
   flags: [{ ...VRF_FLAG, help: 'Only this VRF' }, ...viewFlags(TREE.columns)],
   examples: ['network tree', 'network tree 10.0.0.0/8'],
   missingFolder: 'empty',

@@ -12,19 +12,19 @@ const RESOURCE_WIDTH = 15;
 export const watchEvents: Command = {
   words: 'watch',
   group: 'Service',
-  help: 'Show changes as they happen, until you stop it',
+  help: 'Print changes as they happen, until interrupted',
   flags: [
     {
       name: 'network',
       short: 'n',
       kind: 'text',
       completes: 'network',
-      help: 'Only of this network: id, name, or CIDR',
+      help: 'Only in this network: ID, name, or CIDR',
     },
-    { name: 'vrf', kind: 'text', help: 'Only of networks in this VRF' },
-    { name: 'tenant', kind: 'text', help: 'Only of the networks of this tenant' },
+    { name: 'vrf', kind: 'text', help: 'Only in this VRF' },
+    { name: 'tenant', kind: 'text', help: 'Only in the networks of this tenant' },
     { name: 'type', kind: 'text', help: 'Only these types, separated by commas, such as ip_allocated,ip_released' },
-    { name: 'since', kind: 'text', help: 'Begin at this time: RFC 3339, or a date (default: now)' },
+    { name: 'since', kind: 'text', help: 'Start at this time: RFC 3339, or a date (default: now)' },
   ],
   examples: ['watch', 'watch -n vms --type ip_allocated,ip_released', 'watch --since 2026-01-27 --json'],
   run: async ({ input, out, client, printError }) => {

@@ -40,13 +40,13 @@ export const webhookAdd: Command = {
   aliases: ['webhook create'],
   group: 'Service',
   operand: '<url>',
-  help: 'Send each event to a URL from now on, as a signed message',
+  help: 'Send future events to a URL as signed messages',
   flags: [
     { name: 'event', kind: 'list', help: 'Only these types, such as ip_allocated,ip_released (default: all)' },
     {
       name: 'secret',
       kind: 'text',
-      help: 'whsec_ and the base64 of 24 to 64 bytes (default: a new one, printed once)',
+      help: 'Signing secret: whsec_ and 24 to 64 bytes in base64 (default: generated, shown once)',
     },
   ],
   examples: ['webhook add https://example.com/hook --event ip_allocated,ip_released'],
@@ -68,7 +68,7 @@ export const webhookList: Command = {
   words: 'webhook list',
   aliases: ['webhook ls', 'webhooks'],
   group: 'Service',
-  help: 'List webhooks, and why the last message failed',
+  help: 'List webhooks and their last delivery error',
   flags: viewFlags(WEBHOOKS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -82,7 +82,7 @@ export const webhookRemove: Command = {
   aliases: ['webhook rm', 'webhook remove'],
   group: 'Service',
   operand: '<webhook>...',
-  help: 'Send nothing more to webhooks, by id or URL',
+  help: 'Delete webhooks by ID or URL',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { webhooks } = await context.client();
@@ -96,7 +96,7 @@ export const webhookTest: Command = {
   words: 'webhook test',
   group: 'Service',
   operand: '<webhook>',
-  help: 'Send a message of the type ping; the exit code is 1 if it fails',
+  help: 'Send a ping to a webhook; exit code 1 if it fails',
   flags: [],
   run: async ({ input, out, client }) => {
     const name = input.operand ?? '';
@@ -114,7 +114,7 @@ export const webhookFailed: Command = {
   words: 'webhook failed',
   group: 'Service',
   operand: '<webhook>',
-  help: 'List the events that a webhook did not get within a day',
+  help: 'List the events that could not be delivered within a day',
   flags: viewFlags(FAILED.columns),
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).webhooks.failed(input.operand ?? ''), FAILED);
@@ -126,7 +126,7 @@ export const webhookResend: Command = {
   words: 'webhook resend',
   group: 'Service',
   operand: '<webhook>',
-  help: 'Send these events again; the exit code is 1 if some are left',
+  help: 'Resend the failed events; exit code 1 if any remain',
   flags: [],
   run: async ({ input, out, client }) => {
     const result = await (await client()).webhooks.resend(input.operand ?? '');

@@ -47,9 +47,13 @@ export async function connect(
   }
   const isMissing = !existsSync(db) || isEmptyFolder(db);
   if (isMissing && missingFolder === undefined) {
-    throw new PoolError('data_mismatch', `${db} is no data folder: network add, import, and token create make one`, {
-      dir: db,
-    });
+    throw new PoolError(
+      'data_mismatch',
+      `${db} is not a data folder: check the path, or create it with network add, import, or token create`,
+      {
+        dir: db,
+      },
+    );
   }
   const [{ openFolder }, { fetchOf }] = await Promise.all([
     import('../../compose/compose.ts'),
@@ -64,7 +68,7 @@ export async function connect(
 /** Tells a person that another process uses the folder, which `open` waits for. */
 async function withNotice<T>(stderr: Sink, db: string, open: () => Promise<T>): Promise<T> {
   const notice = setTimeout(() => {
-    if (stderr.isTTY === true) stderr.write(`Waiting for another ippool that uses ${db} …\n`);
+    if (stderr.isTTY === true) stderr.write(`Waiting for another ippool process to finish with ${db} …\n`);
   }, NOTICE_MS);
   return open().finally(() => clearTimeout(notice));
 }

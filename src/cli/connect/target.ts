@@ -28,7 +28,7 @@ const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
  */
 export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
   if (flags.server !== undefined && flags.db !== undefined) {
-    throw new PoolError('usage', '--server and --db exclude each other: omit one of them', { field: '--db' });
+    throw new PoolError('usage', '--server cannot be combined with --db', { field: '--db' });
   }
   const [server, source] =
     flags.server === undefined ? [setIn(env, 'IPPOOL_SERVER'), 'IPPOOL_SERVER'] : [flags.server, '--server'];
@@ -39,7 +39,7 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
   const token = flags.token ?? setIn(env, 'IPPOOL_TOKEN');
   if (token !== undefined && !TOKEN.test(String(token))) {
     const field = flags.token === undefined ? 'IPPOOL_TOKEN' : '--token';
-    throw new PoolError('usage', `${field} must be the secret of a token, without blanks`, { field });
+    throw new PoolError('usage', `${field} must be the secret of a token, without spaces`, { field });
   }
   const user = setIn(env, 'USER');
   return {

@@ -27,7 +27,7 @@ function checkExpiry(about: string, pem: Buffer, now: number): Diagnosis {
   const { validFrom, validTo } = new X509Certificate(pem);
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
   const day = new Date(to).toISOString().slice(0, 10);
-  const remedy = 'replace the file with a new certificate; ippool reads that of --tls-cert without a restart';
+  const remedy = 'replace the file with a new certificate; ippool reloads --tls-cert without a restart';
   if (from > now) return problem(about, `valid only from ${validFrom}`, 'wait, or correct the clock');
   if (to <= now) return problem(about, `expired on ${day}`, remedy);
   const days = Math.floor((to - now) / DAY_MS);

@@ -19,7 +19,7 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
         const { leader, alarms, bytes, quota, version } = state;
         const size = sizeText(bytes);
         if (leader === undefined)
-          return problem(about, `${address} has no leader`, 'start more members: most of them must run');
+          return problem(about, `${address} has no leader`, 'start more members: a majority must be running');
         if (alarms.length > 0)
           return problem(
             about,
@@ -38,7 +38,11 @@ export async function checkDatabase(config: Config, now: () => number): Promise<
       const late = nodes.filter(({ clock }) => Math.abs(clock - now()) > CLOCK_MS);
       const clocks = late.map(({ node, clock }) => {
         const seconds = Math.round((clock - now()) / 1000);
-        return warning('Nodes', `the clock of ${node} differs by ${seconds} s from this one`, 'set the wrong one');
+        return warning(
+          'Nodes',
+          `the clock of ${node} differs by ${seconds} s from this one`,
+          'correct the clock that is wrong',
+        );
       });
       const names = nodes.map(({ node }) => node).join(', ');
       return [...findings, ok('Nodes', nodes.length === 0 ? 'none runs' : names), ...clocks];

@@ -30,7 +30,11 @@ export async function checkSpace(dir: string): Promise<Diagnosis[]> {
   ];
   if (files > 0 && ffree < SCARCE_INODES)
     findings.push(
-      problem('Inodes', `${ffree} free of ${files}`, 'delete files that nobody needs: no new ones can be made'),
+      problem(
+        'Inodes',
+        `${ffree} free of ${files}`,
+        'delete unneeded files: without free inodes, no file can be created',
+      ),
     );
   return findings;
 }

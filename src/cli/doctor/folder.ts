@@ -29,10 +29,10 @@ export async function checkFolder(dir: string): Promise<Diagnosis[]> {
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT')
-      return [unknown(ABOUT, `${dir} does not exist`, 'name the one that serve uses, with --data')];
+      return [unknown(ABOUT, `${dir} does not exist`, 'pass the folder that the service uses with --data')];
     return [unknown(ABOUT, `${dir} cannot be read (${code})`, 'run ippool doctor as its owner, or as root')];
   }
-  if (!own.isDirectory()) return [problem(ABOUT, `${dir} is not a folder`, 'name a folder with --data')];
+  if (!own.isDirectory()) return [problem(ABOUT, `${dir} is not a folder`, 'pass a folder with --data')];
   const findings = [
     ...(await checkPlace(path, own)),
     ...(await checkFiles(path, own)),

@@ -27,11 +27,15 @@ export function checkVersions(oldest: string, node: string, kernel: string): Dia
 export function checkClock(now: number): Diagnosis {
   const text = new Date(now).toISOString();
   const remedy = 'set the clock, for example with a time service such as chrony';
-  if (now < FIRST) return problem('Clock', `${text}: it was never set`, `${remedy}: leases end by it`);
+  if (now < FIRST) return problem('Clock', `${text}: it was never set`, `${remedy}: leases expire by this clock`);
   if (existsSync(SYNCHRONIZED)) return ok('Clock', `${text}, synchronized`);
   const service = processes().find((name) => TIME_SERVICES.has(name));
   if (service !== undefined) return ok('Clock', `${text}, kept by ${service}`);
-  return unknown('Clock', `${text}; no time service was found here`, 'compare it with another clock: leases end by it');
+  return unknown(
+    'Clock',
+    `${text}; no time service was found here`,
+    'compare it with another clock: leases expire by this clock',
+  );
 }
 
 function processes(): string[] {

@@ -30,7 +30,7 @@ export async function checkService({ client, dir, now }: Installation): Promise<
   } catch (error) {
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
     const text = `nothing responds at ${client.server}${used}`;
-    if (holder !== undefined) return [warning(about, text, 'name its address with --server, or see its log')];
+    if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
     return [unknown(about, text), ...(dir === undefined ? [] : await checkData(dir, now))];
   }
 }
@@ -38,14 +38,14 @@ export async function checkService({ client, dir, now }: Installation): Promise<
 async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
   try {
     const tokens = await client.tokens.list();
-    if (tokens.length === 0) return [ok('Tokens', 'there are none: whoever reaches the service can do everything')];
+    if (tokens.length === 0) return [ok('Tokens', 'none exist, so anyone who can reach the service has full access')];
     return expiring(
       tokens.flatMap(({ name, expires_at }) => (expires_at === null ? [] : [{ name, at: Date.parse(expires_at) }])),
       now,
     );
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return [unknown('Tokens', 'they can only be seen with a token of an admin', 'set IPPOOL_TOKEN')];
+    return [unknown('Tokens', 'checking them requires an admin token', 'set IPPOOL_TOKEN')];
   }
 }
 
@@ -77,8 +77,8 @@ function expiring(tokens: readonly { readonly name: string; readonly at: number 
       'Tokens',
       text,
       at <= now
-        ? `ippool token revoke ${name}, if nobody needs it`
-        : 'create another one, and replace it where it is used',
+        ? `ippool token revoke ${name}, if it is no longer needed`
+        : 'create a new token, and replace the old one wherever it is used',
     );
   });
 }

@@ -54,7 +54,7 @@ async function parseCsv(text: string, file: string): Promise<readonly Parsed[]> 
     }) as unknown as Parsed[];
   } catch (error) {
     const { message } = error as CsvError;
-    throw new PoolError('import_refused', `${file} is not a CSV file: ${message}`, { field: 'FILE' }, error);
+    throw new PoolError('import_refused', `${file} is not valid CSV: ${message}`, { field: 'FILE' }, error);
   }
 }
 
@@ -71,7 +71,7 @@ function rowOf({ record, raw, info }: Parsed, columns: readonly string[], file: 
   // info.lines is that of the record's end; raw has the empty lines before it too.
   const line = info.lines - (raw.replaceAll(/^\n+|\n$/g, '').split('\n').length - 1);
   if (record.slice(columns.length).some((cell) => cell.trim() !== '')) {
-    const text = `${file}: line ${line} has more cells than there are columns: put a text with a separator in quotes`;
+    const text = `${file}: line ${line} has more cells than the header: put quotes around any cell that contains the separator`;
     throw new PoolError('import_refused', text, { field: 'FILE', line });
   }
   const cells = columns.map((name, i) => [name, record[i] ?? ''] as const).filter(([, cell]) => cell.trim() !== '');

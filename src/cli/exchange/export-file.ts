@@ -39,7 +39,7 @@ export async function* recordsOf(file: string): AsyncGenerator<ExportRecord> {
     else if (text === ']}') return;
     else if (list !== undefined) yield { list, line, value: readJson(text.replace(/,$/, ''), `${file}: line ${line}`) };
   }
-  throw new PoolError('usage', `${file} ends in the middle: it is not a complete export`, { field: 'FILE' });
+  throw new PoolError('usage', `${file} is truncated: export it again`, { field: 'FILE' });
 }
 
 /** The same from a text, in whatever lines it is written. @throws PoolError `usage` */
@@ -56,11 +56,7 @@ export function* recordsOfText(text: string, file: string): Generator<ExportReco
 function listNamed(name: string, file: string): ListName {
   const list = LISTS.find((known) => known === name);
   if (list !== undefined) return list;
-  throw new PoolError(
-    'usage',
-    `${file} has a list ${name}, which this ippool does not know: import it with a newer one`,
-    {
-      field: 'FILE',
-    },
-  );
+  throw new PoolError('usage', `${file} contains the unknown list ${name}: import it with a newer version of ippool`, {
+    field: 'FILE',
+  });
 }

@@ -64,7 +64,7 @@ export function plainHeadings(columns: readonly string[], known: readonly string
 
 /** Names the columns of a file that have no effect. */
 export function warnOfColumns(out: Output, ignored: readonly string[]): void {
-  if (ignored.length > 0) out.warn(`Columns without effect: ${ignored.join(', ')}`);
+  if (ignored.length > 0) out.warn(`Ignored unknown columns: ${ignored.join(', ')}`);
 }
 
 function bare(name: string): string {

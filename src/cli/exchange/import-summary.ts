@@ -61,7 +61,7 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
     const text =
       totals.imported === 0
         ? `Nothing was imported: ${rows}`
-        : `Imported up to there: ${rows}. Correct the file and import it again: what is there stays as it is`;
+        : `The import stopped partway: ${rows}. Correct the file and import it again; rows that are already imported are skipped`;
     out.note(`ippool: ${text}`);
     return EXIT_REFUSED;
   }

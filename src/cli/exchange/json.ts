@@ -5,7 +5,7 @@ export function readJson(text: string, file: string): unknown {
   try {
     return JSON.parse(text.replace(/^\uFEFF/, ''));
   } catch (cause) {
-    throw new PoolError('usage', `${file} is no JSON that can be read: ${(cause as Error).message}`, {}, cause);
+    throw new PoolError('usage', `${file} is not valid JSON: ${(cause as Error).message}`, {}, cause);
   }
 }
 

@@ -43,7 +43,7 @@ async function rowsOfCsv(text: string, file: string): Promise<Rows> {
   if (!isHead(columns)) {
     throw fileError(
       file,
-      `has no column ip, address, prefix, network, or vm_id, but ${columns.join(', ').slice(0, 200)}`,
+      `needs a column ip, address, prefix, network, or vm_id (found: ${columns.join(', ').slice(0, 200)})`,
     );
   }
   const kind = netBoxKindOf(columns);
@@ -52,7 +52,7 @@ async function rowsOfCsv(text: string, file: string): Promise<Rows> {
   const { cellsOf, ignored, misspelled } = isOfNetworks ? plainHeadings(columns, NETWORK_COLUMNS) : headingsOf(columns);
   if (misspelled && kind === undefined) {
     const { column, suggestion } = misspelled;
-    throw fileError(file, `has a column ${column}, which is not known (did you mean ${suggestion}?)`);
+    throw fileError(file, `has the unknown column ${column} (did you mean ${suggestion}?)`);
   }
   const ownRow = (row: CsvRow) =>
     isOfNetworks ? { item: networkOf(cellsOf(row)), changes: [] } : requestOf(cellsOf(row));
@@ -95,11 +95,11 @@ function rowsOfJson(text: string, file: string): Rows {
     throw fileError(file, 'has neither a list "networks" nor a list "allocations"');
   }
   const unknown = Object.keys(lists).find((name) => !MEMBERS.some((known) => known === name));
-  if (unknown !== undefined) throw fileError(file, `has a member ${JSON.stringify(unknown)}, which is not known`);
+  if (unknown !== undefined) throw fileError(file, `has the unknown field ${JSON.stringify(unknown)}`);
   const [networks, allocations] = MEMBERS.map((name) => {
     const list = lists[name] ?? [];
     if (Array.isArray(list)) return list as unknown[];
-    throw fileError(file, `has a member ${name} that is not a list`);
+    throw fileError(file, `has a field ${name} that is not a list`);
   }) as [unknown[], unknown[]];
   const lines = linesOfItems(text);
   return {

@@ -4,8 +4,8 @@ import type { Flag } from '../parse/flag.ts';
 const EXIT_CODES: readonly (readonly [string, string])[] = [
   ['0', 'Success'],
   ['1', 'The service refused the request'],
-  ['2', 'The command line is wrong, or one of its values'],
-  ['3', 'No service responds'],
+  ['2', 'The command line or one of its values is invalid'],
+  ['3', 'The service is unreachable'],
   ['65', 'The data folder is corrupt'],
   ['74', 'The disk failed'],
   ['75', 'Try again later'],

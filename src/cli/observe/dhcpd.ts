@@ -34,7 +34,8 @@ export function parseDhcpd(text: string, file: string): Lease[] {
 function parseEnd({ line, words: [, first, second = '', time] }: Statement, file: string): number {
   if (first === 'never') return Infinity;
   const seconds = first === 'epoch' ? Number(second) : Date.parse(`${second.replaceAll('/', '-')}T${time}Z`) / 1000;
-  if (Number.isNaN(seconds)) throw lineError(file, line, 'has no time: write it as in "ends 4 2026/12/31 23:59:59;"');
+  if (Number.isNaN(seconds))
+    throw lineError(file, line, 'has an invalid time: expected a line such as "ends 4 2026/12/31 23:59:59;"');
   return seconds;
 }
 
@@ -46,7 +47,8 @@ function parseStatements(text: string, file: string): Statement[] {
   for (const [token] of text.matchAll(new RegExp(TOKEN, 'g'))) {
     if (token === '\n') line++;
     else if (token === '}') {
-      if (current || !open.pop()) throw lineError(file, line, 'has a } too many, or lacks a ; before it: correct it');
+      if (current || !open.pop())
+        throw lineError(file, line, 'has an unexpected }: remove it, or add the missing ; before it');
     } else if (token === ';' || token === '{') {
       current ??= { line, words: [], body: [] };
       (open.at(-1)?.body ?? all).push(current);
@@ -55,6 +57,11 @@ function parseStatements(text: string, file: string): Statement[] {
     } else if (!token.startsWith('#')) (current ??= { line, words: [], body: [] }).words.push(token);
   }
   const unfinished = open[0] ?? current;
-  if (unfinished) throw lineError(file, unfinished.line, 'begins an entry that has no end: try again, or complete it');
+  if (unfinished)
+    throw lineError(
+      file,
+      unfinished.line,
+      'starts an entry that is never closed: the server may still be writing the file, so try again',
+    );
   return all;
 }

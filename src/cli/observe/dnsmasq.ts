@@ -12,7 +12,7 @@ export function parseDnsmasq(text: string, file: string): Lease[] {
     // These describe the server, or add to a lease.
     if (/^(?:$|#|duid$|vendorclass$|agent-info$)/.test(first)) return [];
     if (!/^\d+$/.test(first) || hostname === undefined) {
-      throw lineError(file, index + 1, 'is no lease of dnsmasq: write EXPIRY MAC ADDRESS HOSTNAME, or remove it');
+      throw lineError(file, index + 1, 'is not a dnsmasq lease: expected EXPIRY MAC ADDRESS HOSTNAME');
     }
     const ip = addressAt(file, index + 1, address);
     const expiry = Number(first) || Infinity;

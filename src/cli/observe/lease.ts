@@ -37,6 +37,7 @@ export function lineError(file: string, line: number, problem: string): PoolErro
 /** The canonical text of an address in a file. @throws PoolError `import_refused` */
 export function addressAt(file: string, line: number, text = ''): string {
   const ip = canonicalAddress(text.trim());
-  if (ip === undefined) throw lineError(file, line, `has "${text}" in place of an address: correct or remove it`);
+  if (ip === undefined)
+    throw lineError(file, line, `has "${text}" instead of an IP address: correct or remove the line`);
   return ip;
 }

@@ -24,7 +24,8 @@ const isHead = (columns: readonly string[]) => columns.includes('subnet') || col
 export async function parsePhpIpam(text: string, file: string): Promise<PhpIpamRow[]> {
   const { columns, rows } = await readCsv(text, file, isHead);
   if (!isHead(columns)) {
-    const problem = 'is no lease file, and has no column "Subnet" or "IP Address": export it from phpIPAM in English';
+    const problem =
+      'is not a lease file, and has no "Subnet" or "IP Address" column: export it from phpIPAM in English';
     throw new PoolError('import_refused', `${file} ${problem}`, { field: 'FILE' });
   }
   return rows.flatMap(({ line, cells }): PhpIpamRow | [] => {
@@ -42,7 +43,7 @@ export async function parsePhpIpam(text: string, file: string): Promise<PhpIpamR
     const cidr = enclosingNetwork(subnet?.trim() ?? '');
     const hasAddresses = columns.includes('ip_address');
     if (!cidr && (subnet !== undefined || !hasAddresses)) {
-      throw lineError(file, line, `has "${subnet ?? ''}" in place of a subnet: write it as in 10.0.0.0/24`);
+      throw lineError(file, line, `has "${subnet ?? ''}" instead of a subnet such as 10.0.0.0/24`);
     }
     const row = { network: { id: `${section}/${vrf}`, name: vrf === 'default' ? section : vrf }, cidr, name };
     if (!hasAddresses) return row;

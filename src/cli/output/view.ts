@@ -26,8 +26,8 @@ export function viewFlags(columns: readonly Pick<Column<never>, 'name'>[]): Flag
       help: 'Sort by this column, such as vm_id',
     },
     { name: 'reverse', short: 'r', kind: 'switch', help: 'Reverse the order' },
-    { name: 'limit', short: 'l', kind: 'text', help: 'Show at most this many' },
-    { name: 'watch', short: 'w', kind: 'switch', help: 'Look again every 2 s; into a pipe, print only what changes' },
+    { name: 'limit', short: 'l', kind: 'text', help: 'Maximum number of rows' },
+    { name: 'watch', short: 'w', kind: 'switch', help: 'Refresh every 2 s; in a pipe, print only changed rows' },
   ];
 }
 

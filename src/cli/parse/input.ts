@@ -5,7 +5,7 @@ import { PoolError } from '../../errors.ts';
 
 /** The flags and operands of a command line, read by name. Every method throws `usage` and names the flag. */
 export class Input {
-  /** A flag that was used more than once has a list of its values. */
+  /** A flag that was given more than once has a list of its values. */
   readonly flags: Raw;
   /** The words that follow the command. */
   readonly operands: readonly string[];
@@ -23,7 +23,7 @@ export class Input {
   text(name: string): string | undefined {
     const value = this.flags[name];
     if (value === undefined || typeof value === 'string') return value;
-    throw flagError(name, 'was used more than once');
+    throw flagError(name, 'was given more than once');
   }
 
   /** The text, or null for `none`, which clears a setting. */
@@ -52,7 +52,7 @@ export class Input {
   switch(name: string): boolean | undefined {
     const value = this.flags[name];
     if (value === undefined || typeof value === 'boolean') return value;
-    throw flagError(name, 'was used more than once');
+    throw flagError(name, 'was given more than once');
   }
 
   on(name: string): boolean {
@@ -100,7 +100,7 @@ export function flagError(name: string, rule: string): PoolError {
 
 /** For a command that needs one of several things. */
 export function missingInputError(what: string, example: string): PoolError {
-  return new PoolError('usage', `Name ${what}: for example, ippool ${example}`);
+  return new PoolError('usage', `Specify ${what}, for example: ippool ${example}`);
 }
 
 /** The members that are not undefined: what the user did not write is not sent. */

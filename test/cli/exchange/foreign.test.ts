@@ -153,7 +153,7 @@ describe('ippool import of a spreadsheet', () => {
     const sheet =
       'IP Address;VMID;MAC Address;Host Name;Status;Rack\n10.60.0.44;vm-44;52:54:00:00:00:44;web;Active;r7\n';
     const { code, stderr } = await run('people.csv', sheet);
-    assert.deepEqual([code, stderr], [0, 'Warning: Columns without effect: rack\n']);
+    assert.deepEqual([code, stderr], [0, 'Warning: Ignored unknown columns: rack\n']);
     const found = (await held('10.60.0.44/32')).map(({ vm_id, mac, hostname }) => [vm_id, mac, hostname]);
     assert.deepEqual(found, [['vm-44', '52:54:00:00:00:44', 'web']]);
     const json = '{"allocations":[{"ip":"10.60.0.45","vm_id":"vm-45","rack":"r7"}]}';
@@ -183,11 +183,11 @@ describe('ippool import of a spreadsheet', () => {
 
   const refusals: readonly (readonly [name: string, content: string | Buffer, message: RegExp])[] = [
     ['empty.csv', '', /empty\.csv is empty/],
-    ['other.csv', 'name,color\nweb,red\n', /no column ip, address, .* but name, color/],
-    ['owner.csv', 'ip,vm\n10.60.0.50,vm-50\n', /column vm, which is not known \(did you mean vm_id\?\)/],
-    ['typo.csv', 'ip,vm_id,hostnmae\n10.60.0.50,vm-50,web\n', /column hostnmae, .*hostname/],
+    ['other.csv', 'name,color\nweb,red\n', /needs a column ip, address, .*found: name, color/],
+    ['owner.csv', 'ip,vm\n10.60.0.50,vm-50\n', /unknown column vm \(did you mean vm_id\?\)/],
+    ['typo.csv', 'ip,vm_id,hostnmae\n10.60.0.50,vm-50,web\n', /column hostnmae .*hostname/],
     ['other.json', '{"alocations":[]}', /neither a list "networks" nor/],
-    ['more.json', '{"networks":[],"vms":[]}', /member "vms"/],
+    ['more.json', '{"networks":[],"vms":[]}', /unknown field "vms"/],
     ['latin.csv', Buffer.from('ip,description\n10.60.0.50,Stra\xdfe\n', 'latin1'), /neither UTF-8 nor UTF-16/],
     ['time.csv', 'ip,expires_at\n10.60.0.50,01/02/2027\n', /line 2: expires_at is invalid/],
     ['local.csv', 'ip,expires_at\n10.60.0.50,2027-02-01T12:00:00\n', /line 2: expires_at .*no offset/],

@@ -61,7 +61,7 @@ describe('ippool import of an export', () => {
     writeFileSync(join(dir, 'half.json'), half);
     const { code, stderr } = await ippool(['import', 'half.json', '--db', 'half'], { cwd: dir });
     assert.equal(code, 2);
-    assert.match(stderr, /half\.json ends in the middle/);
+    assert.match(stderr, /half\.json is truncated/);
   });
 
   for (const name of ['export.json', 'journal-export.json']) {

@@ -124,14 +124,14 @@ Office,10.1.0.7,printer,By the stairs,default,10.1.0.0/24,52-54-00-AB-CD-01,,,,,
 
   for (const [text, message] of [
     ['0 * 10.0.0.1 a *\r\n\r\n0 * 10.0.0.256 a *', /bad: line 3 has "10.0.0.256"/],
-    ['0 * 10.0.0.1 a *\n17982', /bad: line 2 is no lease/],
+    ['0 * 10.0.0.1 a *\n17982', /bad: line 2 is not a dnsmasq lease/],
     [`${KEA}\n10.0.0.1,52:54`, /bad: line 3 has "" in the column expire/],
-    ['# x\nlease 10.0.0.1 {\n  ends never;', /bad: line 2 begins an entry that has no end/],
-    ['lease 10.0.0.1 {\n  ends 4 tomorrow;\n}', /bad: line 2 has no time/],
-    ['lease 10.0.0.1 {\n}\n}', /bad: line 3 has a \} too many/],
+    ['# x\nlease 10.0.0.1 {\n  ends never;', /bad: line 2 starts an entry that is never closed/],
+    ['lease 10.0.0.1 {\n  ends 4 tomorrow;\n}', /bad: line 2 has an invalid time/],
+    ['lease 10.0.0.1 {\n}\n}', /bad: line 3 has an unexpected \}/],
     ['Subnet\n10.0.0.0/33', /bad: line 2 has "10.0.0.0\/33"/],
-    ['IP Address,Hostname\n,printer', /bad: line 2 has "" in place of an address/],
-    ['name,age\nAda,36', /bad is no lease file/],
+    ['IP Address,Hostname\n,printer', /bad: line 2 has "" instead of an IP address/],
+    ['name,age\nAda,36', /bad is not a lease file/],
   ] as const) {
     it(`are refused with ${message.source}`, async () => {
       await assert.rejects(idsIn(write('bad', text)), { code: 'import_refused', message });

@@ -31,12 +31,12 @@ export const accountSet: Command = {
   aliases: ['account add'],
   group: 'Networks',
   operand: '<key>',
-  help: 'Say what is known about an account, which networks name with --account',
+  help: 'Create or update a cloud account, which networks refer to with --account',
   flags: [
-    { name: 'name', kind: 'text', help: 'Name for people' },
+    { name: 'name', kind: 'text', help: 'Display name' },
     { name: 'provider', kind: 'text', help: 'Provider (default: the part of the key before the colon)' },
-    { name: 'external-id', kind: 'text', help: 'Its id at the provider' },
-    { name: 'description', short: 'd', kind: 'text', help: 'What it is for' },
+    { name: 'external-id', kind: 'text', help: 'ID of the account at the provider' },
+    { name: 'description', short: 'd', kind: 'text', help: 'Description' },
     { name: 'platform', kind: 'text', help: 'Platform, such as kvm' },
     { name: 'tier', kind: 'text', help: 'Tier: dev, stg, sbx, prd' },
     { name: 'environment', kind: 'text', help: 'Environment, such as production' },
@@ -74,7 +74,7 @@ export const accountImport: Command = {
   group: 'Networks',
   operand: '<file>',
   operandCompletes: 'file',
-  help: 'Set the accounts of a CSV file: of account list -o csv, or of CloudPAM',
+  help: 'Import accounts from a CSV file written by account list -o csv or CloudPAM',
   flags: [],
   examples: ['account import accounts.csv'],
   run: async ({ input, out, client }) => {
@@ -82,7 +82,7 @@ export const accountImport: Command = {
     const { readCsv } = await import('../../exchange/csv.ts');
     const { columns, rows } = await readCsv(readText(file, 'FILE'), file, (names) => names.includes('key'));
     if (!columns.includes('key'))
-      throw new PoolError('import_refused', `${file} has no column key: nothing was changed`, { field: 'FILE' });
+      throw new PoolError('import_refused', `${file} has no "key" column: nothing was changed`, { field: 'FILE' });
     const { accounts } = await client();
     for (const { cells } of rows) {
       const texts = ['key', ...TEXTS].map((name) => [name, unescapeFormula(cells[name] ?? '') || undefined] as const);
@@ -101,7 +101,7 @@ export const accountDelete: Command = {
   aliases: ['account rm'],
   group: 'Networks',
   operand: '<key>...',
-  help: 'Forget accounts; networks keep their keys',
+  help: 'Delete accounts; networks keep their account keys',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { accounts } = await context.client();

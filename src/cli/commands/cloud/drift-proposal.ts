@@ -9,9 +9,9 @@ import { APPLY_FLAGS, confirm } from '../../realization.ts';
 import { printable } from '../../output/printable.ts';
 
 const HELP: Readonly<Record<(typeof DRIFT_ACTIONS)[number], string>> = {
-  create_subnet: 'Propose to create at the provider what is missing there',
-  delete_subnet: 'Propose to delete subnets that the plan lacks, and that ippool has created',
-  tag_subnet: 'Propose to make the tags of subnets follow the labels of the plan',
+  create_subnet: 'Propose to create the subnets that are missing at the provider',
+  delete_subnet: 'Propose to delete subnets that ippool created and no longer has a network for',
+  tag_subnet: 'Propose to update subnet tags to match the labels of their networks',
 };
 
 async function print(out: Output, { dry_run, proposed, remaining, results }: DriftProposalReport): Promise<void> {

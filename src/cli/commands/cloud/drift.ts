@@ -49,13 +49,13 @@ const driftList: Command = {
   words: 'drift list',
   aliases: ['drift ls'],
   group: 'Discovery',
-  help: 'List how the real network differs from the plan; exit code 1 if it does',
+  help: 'List the differences between providers and ippool; exit code 1 if there are any',
   flags: [
     {
       name: 'severity',
       kind: 'text',
       choices: DRIFT_SEVERITIES,
-      help: 'The least to show, and to fail for (default: warning)',
+      help: 'Minimum severity to show and to fail on (default: warning)',
     },
     { name: 'status', kind: 'text', choices: DRIFT_STATUSES, help: 'open (default), ignored, or all' },
     ...DRIFT_FILTER_FLAGS,
@@ -112,7 +112,7 @@ const driftShow: Command = {
   words: 'drift show',
   group: 'Discovery',
   operand: '<id>',
-  help: 'Show a drift, with what is observed next to what is planned',
+  help: 'Show a drift, with the observed and the planned state side by side',
   flags: [],
   run: async ({ input, out, client }) => {
     const drift = await (await client()).drift.get(input.operand ?? '');
@@ -158,17 +158,17 @@ const driftIgnore: Command = {
   words: 'drift ignore',
   group: 'Discovery',
   operand: '<id>',
-  help: 'Ignore a drift for a reason, until a date',
+  help: 'Ignore a drift until a date',
   flags: [
-    { name: 'reason', short: 'd', kind: 'text', help: 'Why, for your colleagues and the audit log' },
-    { name: 'until', kind: 'text', help: 'When it shows again: a date, or a time with an offset' },
+    { name: 'reason', short: 'd', kind: 'text', help: 'Reason, shown to other users and recorded in the audit log' },
+    { name: 'until', kind: 'text', help: 'When to stop ignoring it: a date, or a time with an offset' },
   ],
   examples: ['drift ignore drift-73ac7edc056a69d7 --reason "the lab moves" --until 2030-01-31'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const [reason, until] = [input.text('reason'), input.time('until')];
     if (reason === undefined || until === undefined)
-      throw missingInputError('a reason and an end', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
+      throw missingInputError('a reason and an end date', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
     await out.value(await (await client()).drift.ignore(id, { reason, until }), `${id} is ignored until ${until}`);
     return 0;
   },

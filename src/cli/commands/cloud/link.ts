@@ -63,7 +63,7 @@ const RULES: Listed<DriftRule> = {
 const linkList: Command = {
   words: 'link list',
   group,
-  help: 'List which observed resources the networks and containers are linked to',
+  help: 'List the links between networks and discovered resources',
   flags: viewFlags(LINKS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -76,7 +76,7 @@ const linkAdd: Command = {
   words: 'link add',
   group,
   operand: '<key>',
-  help: 'Link an observed subnet or network to one of the plan, even if their CIDRs differ',
+  help: 'Link a discovered subnet or network to a network, even if their CIDRs differ',
   flags: [NETWORK_FLAG, VRF_FLAG],
   examples: ['link add res-5f0c2a9e1b7d3c48 -n web'],
   run: async ({ input, out, client }) => {
@@ -107,7 +107,7 @@ const linkDelete: Command = {
 const mappingList: Command = {
   words: 'mapping list',
   group,
-  help: 'List the observed networks with the VRFs that they map to',
+  help: 'List discovered networks and the VRFs that they map to',
   flags: viewFlags(MAPPINGS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -120,7 +120,7 @@ const mappingSet: Command = {
   words: 'mapping set',
   group,
   operand: '<key>',
-  help: 'Map an observed network to a VRF by hand',
+  help: 'Map a discovered network to a VRF',
   flags: [{ name: 'to-vrf', kind: 'text', help: 'The VRF' }],
   examples: ['mapping set res-5f0c2a9e1b7d3c48 --to-vrf lab'],
   run: async ({ input, out, client }) => {
@@ -137,7 +137,7 @@ const mappingDelete: Command = {
   words: 'mapping delete',
   group,
   operand: '<key>',
-  help: 'Leave the VRF of an observed network to the rules again',
+  help: 'Remove a manual mapping, so that the rules choose the VRF',
   flags: [],
   run: async ({ input, out, client }) => {
     const mapping = await (await client()).drift.map({ observation: input.operand ?? '', vrf: null });
@@ -153,7 +153,7 @@ function mappedText({ name, id, vrf, mapped_by }: Mapping): string {
 const ruleList: Command = {
   words: 'rule list',
   group,
-  help: 'List the rules of drift, in the order in which they apply',
+  help: 'List the drift rules in the order in which they apply',
   flags: viewFlags(RULES.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -166,7 +166,7 @@ const ruleSet: Command = {
   words: 'rule set',
   group,
   operand: '<name>',
-  help: 'Set the VRF of observed networks, the severity of drift, or when an address is unseen',
+  help: 'Create or replace a rule for VRF mapping, drift severity, or unseen addresses',
   flags: [
     { name: 'kind', kind: 'text', choices: DRIFT_KINDS, help: 'For drift of this kind' },
     { name: 'provider', kind: 'text', help: 'For this provider' },
@@ -175,7 +175,11 @@ const ruleSet: Command = {
     { name: 'tag', kind: 'text', help: 'For resources with this tag, such as env or env=lab' },
     { name: 'to-vrf', kind: 'text', help: 'The VRF; it may contain {provider}, {account}, {region}, and {id}' },
     { name: 'severity', kind: 'text', choices: DRIFT_SEVERITIES, help: 'The severity' },
-    { name: 'unseen-days', kind: 'text', help: 'Days until an allocated address is unseen: 1 to 30 (default: 7)' },
+    {
+      name: 'unseen-days',
+      kind: 'text',
+      help: 'Days before an allocated address counts as unseen: 1 to 30 (default: 7)',
+    },
   ],
   examples: ["rule set tenants --provider openstack --to-vrf 'os-{id}'", 'rule set labs --tag env=lab --severity info'],
   run: async ({ input, out, client }) => {
@@ -197,7 +201,7 @@ const ruleDelete: Command = {
   words: 'rule delete',
   group,
   operand: '<name>',
-  help: 'Remove a rule of drift',
+  help: 'Delete a drift rule',
   flags: [],
   run: async ({ input, out, client }) => {
     const { operand: name = '' } = input;

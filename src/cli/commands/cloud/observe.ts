@@ -19,13 +19,13 @@ export const observe: Command = {
   group: 'Discovery',
   operand: '[file]...',
   operandCompletes: 'file',
-  help: 'Report lease files, exports of phpIPAM, or a provider that the service cannot reach',
+  help: 'Report DHCP leases, phpIPAM exports, or a provider that the service cannot reach',
   flags: [
-    { name: 'name', kind: 'text', help: 'The provider as which they are reported, such as the name of this host' },
-    { name: 'type', kind: 'text', help: 'Read a provider of this type here, in place of files' },
-    { name: 'set', kind: 'list', help: 'A setting of the type, as NAME=VALUE; repeat it for others' },
-    { name: 'secrets', kind: 'text', completes: 'folder', help: 'Folder with the secrets that the settings name' },
-    { name: 'partial', kind: 'switch', help: 'There is more: what was reported earlier does not become stale' },
+    { name: 'name', kind: 'text', help: 'Provider name to report under, such as the name of this host' },
+    { name: 'type', kind: 'text', help: 'Read a provider of this type from this host, instead of files' },
+    { name: 'set', kind: 'list', help: 'Provider setting as NAME=VALUE; repeat the flag for more' },
+    { name: 'secrets', kind: 'text', completes: 'folder', help: 'Folder with the secrets that the settings refer to' },
+    { name: 'partial', kind: 'switch', help: 'The report is incomplete: do not mark missing resources as stale' },
     { name: 'dry-run', kind: 'switch', help: 'Print the request as JSON, and send nothing' },
   ],
   examples: ['observe --name dhcp1 /var/lib/misc/dnsmasq.leases', 'observe --name kvm7 --type libvirt'],
@@ -72,7 +72,8 @@ async function fromFiles(input: Input): Promise<Reading> {
 }
 
 async function fromProvider(name: string, type: string, input: Input, env: NodeJS.ProcessEnv): Promise<Reading> {
-  if (input.operands.length > 0) throw flagError('type', 'takes no files: report those under another --name');
+  if (input.operands.length > 0)
+    throw flagError('type', 'cannot be combined with files: report them separately, with another --name');
   const { readProvider } = await import('../../../compose/local-provider.ts');
   return readProvider(name, type, settingsOf(input), { secrets: input.text('secrets'), environment: env });
 }

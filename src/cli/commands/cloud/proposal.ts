@@ -9,8 +9,17 @@ import type { Color, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
 const group = 'Discovery';
-const PROPOSE: Flag = { name: 'apply', kind: 'switch', help: 'Propose it, instead of showing what it would do' };
-const REASON: Flag = { name: 'reason', short: 'd', kind: 'text', help: 'Why, for your colleagues and the audit log' };
+const PROPOSE: Flag = {
+  name: 'apply',
+  kind: 'switch',
+  help: 'Create the proposal; without this flag, it is a dry run',
+};
+const REASON: Flag = {
+  name: 'reason',
+  short: 'd',
+  kind: 'text',
+  help: 'Reason, shown to other users and recorded in the audit log',
+};
 const CHANGES = ['delete_subnet', 'tag_subnet'] as const;
 const COLORS: Readonly<Partial<Record<Proposal['status'], Color>>> = {
   pending: 'yellow',
@@ -62,7 +71,7 @@ const proposalList: Command = {
   words: 'proposal list',
   aliases: ['proposal ls'],
   group,
-  help: 'List the proposals, the newest first',
+  help: 'List proposals, newest first',
   flags: [
     { name: 'status', kind: 'list', choices: PROPOSAL_STATUSES, help: 'Only with these statuses, such as pending' },
     { name: 'kind', kind: 'list', choices: ACTION_KINDS, help: 'Only of these kinds, such as delete_subnet' },
@@ -84,7 +93,7 @@ const proposalShow: Command = {
   words: 'proposal show',
   group,
   operand: '<id>',
-  help: 'Show what a proposal does, with which calls, and what has happened to it',
+  help: 'Show a proposal with its API calls and history',
   flags: [],
   run: async ({ input, out, client }) => {
     await print(out, await (await client()).proposals.get(input.operand ?? ''));
@@ -96,7 +105,7 @@ const proposalAdd: Command = {
   words: 'proposal add',
   group,
   operand: '<key>',
-  help: 'Propose to delete or to tag an observed subnet; a dry run without --apply',
+  help: 'Propose to delete or tag a discovered subnet; a dry run without --apply',
   flags: [
     { name: 'kind', kind: 'text', choices: CHANGES, help: 'delete_subnet or tag_subnet' },
     { name: 'tag', kind: 'list', help: 'Tags to set, such as team=web' },
@@ -120,7 +129,7 @@ const proposalRetry: Command = {
   words: 'proposal retry',
   group,
   operand: '<id>',
-  help: 'Propose again what has failed or is half done; a dry run without --apply',
+  help: 'Retry a failed or half-done proposal; a dry run without --apply',
   flags: [PROPOSE],
   run: async ({ input, out, client }) => {
     const request = { dry_run: !input.on('apply') };
@@ -149,8 +158,8 @@ const proposalApprove: Command = {
   words: 'proposal approve',
   group,
   operand: '<id>',
-  help: 'Approve a proposal, as a person; without --apply, show what it would do',
-  flags: [{ name: 'apply', kind: 'switch', help: 'Approve it; the last approval sets it off' }],
+  help: 'Approve a proposal as a signed-in user; a dry run without --apply',
+  flags: [{ name: 'apply', kind: 'switch', help: 'Record the approval; the last required approval starts the change' }],
   examples: ['proposal approve prop-4f0k2m9z', 'proposal approve prop-4f0k2m9z --apply'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
@@ -190,7 +199,7 @@ const proposalComment: Command = {
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
     const text = input.text('text');
-    if (text === undefined) throw missingInputError('a text', `proposal comment ${id} --text TEXT`);
+    if (text === undefined) throw missingInputError('the comment', `proposal comment ${id} --text TEXT`);
     await out.value(await (await client()).proposals.comment(id, text), `Commented on ${id}`);
     return 0;
   },
@@ -198,8 +207,8 @@ const proposalComment: Command = {
 
 export const PROPOSAL_COMMANDS: readonly Command[] = [
   ...[proposalList, proposalShow, proposalAdd, proposalApprove],
-  dropping('reject', 'Reject a proposal that has changed nothing, as an approver'),
-  dropping('withdraw', 'Withdraw a proposal that has changed nothing, as an operator'),
+  dropping('reject', 'Reject a proposal that has not changed anything yet (approvers)'),
+  dropping('withdraw', 'Withdraw a proposal that has not changed anything yet (operators)'),
   proposalComment,
   proposalRetry,
 ];

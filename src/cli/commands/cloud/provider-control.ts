@@ -21,8 +21,8 @@ export const providerFreeze: Command = {
   words: 'provider freeze',
   group: 'Discovery',
   operand: '[name]',
-  help: 'Stop all changes of a provider at once, or of all providers',
-  flags: [{ name: 'reason', kind: 'text', help: 'Why, for those whose proposals wait' }],
+  help: 'Immediately stop all changes to one provider, or to all',
+  flags: [{ name: 'reason', kind: 'text', help: 'Reason, shown on the proposals that have to wait' }],
   examples: ['provider freeze', 'provider freeze aws --reason incident-4711'],
   run: async ({ input, out, client }) => {
     const request = defined({ provider: input.operand, reason: input.text('reason') });
@@ -35,7 +35,7 @@ export const providerUnfreeze: Command = {
   words: 'provider unfreeze',
   group: 'Discovery',
   operand: '[name]',
-  help: 'Let proposals change a provider again, or all providers',
+  help: 'Allow changes to one provider, or to all, again',
   flags: [],
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).providers.unfreeze(input.operand), FREEZES);
@@ -46,7 +46,7 @@ export const providerUnfreeze: Command = {
 export const providerFreezes: Command = {
   words: 'provider freezes',
   group: 'Discovery',
-  help: 'List which providers are frozen, and why',
+  help: 'List frozen providers and the reasons',
   flags: viewFlags(FREEZES.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -61,9 +61,9 @@ export const providerLimits: Command = {
   operand: '<name>',
   help: 'Show or set how often, and when, a provider may be changed',
   flags: [
-    { name: 'per-hour', kind: 'text', help: 'How many proposals may begin within any hour: 1 to 1000' },
-    { name: 'quiet-hours', kind: 'text', help: 'When none begins, such as 22:00-06:00; none: at no time' },
-    { name: 'time-zone', kind: 'text', help: 'Of the quiet hours, such as Europe/Berlin', fallback: 'UTC' },
+    { name: 'per-hour', kind: 'text', help: 'Maximum number of proposals started in any hour: 1 to 1000' },
+    { name: 'quiet-hours', kind: 'text', help: 'Hours in which no proposal starts, such as 22:00-06:00, or none' },
+    { name: 'time-zone', kind: 'text', help: 'Time zone of the quiet hours, such as Europe/Berlin', fallback: 'UTC' },
   ],
   examples: ['provider limits aws --per-hour 20 --quiet-hours 22:00-06:00 --time-zone Europe/Berlin'],
   run: async ({ input, out, client }) => {
@@ -95,6 +95,7 @@ function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
     return text === undefined ? undefined : null;
   }
   const [, from, to] = /^(\d\d:\d\d)-(\d\d:\d\d)$/.exec(text) ?? [];
-  if (from === undefined || to === undefined) throw flagError('quiet-hours', 'must be such as 22:00-06:00, or none');
+  if (from === undefined || to === undefined)
+    throw flagError('quiet-hours', 'must be a range such as 22:00-06:00, or none');
   return { from, to, time_zone: zone ?? 'UTC' };
 }

@@ -38,18 +38,22 @@ export const providerAdd: Command = {
   aliases: ['provider set'],
   group: 'Discovery',
   operand: '<name>',
-  help: 'Read a cloud or a hypervisor from now on, or replace how it is read',
+  help: 'Add a cloud or hypervisor to discover, or replace its settings',
   flags: [
-    { name: 'type', kind: 'text', help: 'Its type; see ippool provider types' },
-    { name: 'set', kind: 'list', help: 'A setting of the type, as NAME=VALUE; repeat it for others' },
+    { name: 'type', kind: 'text', help: 'Provider type; see ippool provider types' },
+    { name: 'set', kind: 'list', help: 'Provider setting as NAME=VALUE; repeat the flag for more' },
     { name: 'every', kind: 'text', help: 'Time between syncs, such as 1h; 0: on request only', fallback: '15m' },
-    { name: 'reclaim', kind: 'list', help: 'Release the addresses of VMs of these hosts that it no longer has' },
-    { name: 'grace', kind: 'text', help: 'How long such a VM must have been missing', fallback: '10m' },
+    {
+      name: 'reclaim',
+      kind: 'list',
+      help: 'Release the addresses of VMs on these hosts that the provider no longer lists',
+    },
+    { name: 'grace', kind: 'text', help: 'With --reclaim: how long a VM must have been missing', fallback: '10m' },
   ],
   examples: ['provider add lab --type fake --set subnets=5 --every 1h'],
   run: async ({ input, out, client }) => {
     const type = input.text('type');
-    if (type === undefined) throw missingInputError('its type', 'provider add lab --type fake');
+    if (type === undefined) throw missingInputError('the provider type', 'provider add lab --type fake');
     const [hosts, grace_seconds] = [input.list('reclaim'), input.seconds('grace')];
     if (!hosts && grace_seconds !== undefined) throw flagError('grace', 'has no effect without --reclaim');
     const request = defined({
@@ -81,7 +85,7 @@ export const providerList: Command = {
   words: 'provider list',
   aliases: ['provider ls', 'providers'],
   group: 'Discovery',
-  help: 'List providers, and how their last sync went',
+  help: 'List providers and the result of their last sync',
   flags: viewFlags(PROVIDERS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -93,7 +97,7 @@ export const providerList: Command = {
 export const providerTypes: Command = {
   words: 'provider types',
   group: 'Discovery',
-  help: 'List the types of providers, with their settings',
+  help: 'List the provider types and their settings',
   flags: [],
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -112,7 +116,7 @@ export const providerTest: Command = {
   words: 'provider test',
   group: 'Discovery',
   operand: '<name>',
-  help: 'Try its settings and credentials; the exit code is 1 if they fail',
+  help: "Test a provider's settings and credentials; exit code 1 if they fail",
   flags: [],
   run: async ({ input, out, client }) => {
     const name = input.operand ?? '';
@@ -131,7 +135,7 @@ export const providerRemove: Command = {
   aliases: ['provider rm', 'provider delete'],
   group: 'Discovery',
   operand: '<name>...',
-  help: 'Forget providers, and all that they have reported',
+  help: 'Remove providers and everything that they have reported',
   flags: [IGNORE_FLAG],
   run: async (context) => {
     const { providers } = await context.client();

@@ -9,19 +9,19 @@ import type { Color, Listed } from '../../output/table.ts';
 type Remedy = (typeof REMEDIES)[number];
 
 const HELP: Readonly<Record<Remedy, readonly [help: string, example: string]>> = {
-  import: [
-    'Add to the plan what only the real network has: containers, networks, then addresses',
-    '--provider aws --apply',
-  ],
-  link: ['Link observed networks and subnets to those of the plan with the same CIDR', '--provider aws'],
-  unlink: ['Keep a network in the plan, and stop comparing it', '--kind missing'],
+  import: ['Import the containers, networks, and addresses that only the provider has', '--provider aws --apply'],
+  link: ["Link discovered networks and subnets to ippool's networks with the same CIDR", '--provider aws'],
+  unlink: ['Keep a network, but stop comparing it with the provider', '--kind missing'],
   correct: [
-    'Make the plan follow the real network: CIDRs, accounts, names, labels; delete what is gone',
+    "Copy the provider's CIDRs, accounts, names, and labels; delete networks that are gone",
     '--kind name_mismatch,tag_mismatch --apply',
   ],
-  adopt: ['Give allocated addresses to the MAC and the VM that use them', '-n default'],
-  decline: ['Hold addresses back that something else uses', '--kind mac_mismatch --apply'],
-  release: ['Release addresses that are unseen, or declined and no longer in use', '--kind unseen -n default'],
+  adopt: ['Assign allocated addresses to the MAC and VM that actually use them', '-n default'],
+  decline: ['Stop allocating addresses that another device uses', '--kind mac_mismatch --apply'],
+  release: [
+    'Release addresses that were not seen, or were declined and are no longer in use',
+    '--kind unseen -n default',
+  ],
 };
 
 const COLORS: Readonly<Record<RemedyResult['outcome'], Color>> = { applied: 'green', unchanged: 'dim', failed: 'red' };
@@ -54,7 +54,7 @@ export const REMEDY_COMMANDS: readonly Command[] = REMEDIES.map((remedy) => ({
   operand: '[id]...',
   help: HELP[remedy][0],
   flags: [
-    { name: 'apply', kind: 'switch', help: 'Change the plan; without it, this is a dry run' },
+    { name: 'apply', kind: 'switch', help: 'Make the changes; without this flag, it is a dry run' },
     ...DRIFT_FILTER_FLAGS,
   ],
   examples: [`drift ${remedy} ${HELP[remedy][1]}`],

@@ -41,8 +41,8 @@ export const providerSync: Command = {
   words: 'provider sync',
   group: 'Discovery',
   operand: '<name>',
-  help: 'Read a provider now; the exit code is 1 unless all of it is read',
-  flags: [{ name: 'detach', kind: 'switch', help: 'Do not wait for the end of the sync' }],
+  help: 'Sync a provider now; exit code 1 if the sync is incomplete',
+  flags: [{ name: 'detach', kind: 'switch', help: 'Do not wait for the sync to finish' }],
   run: async ({ input, out, client }) => {
     const { providers } = await client();
     const begun = await providers.sync(input.operand ?? '');
@@ -73,7 +73,8 @@ async function endOf(providers: Client['providers'], begun: Sync, out: Output): 
       await sleep(ms);
       const syncs = await providers.syncs(begun.provider);
       const found = syncs.find((each) => each.sync === begun.sync);
-      if (!found) throw new PoolError('provider_conflict', `Sync ${begun.sync} is gone: see ippool provider syncs`);
+      if (!found)
+        throw new PoolError('provider_conflict', `Sync ${begun.sync} no longer exists: see ippool provider syncs`);
       sync = found;
     }
     return sync;
@@ -92,7 +93,7 @@ export const providerSyncs: Command = {
   words: 'provider syncs',
   group: 'Discovery',
   operand: '<name>',
-  help: 'List the last syncs of a provider',
+  help: 'List the recent syncs of a provider',
   flags: viewFlags(SYNCS.columns),
   run: async ({ input, out, client }) => {
     await out.list(await (await client()).providers.syncs(input.operand ?? ''), SYNCS);
@@ -104,7 +105,7 @@ export const providerCancel: Command = {
   words: 'provider cancel',
   group: 'Discovery',
   operand: '<name>',
-  help: 'End the sync that is running; what it has found stays',
+  help: 'Cancel the running sync, keeping its results so far',
   flags: [],
   run: async ({ input, out, client }) => {
     const provider = await (await client()).providers.cancel(input.operand ?? '');

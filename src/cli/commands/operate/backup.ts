@@ -14,16 +14,16 @@ export const backup: Command = {
   operandCompletes: 'file',
   help: 'Back up everything to a file or a folder, while the service runs',
   flags: [
-    { name: 'every', kind: 'text', help: 'Continue, and write one to the folder at this interval, such as 12h or 1d' },
-    { name: 'keep', kind: 'text', help: 'Delete older ones in the folder, except for this many' },
+    { name: 'every', kind: 'text', help: 'Keep running, and write a backup to the folder at this interval: 12h, 1d' },
+    { name: 'keep', kind: 'text', help: 'Keep this many backups in the folder, and delete older ones' },
     { name: 'without-history', kind: 'switch', help: 'Leave out the history and the audit log' },
-    { name: 'etcd', kind: 'list', help: 'Back up what is in this etcd, without a service: its endpoints' },
-    { name: 'postgres', kind: 'text', help: 'Back up what is in this PostgreSQL, without a service: its URL' },
+    { name: 'etcd', kind: 'list', help: 'Back up directly from the etcd at these endpoints' },
+    { name: 'postgres', kind: 'text', help: 'Back up directly from the PostgreSQL database at this URL' },
     {
       name: 'node-data',
       kind: 'text',
       completes: 'folder',
-      help: 'Back up what this folder has, of a node whose cluster is lost',
+      help: 'Back up from the folder of a node whose cluster is lost',
     },
     ...NODE_FLAGS,
   ],
@@ -46,7 +46,9 @@ export const backup: Command = {
     if (path === '-') {
       if (isSeries) throw new PoolError('usage', '--every and --keep need a folder instead of -', { field: '--every' });
       if (out.stdout.isTTY === true)
-        throw new PoolError('usage', 'Standard output is a terminal: name a file', { field: 'FILE' });
+        throw new PoolError('usage', 'Cannot write a backup to a terminal: specify a file, or redirect the output', {
+          field: 'FILE',
+        });
       await linesOf(context, (lines) => printBackup(out.stdout, lines));
     } else if (isSeries) {
       await writeSeries(context, path, every, keep);
@@ -79,7 +81,7 @@ async function writeSeries(context: Context, folder: string, every?: number, kee
     now,
     failed: (error, retry) => {
       printError(error);
-      if (!out.isJson) out.note(`The next attempt is in ${Math.ceil(retry / 1000)} s`);
+      if (!out.isJson) out.note(`Retrying in ${Math.ceil(retry / 1000)} s`);
     },
   });
 }

@@ -17,7 +17,11 @@ const FLAGS: readonly Flag[] = [
   { name: 'cluster-id', kind: 'text', help: 'Number of the cluster, the same on every node  (default 1)' },
   { name: 'raft-addr', kind: 'text', help: 'host:port where the other nodes reach this one' },
   { name: 'api-addr', kind: 'text', help: 'host:port of the API (default: the settings of serve)' },
-  { name: 'client-addr', kind: 'text', help: 'host:port of its etcd for ippool (default: loopback, raft port + 1000)' },
+  {
+    name: 'client-addr',
+    kind: 'text',
+    help: "host:port of the node's etcd client API (default: loopback, raft port + 1000)",
+  },
   {
     name: 'data-dir',
     alias: 'db',
@@ -26,14 +30,14 @@ const FLAGS: readonly Flag[] = [
     help: `Folder for cluster.json and the data  (default ${DEFAULT_DATA_DIR})`,
   },
   { name: 'initial-members', kind: 'text', help: 'Every node: 1:host1:5001,2:host2:5002,3:host3:5003' },
-  { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+  { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
 ];
 
 export const clusterInit: Command = {
   words: 'cluster init',
   group: 'Cluster',
   help: 'Write cluster.json for the first node of a cluster',
-  flags: [...FLAGS, { name: 'single-node', kind: 'switch', help: 'A cluster with one node' }],
+  flags: [...FLAGS, { name: 'single-node', kind: 'switch', help: 'Create a cluster with only this node' }],
   examples: ['cluster init --node-id 1 --cluster-id 100 --raft-addr localhost:5001 --single-node'],
   isLocal: true,
   run: async ({ input, out }) => {

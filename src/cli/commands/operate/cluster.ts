@@ -32,7 +32,7 @@ export const clusterAddNode: Command = {
   words: 'cluster add-node',
   group: 'Cluster',
   operand: '<node> <address>',
-  help: 'Add a node to a cluster; run cluster join there, then start it',
+  help: 'Add a node to a cluster; then run cluster join on it and start it',
   flags: FLAGS,
   examples: ['cluster add-node 4 node4.example.com:5004'],
   run: async (context) => {

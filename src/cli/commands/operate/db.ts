@@ -5,13 +5,13 @@ import type { Flag } from '../../parse/flag.ts';
 import { defined } from '../../parse/input.ts';
 
 const FLAGS: readonly Flag[] = [
-  { name: 'postgres', kind: 'text', help: 'As for serve' },
-  { name: 'postgres-schema', kind: 'text', help: 'As for serve' },
-  { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+  { name: 'postgres', kind: 'text', help: 'See ippool help serve' },
+  { name: 'postgres-schema', kind: 'text', help: 'See ippool help serve' },
+  { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
 ];
 
 const MISSING =
-  '--postgres is missing: name the database, as for serve. DATABASE_URL counts only with --postgres-schema';
+  '--postgres is missing: give the URL of the database. DATABASE_URL is used only together with --postgres-schema';
 
 type Work = (parts: typeof Parts, ...schema: Parameters<Parameters<typeof Parts.withSchema>[1]>) => Promise<unknown>;
 
@@ -41,7 +41,7 @@ async function runOn({ input, out, env }: Context, work: Work = () => Promise.re
 export const dbStatus: Command = {
   words: 'db status',
   group: 'Cluster',
-  help: 'Show the version of the tables in PostgreSQL',
+  help: 'Show the version of the PostgreSQL schema',
   flags: FLAGS,
   examples: ['db status --postgres postgresql://ippool@db.example.com/ippool'],
   isLocal: true,
@@ -51,12 +51,12 @@ export const dbStatus: Command = {
 export const dbMigrate: Command = {
   words: 'db migrate',
   group: 'Cluster',
-  help: 'Create the tables in PostgreSQL, or bring them to the version of this ippool',
+  help: 'Create or upgrade the PostgreSQL schema',
   flags: [
     {
       name: 'grant',
       kind: 'text',
-      help: 'Role that may then serve, without any right to change a table',
+      help: 'Let this database role run the service, without the right to alter tables',
     },
     ...FLAGS,
   ],
@@ -73,7 +73,7 @@ export const dbMigrate: Command = {
 export const dbCheck: Command = {
   words: 'db check',
   group: 'Cluster',
-  help: 'Fail unless this ippool can serve from the tables in PostgreSQL as they are',
+  help: 'Fail unless this ippool can use the PostgreSQL schema as it is',
   flags: FLAGS,
   examples: ['db check --postgres postgresql://ippool@db.example.com/ippool'],
   isLocal: true,
@@ -86,7 +86,7 @@ export const dbCheck: Command = {
 export const dbStamp: Command = {
   words: 'db stamp',
   group: 'Cluster',
-  help: 'Record that tables that were changed by hand have the version of this ippool',
+  help: 'Mark a manually migrated PostgreSQL schema as current',
   flags: FLAGS,
   examples: ['db stamp --postgres postgresql://owner@db.example.com/ippool'],
   isLocal: true,

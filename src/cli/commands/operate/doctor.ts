@@ -4,13 +4,13 @@ import { serve } from './serve.ts';
 export const doctor: Command = {
   words: 'doctor',
   group: 'Service',
-  help: 'Find out what is wrong, or soon will be; exit code 1 if there is anything to do',
+  help: 'Diagnose this host and its service; exit code 1 if action is needed',
   flags: [
-    { name: 'backups', kind: 'text', completes: 'folder', help: 'Folder with backups, whose age is checked, too' },
+    { name: 'backups', kind: 'text', completes: 'folder', help: 'Also check the age of the backups in this folder' },
     { name: 'server', kind: 'text', help: 'URL or unix:PATH of the service (default: where serve would listen)' },
-    { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the authority of an https service' },
-    { name: 'token', kind: 'text', help: 'Token of an admin, for those that expire; other users may see it here' },
-    { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+    { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the CA certificate of an HTTPS service' },
+    { name: 'token', kind: 'text', help: 'Admin token, to check for expiring tokens; prefer IPPOOL_TOKEN' },
+    { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
     ...serve.flags,
   ],
   examples: ['doctor --data /var/lib/ippool --backups /var/backups/ippool', 'doctor --json'],

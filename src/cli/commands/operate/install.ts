@@ -14,19 +14,19 @@ Steps, as root:
   4. systemctl enable --now ippool
   5. ippool doctor --data /var/lib/ippool
 
-The unit starts ${PROGRAM}, with node in /usr/local/bin or /usr/bin. The data are in /var/lib/ippool.
+The unit starts ${PROGRAM}, with node in /usr/local/bin or /usr/bin. The data is stored in /var/lib/ippool.
 `;
 
 export const install: Command = {
   words: 'install',
   group: 'Service',
-  help: 'Print the unit for systemd, and the steps to install it',
-  flags: [{ name: 'systemd', kind: 'switch', help: 'For systemd, the only choice so far' }],
+  help: 'Print the systemd unit and the steps to install it',
+  flags: [{ name: 'systemd', kind: 'switch', help: 'Print the systemd unit (required)' }],
   examples: ['install --systemd', `install --systemd > ${PATH}`],
   isLocal: true,
   run: async ({ input, out }) => {
     if (!input.on('systemd')) {
-      throw new PoolError('usage', 'Name what to install for: ippool install --systemd', { field: '--systemd' });
+      throw new PoolError('usage', 'Specify the service manager: ippool install --systemd', { field: '--systemd' });
     }
     const { default: unit } = await import('../../../../config/ippool.service');
     await out.write(unit);

@@ -30,7 +30,7 @@ export const jobList: Command = {
   words: 'job list',
   aliases: ['jobs'],
   group: 'Service',
-  help: 'List background jobs, when they run, and what they came to last',
+  help: 'List background jobs with their schedule and last result',
   flags: viewFlags(JOBS.columns),
   missingFolder: 'empty',
   run: async ({ out, client }) => {
@@ -45,7 +45,7 @@ export const jobRun: Command = {
   operand: '<job>',
   operandChoices: ['expired_allocations', 'expired_reservations', 'utilization_report', 'ip_conflicts'],
   help: 'Run a background job now; without --apply, it changes nothing',
-  flags: [{ name: 'apply', kind: 'switch', help: 'Also change what the job is for' }],
+  flags: [{ name: 'apply', kind: 'switch', help: 'Let the job make its changes' }],
   examples: ['job run ip_conflicts', 'job run expired_allocations --apply'],
   run: async ({ input, out, client }) => {
     const { operand: job = '' } = input;
@@ -86,7 +86,7 @@ const REPORT: Listed<UseOfNetwork> = {
 export const report: Command = {
   words: 'report',
   group: 'Networks',
-  help: 'Report how each network is used',
+  help: 'Report the utilization of each network',
   flags: viewFlags(REPORT.columns),
   examples: ['report', 'report -o csv > use.csv', 'report --json'],
   missingFolder: 'empty',

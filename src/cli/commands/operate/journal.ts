@@ -9,7 +9,7 @@ export const journalVerify: Command = {
   group: 'Data folder',
   operand: '<folder>',
   operandCompletes: 'folder',
-  help: 'Check a data folder and name every rule that it breaks',
+  help: 'Check a data folder for damage',
   flags: [],
   examples: ['journal verify ippool-data'],
   isLocal: true,
@@ -38,7 +38,7 @@ export const journalRepair: Command = {
   operandCompletes: 'folder',
   help: 'Repair a damaged data folder, so that a server can start from it',
   flags: [
-    { name: 'accept-loss', kind: 'switch', help: 'Also repair damage that loses changes; keep all that is readable' },
+    { name: 'accept-loss', kind: 'switch', help: 'Repair even if changes are lost; every readable record is kept' },
   ],
   examples: ['journal repair ippool-data'],
   isLocal: true,
@@ -61,9 +61,9 @@ export const journalSetTime: Command = {
   group: 'Data folder',
   operand: '<folder>',
   operandCompletes: 'folder',
-  help: 'Recover from a clock that was ahead: what began in the future begins now',
+  help: 'Reset future timestamps after the clock was set too far ahead',
   flags: [
-    { name: 'to', kind: 'text', help: 'The right time, RFC 3339 (default: the clock of this machine)' },
+    { name: 'to', kind: 'text', help: 'The correct time, in RFC 3339 (default: the clock of this machine)' },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would change' },
   ],
   examples: ['journal set-time ippool-data --dry-run', 'journal set-time ippool-data'],
@@ -73,7 +73,8 @@ export const journalSetTime: Command = {
     const { offline, FIRST_SET } = await import('../../../compose/offline.ts');
     const now = Date.now();
     const time = Date.parse(input.time('to') ?? new Date(now).toISOString());
-    if (time < FIRST_SET) throw flagError('to', 'must be the right time: the clock of this machine is not set');
+    if (time < FIRST_SET)
+      throw flagError('to', 'must give the correct time, because the clock of this machine is not set');
     if (time > now && now >= FIRST_SET)
       throw flagError('to', 'must not be in the future: set the clock of this machine');
     const text = new Date(time).toISOString();
@@ -97,9 +98,9 @@ export const journalExport: Command = {
   group: 'Data folder',
   operand: '<folder>',
   operandCompletes: 'folder',
-  help: 'Print the complete state of a data folder, as export does for a service',
+  help: 'Export a data folder, as export does for a running service',
   flags: [],
-  examples: ['journal export ippool-data > backup.json'],
+  examples: ['journal export ippool-data > ippool.json'],
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
     const { offline } = await import('../../../compose/offline.ts');

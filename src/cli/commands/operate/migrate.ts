@@ -12,12 +12,16 @@ export const migrate: Command = {
   flags: [
     { name: 'from', kind: 'text', completes: 'folder', help: 'Data folder to move from' },
     { name: 'from-etcd', kind: 'list', help: 'Endpoints of the etcd to move from' },
-    { name: 'from-postgres', kind: 'text', help: 'URL of the PostgreSQL to move from' },
+    { name: 'from-postgres', kind: 'text', help: 'URL of the PostgreSQL database to move from' },
     { name: 'to', kind: 'text', completes: 'folder', help: 'New data folder to move to' },
-    { name: 'to-etcd', kind: 'list', help: 'Endpoints of an etcd without data of ippool, to move to' },
-    { name: 'to-postgres', kind: 'text', help: 'URL of a PostgreSQL without data of ippool, to move to' },
+    { name: 'to-etcd', kind: 'list', help: 'Endpoints of the etcd to move to; it must hold no ippool data' },
+    {
+      name: 'to-postgres',
+      kind: 'text',
+      help: 'URL of the PostgreSQL database to move to; it must hold no ippool data',
+    },
     ...DATABASE_FLAGS,
-    { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+    { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
   examples: [
     'migrate --from ippool-data --to-etcd http://127.0.0.1:2379',
@@ -57,7 +61,7 @@ export const migrateStatus: Command = {
   operand: '<folder>',
   operandCompletes: 'folder',
   help: 'Show the format version of a data folder, and whether this ippool can read it',
-  flags: [{ name: 'json', kind: 'switch', help: 'Print JSON, errors too' }],
+  flags: [{ name: 'json', kind: 'switch', help: 'Print results and errors as JSON' }],
   examples: ['migrate status ippool-data'],
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
@@ -80,6 +84,7 @@ function placeOf(input: Input, direction: 'from' | 'to'): DataLocation | undefin
 }
 
 function locationsError(): PoolError {
-  const rule = 'needs one of --from DIR, --from-etcd URLS, --from-postgres URL, and one of --to…, of another kind';
+  const rule =
+    'needs one source (--from, --from-etcd, or --from-postgres) and one target of a different kind (--to, --to-etcd, or --to-postgres)';
   return new PoolError('usage', `migrate ${rule}`, { field: '--from' });
 }

@@ -12,22 +12,26 @@ export const restore: Command = {
   help: 'Restore a backup, or the newest one in a folder, to a data folder, etcd, or PostgreSQL',
   flags: [
     { name: 'db', kind: 'text', completes: 'folder', help: 'New data folder to restore to' },
-    { name: 'etcd', kind: 'list', help: 'Endpoints of an etcd without data of ippool, to restore to' },
-    { name: 'postgres', kind: 'text', help: 'URL of a PostgreSQL without data of ippool, to restore to' },
+    { name: 'etcd', kind: 'list', help: 'Endpoints of the etcd to restore to; it must hold no ippool data' },
+    {
+      name: 'postgres',
+      kind: 'text',
+      help: 'URL of the PostgreSQL database to restore to; it must hold no ippool data',
+    },
     {
       name: 'node-data',
       kind: 'text',
       completes: 'folder',
-      help: 'Folder of a new node with an etcd of its own, as cluster init makes it',
+      help: 'Folder of a new cluster node to restore to, created by cluster init',
     },
     {
       name: 'replace',
       kind: 'switch',
-      help: 'Keep the files of a data folder in a folder below it, instead of refusing it',
+      help: 'Restore over an existing data folder, moving its files to a subfolder',
     },
-    { name: 'dry-run', kind: 'switch', help: 'Only check the backup, and show what it has' },
+    { name: 'dry-run', kind: 'switch', help: 'Only check the backup and show what it contains' },
     ...NODE_FLAGS,
-    { name: 'json', kind: 'switch', help: 'Print JSON, errors too' },
+    { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
   ],
   examples: ['restore ippool.backup.gz --db ippool-data', 'restore ippool.backup.gz --dry-run'],
   isLocal: true,
@@ -51,7 +55,8 @@ export const restore: Command = {
       import('../../backup/open.ts'),
     ]);
     if (place && place.kind !== 'folder' && input.on('replace')) {
-      const text = '--replace is for data folders: name another place with --etcd-prefix or --postgres-schema';
+      const text =
+        '--replace works only with --db: in a database, restore to an unused --etcd-prefix or --postgres-schema';
       throw new PoolError('usage', text, { field: '--replace' });
     }
     return withFile(named, async (file, path) => {

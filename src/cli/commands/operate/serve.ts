@@ -6,12 +6,12 @@ import type { Completed, Flag } from '../../parse/flag.ts';
 /** Flags that are not settings of the same name. */
 const OTHER_FLAGS: readonly Flag[] = [
   { name: 'config', short: 'c', kind: 'text', completes: 'file', help: 'JSON file with settings' },
-  { name: 'address', short: 'a', kind: 'text', help: 'Host and port in one: host:port' },
-  { name: 'db', kind: 'text', completes: 'folder', help: 'The same as --data' },
+  { name: 'address', short: 'a', kind: 'text', help: 'Address to listen on, as host:port' },
+  { name: 'db', kind: 'text', completes: 'folder', help: 'Same as --data' },
   {
     name: 'cluster',
     kind: 'switch',
-    help: 'Cluster mode with an etcd member of its own; --config is its cluster.json',
+    help: 'Run as a cluster node with its own etcd member; --config names its cluster.json',
   },
 ];
 
@@ -49,7 +49,7 @@ export const serve: Command = {
 export const server: Command = {
   ...serve,
   words: 'server',
-  help: 'Run the service as go-ipam does: the first network is yours to add',
+  help: 'Run the service without a default network, as go-ipam does',
   examples: ['server --host 0.0.0.0 --port 8080 --db ipam-data', 'server --cluster --config node1-data/cluster.json'],
   run: (context) => runWith(context, undefined),
 };

@@ -21,9 +21,9 @@ const CONFLICTS: Listed<Conflict> = {
 export const verify: Command = {
   words: 'verify',
   group: 'Service',
-  help: 'Compare what a running service knows in several ways; exit code 1 for a contradiction',
+  help: "Check a running service's data for consistency; exit code 1 for a serious conflict",
   flags: [
-    { name: 'online', kind: 'switch', help: 'The running service; for a data folder, use ippool journal verify' },
+    { name: 'online', kind: 'switch', help: 'Check the running service; for a data folder, use ippool journal verify' },
     ...viewFlags(CONFLICTS.columns),
   ],
   examples: ['verify --online', 'verify --online --json'],
