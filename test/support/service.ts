@@ -75,8 +75,8 @@ export const rejects = (promise: Promise<unknown>, code: ErrorCode) =>
     return true;
   });
 
-export async function isPending(promise: Promise<unknown>): Promise<boolean> {
-  const pending = Symbol('pending');
-  await settled();
-  return (await Promise.race([promise.catch(() => undefined), Promise.resolve(pending)])) === pending;
+/** Whether a promise is still pending when everything that does not depend on the store has run. */
+export function isPending(promise: Promise<unknown>): Promise<boolean> {
+  const ended = () => false;
+  return Promise.race([promise.then(ended, ended), settled().then(() => true)]);
 }
