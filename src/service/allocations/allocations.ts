@@ -10,6 +10,7 @@ import { type Affected, affectedBy, type Decision } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
@@ -42,6 +43,7 @@ type Committing = Omit<AllocationsOptions, 'transactions'> & { readonly transact
 
 /** The use cases that change allocations. */
 export class Allocations {
+  readonly counters = new AllocationCounters();
   readonly #pool: AddressSpace;
   readonly #transactions: Committing['transactions'];
   readonly #visibility: Visibility;
@@ -66,9 +68,17 @@ export class Allocations {
       const part = partOf(this.#forwarding, scope, request, 0);
       return { networks: [part.network], owners: lockKeysOf([part]), part };
     };
-    return this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
-      decidePart(this.#pool, part, undefined, this.#random, origin),
-    );
+    try {
+      const result = await this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
+        decidePart(this.#pool, part, undefined, this.#random, origin),
+      );
+      if (result.created) this.counters.created++;
+      else this.counters.existing++;
+      return result;
+    } catch (error) {
+      this.counters.failed(error, 1);
+      throw error;
+    }
   }
 
   /**
@@ -82,6 +92,17 @@ export class Allocations {
     requests: readonly AllocationRequest[],
     field = 'count',
   ): Promise<AllocationResult[]> {
+    try {
+      const results = await this.#commitAll(scope, requests, field);
+      this.counters.allocated(results);
+      return results;
+    } catch (error) {
+      this.counters.failed(error, requests.length);
+      throw error;
+    }
+  }
+
+  #commitAll(scope: Scope, requests: readonly AllocationRequest[], field: string): Promise<AllocationResult[]> {
     const affected = () => {
       const all = partsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];

@@ -1,13 +1,12 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { AllocationsOptions } from './allocations.ts';
+import type { Allocations, AllocationsOptions } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Decide } from '../core/decision.ts';
 import type { LockKey } from '../core/inflight.ts';
-import type { CountedAllocations } from './counters.ts';
 import {
   type AllocationRequest,
   decidePart,
@@ -23,7 +22,7 @@ const ATTEMPTS = 8;
 const SLICE = 500;
 
 export interface BulkOptions extends AllocationsOptions {
-  readonly allocations: CountedAllocations;
+  readonly allocations: Allocations;
   /** The most allocations that one commit may change; undefined: those of a slice. */
   readonly atOnce: number | undefined;
 }
@@ -34,7 +33,7 @@ export class Bulk {
   readonly #transactions: Transactions;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
-  readonly #allocations: CountedAllocations;
+  readonly #allocations: Allocations;
 
   readonly #isTogether: boolean;
 

@@ -14,7 +14,7 @@ export interface Affected {
 export interface Decision<T> {
   /** Empty: nothing has to change. */
   readonly events: readonly PoolEvent[];
-  /** Of other families, in the same commit; only from a decision that is alone. */
+  /** Events of other reducers, in the same commit; only from a decision with exclusive access. */
   readonly also?: readonly DomainEvent[];
   readonly result: T;
 }

@@ -11,6 +11,7 @@ import { type Affected, type Decide, type DecideExclusive, type Decision, hasEve
 import { Expiry } from './expiry.ts';
 import { ALL, InFlight } from './inflight.ts';
 import type { Quotas } from './quotas.ts';
+import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
 import type { Visibility } from './visibility.ts';
@@ -18,10 +19,18 @@ import type { Visibility } from './visibility.ts';
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
 const ATTEMPTS = 16;
 
+/** Checks every change of networks before it is committed. Allocations do not pass through it. */
+export interface NetworkGuard {
+  /** Returns the decision, with any events that the change implies. @throws PoolError if the change is not allowed */
+  permit<T>(scope: Scope, decision: Decision<T>): Decision<T>;
+}
+
 export interface TransactionsOptions {
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
   readonly quotas: Quotas;
+  readonly mirror: RenumberingMirror;
+  readonly guard: NetworkGuard;
   readonly store: Store;
   readonly clock: Clock;
   /** Leases that one commit ends at most. */
@@ -38,6 +47,8 @@ export class Transactions {
   readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #quotas: Quotas;
+  readonly #mirror: RenumberingMirror;
+  readonly #guard: NetworkGuard;
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #inFlight: InFlight;
@@ -46,9 +57,11 @@ export class Transactions {
   /** Whether the last commit failed for lack of space: such a store responds at once, so that it may be tried. */
   #isFull = false;
 
-  constructor({ pool, visibility, quotas, store, clock, atOnce, timeoutMs }: TransactionsOptions) {
+  constructor({ pool, visibility, quotas, mirror, guard, store, clock, atOnce, timeoutMs }: TransactionsOptions) {
     this.#visibility = visibility;
     this.#quotas = quotas;
+    this.#mirror = mirror;
+    this.#guard = guard;
     this.#timeoutMs = timeoutMs;
     this.#pool = pool;
     this.#store = store;
@@ -94,19 +107,30 @@ export class Transactions {
     return this.#visibility.resolveNetwork(scope, text, vrf);
   }
 
-  /** Changes allocations. Resolves with the result of the decision when its events are durable. @throws PoolError what `decide` throws */
+  /**
+   * Changes allocations, and resolves with the result of the decision when its events are durable. Each attempt takes these steps:
+   *
+   * 1. Find the networks and owners that the change affects, including those of a renumbering and of quotas.
+   * 2. If another change of one of them is in flight, wait for it and start again.
+   * 3. If one of these owners has an expired lease, release it and start again.
+   * 4. Decide, add the events that a renumbering mirrors, and charge the quotas.
+   * 5. Hold the chosen addresses, so that later decisions skip them, and start the commit.
+   *
+   * An attempt that reaches step 5 has not awaited anything since step 1. That is why an allocation needs no mutex.
+   *
+   * @throws PoolError what `decide` throws, and the errors of the store
+   */
   commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
-    let all: A | undefined;
+    let all: Affected | undefined;
     const step = (): Step<T> | Promise<Step<T>> => {
-      all = affected();
-      const limited = this.#quotas.lockKeysOf(scope, all.networks);
-      if (limited.length > 0) all = { ...all, owners: [...all.owners, ...limited] };
+      const own = affected();
+      all = this.#withQuotas(scope, this.#mirror.withPartners(own));
       const earlier = this.#inFlight.before(all.networks, all.owners);
       if (earlier) return { earlier };
       const now = this.now();
-      const origin = this.#origin(scope, now);
       const expired = this.#expiry.expiredOf(all, now);
-      return expired.length > 0 ? this.#releaseExpired(all, expired) : this.#decide(scope, origin, all, decide);
+      if (expired.length > 0) return this.#releaseExpired(all, expired);
+      return this.#decideAndCommit(scope, this.#origin(scope, now), own, all, decide);
     };
     return this.#run(scope, step, async (code) => {
       for (const each of networksToSweep(code, all?.networks ?? [], this.#pool.networks)) await this.settle(each);
@@ -114,7 +138,8 @@ export class Transactions {
   }
 
   /**
-   * Changes a network itself, or several of them, while nothing else is under way in it.
+   * Changes a network itself, or several of them, while no other change of it is in flight: take exclusive access, decide, let the
+   * guard check the decision, charge the quotas, and commit.
    *
    * @param id the network, or ALL
    * @param decide may take several turns of the event loop
@@ -131,12 +156,13 @@ export class Transactions {
         if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now
         const origin = this.#origin(scope);
         this.#pool.advance(origin.at);
-        const decision = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
+        const decided = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
+        const decision = this.#guard.permit(scope, decided);
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, decision.events));
         if (hasEvents(decision)) await this.#commit(events, decision.also);
         return { decision, committed: undefined };
       } finally {
-        for (const letGo of holds) letGo();
+        for (const release of holds) release();
         access.end();
       }
     });
@@ -200,22 +226,35 @@ export class Transactions {
     throw unavailable('the request has timed out'); // nobody receives this: its caller has the timeout error
   }
 
-  #decide<T, A extends Affected>(scope: Scope, origin: Origin, affected: A, decide: Decide<T, A>): Step<T> {
-    const { networks, owners } = affected;
+  /** Adds the quotas that a change counts against, so that the changes of one quota wait for each other. */
+  #withQuotas(scope: Scope, affected: Affected): Affected {
+    const keys = this.#quotas.lockKeysOf(scope, affected.networks);
+    return keys.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...keys] };
+  }
+
+  /** Steps 4 and 5 of {@link commit}. */
+  #decideAndCommit<T, A>(
+    scope: Scope,
+    origin: Origin,
+    own: A,
+    { networks, owners }: Affected,
+    decide: Decide<T, A>,
+  ): Step<T> {
     for (const network of networks) network.advance(origin.at);
     const holds: (() => void)[] = [];
-    const letGo = () => holds.forEach((release) => release());
+    const releaseHolds = () => holds.forEach((release) => release());
     try {
-      const decision = decide(origin, (some) => holds.push(this.#inFlight.hold(some)), affected);
+      const decision = decide(origin, (some) => holds.push(this.#inFlight.hold(some)), own);
       if (decision.events.length === 0) {
-        letGo();
+        releaseHolds();
         return { decision, committed: undefined };
       }
-      const events = this.#quotas.charge(scope, decision.events);
+      const mirrored = this.#mirror.withMirroredEvents(scope, decision.events, origin);
+      const events = this.#quotas.charge(scope, mirrored);
       if (holds.length === 0) holds.push(this.#inFlight.hold(events));
-      return { decision, committed: this.#inFlight.track(networks, owners, this.#commit(events), letGo) };
+      return { decision, committed: this.#inFlight.track(networks, owners, this.#commit(events), releaseHolds) };
     } catch (error) {
-      letGo();
+      releaseHolds();
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       // The address may be free once the other request has ended.
       const other = networks.map(({ id }) => this.#inFlight.holderIn(id)).find((change) => change !== undefined);

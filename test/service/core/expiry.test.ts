@@ -8,7 +8,8 @@ import { Allocations } from '../../../src/service/allocations/allocations.ts';
 import { Forwarding } from '../../../src/service/allocations/forwarding.ts';
 import { RenumberingTable } from '../../../src/plan/renumbering/table.ts';
 import { Quotas } from '../../../src/service/core/quotas.ts';
-import { Transactions } from '../../../src/service/core/transactions.ts';
+import { RenumberingMirror } from '../../../src/service/core/renumbering-mirror.ts';
+import { type NetworkGuard, Transactions } from '../../../src/service/core/transactions.ts';
 import { Clock } from '../../../src/service/core/clock.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 import { NOW } from '../../support/app.ts';
@@ -22,7 +23,10 @@ function changesOf({ pool, store, clock }: Pick<Service, 'pool' | 'store' | 'clo
     () => clock.elapsed,
   );
   const quotas = new Quotas(pool, new TokenTable());
-  return new Transactions({ pool, visibility: new Visibility(pool), quotas, store, clock: time, atOnce });
+  const visibility = new Visibility(pool);
+  const mirror = new RenumberingMirror(pool, visibility, new RenumberingTable());
+  const guard: NetworkGuard = { permit: (_scope, decision) => decision };
+  return new Transactions({ pool, visibility, mirror, guard, quotas, store, clock: time, atOnce });
 }
 
 type Service = Awaited<ReturnType<typeof startService>>;

@@ -6,40 +6,35 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import type { Affected, Decide } from './decision.ts';
+import type { Affected } from './decision.ts';
 import type { Scope } from './scope.ts';
-import { Transactions, type TransactionsOptions } from './transactions.ts';
 import type { Visibility } from './visibility.ts';
 
 /** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
-export class MirroredTransactions extends Transactions {
+export class RenumberingMirror {
   readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #partners: RenumberingTable['partners'];
 
-  constructor(options: TransactionsOptions, { partners }: RenumberingTable) {
-    super(options);
-    this.#pool = options.pool;
-    this.#visibility = options.visibility;
+  constructor(pool: AddressSpace, visibility: Visibility, { partners }: RenumberingTable) {
+    this.#pool = pool;
+    this.#visibility = visibility;
     this.#partners = partners;
   }
 
-  override commit<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
-    let own: A;
-    return super.commit(
-      scope,
-      () => this.#withPartners((own = affected())),
-      (origin, hold) => {
-        const decision = decide(origin, hold, own);
-        if (this.#partners.size === 0) return decision;
-        for (const event of decision.events) this.#refuseOtherHost(scope, event);
-        return { ...decision, events: this.#mirrored(scope, decision.events, origin) };
-      },
-    );
+  /**
+   * The events of a decision, followed by the same updates of the VM's address in the other network.
+   *
+   * @throws PoolError `host_mismatch`
+   */
+  withMirroredEvents(scope: Scope, events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    if (this.#partners.size === 0) return events;
+    for (const event of events) this.#refuseOtherHost(scope, event);
+    return this.#mirrored(scope, events, origin);
   }
 
   /** Adds the same owners in the other network, so that changes of a VM's two addresses wait for each other. */
-  #withPartners(affected: Affected): Affected {
+  withPartners(affected: Affected): Affected {
     if (this.#partners.size === 0) return affected;
     const [networks, owners] = [new Set(affected.networks), new Set(affected.owners)];
     for (const { id } of new Set(affected.networks)) {
