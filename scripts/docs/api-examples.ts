@@ -1,4 +1,4 @@
-import type { OperationId } from '../../src/access/rules.ts';
+import type { OperationId } from '../../src/api/endpoints.ts';
 
 export interface Example {
   readonly call: OperationId;

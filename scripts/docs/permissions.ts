@@ -1,18 +1,17 @@
+import { isPermitted } from '../../src/access/permissions.ts';
 import { type Role, ROLES } from '../../src/access/roles.ts';
-import { isOpen, isPermitted, type OperationId } from '../../src/access/rules.ts';
 import type { Endpoint } from '../../src/api/endpoints.ts';
-import { CLASS_OF } from '../../src/http/limits/classes.ts';
 
 /** The roles that may make a call; undefined if it needs no token. */
-export function rolesOf({ id }: Endpoint): Role[] | undefined {
-  return isOpen(id as OperationId) ? undefined : ROLES.filter((role) => isPermitted({ role }, id as OperationId));
+export function rolesOf({ operation }: Endpoint): Role[] | undefined {
+  return operation.permission === 'public' ? undefined : ROLES.filter((role) => isPermitted({ role }, operation));
 }
 
 /** Whether a token with `--own` may make a call, provided that its role may. */
-export function isForOwnTokens({ id }: Endpoint): boolean {
-  return isPermitted({ role: 'allocator', host: 'hv-1' }, id as OperationId);
+export function isForOwnTokens({ operation }: Endpoint): boolean {
+  return isPermitted({ role: 'allocator', host: 'hv-1' }, operation);
 }
 
-export function rateClassOf({ id }: Endpoint): string | undefined {
-  return CLASS_OF[id as OperationId];
+export function rateClassOf({ operation }: Endpoint): string | undefined {
+  return operation.rateClass === 'none' ? undefined : operation.rateClass;
 }

@@ -1,4 +1,4 @@
-/** From the one that may do least. What each may do is in {@link ./rules.ts}. */
+/** From the least to the most privileged. {@link ./permissions.ts} says what each may do. */
 export const ROLES = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'] as const;
 export type Role = (typeof ROLES)[number];
 /** Only people approve. */

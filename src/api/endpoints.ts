@@ -27,8 +27,8 @@ import { TOKEN_OPERATIONS } from './operations/tokens.ts';
 import { USAGE_OPERATIONS } from './operations/usage.ts';
 import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
 
-// The table of endpoints: the single source of the router, the parsing of parameters, the validation of bodies, and the
-// OpenAPI document.
+// The table of endpoints: the single source of the router, access control, rate limits, the parsing of parameters, the
+// validation of bodies, the OpenAPI document, and the API reference.
 
 /** Endpoints of every node. */
 export const NODE_ENDPOINTS = {
@@ -107,3 +107,11 @@ export function listEndpoints(table: Operations): Endpoint[] {
     })),
   );
 }
+
+/** The method and path of any operation, such as `POST /api/v1/ip/allocate`. */
+export type OperationId = EndpointId<typeof NODE_ENDPOINTS> | EndpointId<typeof CLUSTER_ENDPOINTS>;
+
+/** Every operation, by its method and path. */
+export const OPERATIONS_BY_ID = Object.fromEntries(
+  listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS }).map(({ id, operation }) => [id, operation]),
+) as Readonly<Record<OperationId, Operation>>;

@@ -1,8 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context } from 'koa';
-import { isPermitted, type OperationId } from '../access/rules.ts';
+import { isPermitted } from '../access/permissions.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
+import { type OperationId, OPERATIONS_BY_ID } from '../api/endpoints.ts';
 import { PoolError } from '../errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../service/core/scope.ts';
@@ -24,7 +25,7 @@ export function scopeOf(ctx: Context): Scope {
 
 /** Whether a caller may call another operation, too: for responses that include what that one shows. */
 export function canCall({ role, isApprover, host }: Scope, operation: OperationId): boolean {
-  return role === undefined || isPermitted({ role, isApprover, host }, operation);
+  return role === undefined || isPermitted({ role, isApprover, host }, OPERATIONS_BY_ID[operation]);
 }
 
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
@@ -65,7 +66,7 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     const sent = bearerOf(request);
     const permitted = (caller: Omit<Scope, 'requestId'> & { readonly role: Role }): Scope => {
       const { actor, person, behind, role, isApprover, networks, tenant, host } = caller;
-      if (isPermitted(caller, operation))
+      if (isPermitted(caller, OPERATIONS_BY_ID[operation]))
         return { actor, requestId, person, behind, role, isApprover, networks, tenant, host };
       throw new PoolError('forbidden', `The role ${role} of ${actor} does not permit ${operation}`, { role });
     };

@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import type { OperationId } from '../access/rules.ts';
+import type { OperationId } from '../api/endpoints.ts';
 import type { NetworkAllocation } from '../api/schemas/allocations.ts';
 import type { Network as NetworkBody, NetworkStats } from '../api/schemas/networks.ts';
 import type { Reservation } from '../api/schemas/reservations.ts';

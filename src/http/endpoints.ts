@@ -1,8 +1,7 @@
 import { Readable } from 'node:stream';
 import Router from '@koa/router';
 import type { Context } from 'koa';
-import { isOpen, type OperationId } from '../access/rules.ts';
-import { type EndpointId, type InputOf, listEndpoints } from '../api/endpoints.ts';
+import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
 import { memberRule, strayMemberRule, parameterRule } from '../api/names.ts';
@@ -22,9 +21,6 @@ type Handler<Input> = (ctx: Context, input: Input) => unknown;
 /** One handler per endpoint of a table. The compiler reports a missing one. */
 export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<InputOf<Table, Id>> };
 
-/** A table whose operations all have a rule in access/rules.ts. */
-type Ruled<Table> = EndpointId<Table> extends OperationId ? Table : never;
-
 interface RouterOptions {
   readonly identify: Identify;
   readonly limits: RateLimits | undefined;
@@ -36,7 +32,7 @@ interface RouterOptions {
 
 /** Makes the router of a table. Paths are case-sensitive, because `Stats` is a valid id of a VM. */
 export function routerOf<Table extends Operations>(
-  table: Ruled<Table>,
+  table: Table,
   handlers: Handlers<Table>,
   { identify, limits, ignoredNames, revisions, addNames }: RouterOptions,
 ): Router {
@@ -46,9 +42,9 @@ export function routerOf<Table extends Operations>(
     const handle = (handlers as unknown as Readonly<Record<string, Handler<object>>>)[id];
     if (!handle) throw new Error(`${id} has no handler`);
     const { parameters = [], reserved = [] } = operation;
-    const parsePath = pathParser(parameters);
-    const parseQuery = queryParser(parameters, parameterRule(method, operation));
-    const readBody = bodyOf(operation);
+    const needsCaller = operation.permission !== 'public';
+    // Made at the first request: making them for all operations would slow down every start.
+    let parsers: Parsers | undefined;
     const hasIfMatch = parameters.includes(IF_MATCH) || operation.isFrozen === true || method === 'GET';
     router.register(path.replaceAll(/\{(\w+)\}/g, ':$1'), [method], async (ctx, next) => {
       ctx.state.operation = operationId;
@@ -59,23 +55,24 @@ export function routerOf<Table extends Operations>(
       }
       if (!hasIfMatch) refuseIfMatch(ctx);
       const scopeNow = () => identify(ctx.req, ctx.state.requestId as string, operationId);
-      if (!isOpen(operationId)) {
+      if (needsCaller) {
         const set = (headers: Record<string, string>) => ctx.set(headers);
         const scope = await (limits ? limits.admit(ctx.req, operationId, scopeNow, set) : scopeNow());
         ctx.state.scope = scope;
         if (revisions) await awaitRevision(ctx, scope, revisions);
       }
+      const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(method, operation));
       const ignored: string[] = [];
       const body = readBody && (await readBody(ctx, ignored));
       // While the body was on its way, a token may have been revoked, or the first one created.
-      if (!isEmpty(ctx) && !isOpen(operationId)) ctx.state.scope = await scopeNow();
+      if (!isEmpty(ctx) && needsCaller) ctx.state.scope = await scopeNow();
       const input = { params: parsePath(texts), query: parseQuery(ctx.querystring, ignored), body };
       if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));
       ctx.state.addNames = addNames?.(operationId, input, ctx);
       const recheck = () => endWhenRefused(ctx.res, scopeOf(ctx), scopeNow);
-      if (!isOpen(operationId)) ctx.res.once(WAITS, recheck);
+      if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
-      if (ctx.body instanceof Readable && !isOpen(operationId)) recheck();
+      if (ctx.body instanceof Readable && needsCaller) recheck();
     });
   }
   return router;
@@ -83,6 +80,21 @@ export function routerOf<Table extends Operations>(
 
 /** Reads a body, and adds the paths of the members that it ignores to a list. */
 type ReadBody = (ctx: Context, ignored: string[]) => Promise<unknown>;
+
+interface Parsers {
+  readonly parsePath: ReturnType<typeof pathParser>;
+  readonly parseQuery: ReturnType<typeof queryParser>;
+  readonly readBody: ReadBody | undefined;
+}
+
+function parsersOf(method: string, operation: Operation): Parsers {
+  const { parameters = [] } = operation;
+  return {
+    parsePath: pathParser(parameters),
+    parseQuery: queryParser(parameters, parameterRule(method, operation)),
+    readBody: bodyOf(operation),
+  };
+}
 
 /** Makes a reader of the body that an operation declares, or of one that it does not expect. */
 function bodyOf(operation: Operation): ReadBody | undefined {

@@ -1,5 +1,5 @@
 import type { Context, Middleware } from 'koa';
-import type { OperationId } from '../access/rules.ts';
+import type { OperationId } from '../api/endpoints.ts';
 import type { Checked } from '../api/validate.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { anonymous } from './access.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { OperationId } from '../access/rules.ts';
+import type { Permission } from '../access/permissions.ts';
 import { Login } from './login.tsx';
 import type { PageProps } from './page.ts';
 import type { Entry } from './palette/entries.ts';
@@ -12,39 +12,29 @@ import { type Store, StoreContext } from './store.ts';
 
 /** The pages, and what a role must permit to see them. */
 const PAGES = [
-  ['', 'Overview', 'GET /api/v1/summary'],
-  ['networks', 'Networks', 'GET /api/v1/networks'],
-  ['allocations', 'Allocations', 'GET /api/v1/allocations'],
-  ['plans', 'Plans', 'GET /api/v1/plans'],
-  ['discovery', 'Discovery', 'GET /api/v1/discovery/resources'],
-  ['drift', 'Drift', 'GET /api/v1/drift'],
-  ['proposals', 'Proposals', 'GET /api/v1/proposals'],
-  ['health', 'Health', 'GET /api/v1/check'],
-  ['reports', 'Reports', 'GET /api/v1/usage'],
-  ['audit', 'Audit', 'GET /api/v1/audit'],
-  ['access', 'Access', 'GET /api/v1/tokens'],
-  ['api', 'API', 'GET /api/v1/openapi.json'],
-] as const satisfies readonly (readonly [string, string, OperationId])[];
+  ['', 'Overview', 'read'],
+  ['networks', 'Networks', 'read'],
+  ['allocations', 'Allocations', 'read'],
+  ['plans', 'Plans', 'read'],
+  ['discovery', 'Discovery', 'read'],
+  ['drift', 'Drift', 'read'],
+  ['proposals', 'Proposals', 'read'],
+  ['health', 'Health', 'read'],
+  ['reports', 'Reports', 'read'],
+  ['audit', 'Audit', 'audit'],
+  ['access', 'Access', 'admin'],
+  ['api', 'API', 'public'],
+] as const satisfies readonly (readonly [string, string, Permission])[];
 /** What the palette offers beside the pages. */
 const ACTIONS = [
-  ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'GET /api/v1/summary/forecast'],
-  ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'POST /api/v1/networks'],
-  [
-    'Reserve a range',
-    'of addresses',
-    linkTo('networks', undefined, { reserve: '1' }),
-    'POST /api/v1/networks/{network}/reservations',
-  ],
-  ['New plan', 'find room for networks', linkTo('plans', 'new'), 'POST /api/v1/plans'],
-  ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'POST /api/v1/providers'],
-  [
-    'Approve a proposal',
-    'those that wait',
-    linkTo('proposals', undefined, { status: 'pending' }),
-    'POST /api/v1/proposals/{proposal}/approve',
-  ],
-  ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'POST /api/v1/tokens'],
-] as const satisfies readonly (readonly [string, string, string, OperationId])[];
+  ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
+  ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
+  ['Reserve a range', 'of addresses', linkTo('networks', undefined, { reserve: '1' }), 'operate'],
+  ['New plan', 'find room for networks', linkTo('plans', 'new'), 'operate'],
+  ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'admin'],
+  ['Approve a proposal', 'those that wait', linkTo('proposals', undefined, { status: 'pending' }), 'approve'],
+  ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'admin'],
+] as const satisfies readonly (readonly [string, string, string, Permission])[];
 
 /** The console: the page in the URL, once the store knows who is signed in. */
 export function App({ store }: { readonly store: Store }) {
@@ -65,7 +55,7 @@ interface ShellProps extends Pick<PageProps, 'live'> {
 }
 
 function Shell({ store: { client, can, route: requested }, session, live }: ShellProps) {
-  const pages = PAGES.filter(([, , operation]) => can(operation));
+  const pages = PAGES.filter(([, , permission]) => can(permission));
   const isShown = pages.some(([page]) => page === requested.page);
   const route = isShown ? requested : { ...requested, page: pages[0]?.[0] ?? '', id: undefined };
   const [isSearching, setSearching] = useState(false);
@@ -125,8 +115,8 @@ function Shell({ store: { client, can, route: requested }, session, live }: Shel
 function commandsFor(can: PageProps['can']): Entry[] {
   return [
     ...PAGES.map(
-      ([page, title, operation]) => ({ kind: 'page', title, note: '', href: linkTo(page), operation }) as const,
+      ([page, title, permission]) => ({ kind: 'page', title, note: '', href: linkTo(page), permission }) as const,
     ),
-    ...ACTIONS.map(([title, note, href, operation]) => ({ kind: 'action', title, note, href, operation }) as const),
-  ].filter(({ operation }) => can(operation));
+    ...ACTIONS.map(([title, note, href, permission]) => ({ kind: 'action', title, note, href, permission }) as const),
+  ].filter(({ permission }) => can(permission));
 }

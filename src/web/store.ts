@@ -1,6 +1,6 @@
 import { createContext } from 'preact';
 import { parseRole } from '../access/roles.ts';
-import { isPermitted, type OperationId } from '../access/rules.ts';
+import { isPermitted, type Permission } from '../access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
 import { Connection } from './connection.ts';
 import type { Load } from './load.ts';
@@ -38,11 +38,11 @@ export class Store {
     });
   }
 
-  /** Whether the role of the caller permits an operation. */
-  readonly can = (operation: OperationId): boolean =>
+  /** Whether the role of the caller has a permission. */
+  readonly can = (permission: Permission): boolean =>
     isPermitted(
       { role: parseRole(this.session?.role ?? '') ?? 'viewer', isApprover: this.session?.is_approver },
-      operation,
+      { permission },
     );
 
   /** Asks the service who is signed in, until it says so. Another session gets another connection. */

@@ -7,12 +7,16 @@ export const ACCOUNT_OPERATIONS = {
   '/api/v1/accounts': {
     get: {
       summary: 'List accounts',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: AccountList },
       lines: Account,
       errors: [400, 503],
     },
     post: {
       summary: 'Add an account, or replace what is known about it',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: AccountRequest,
       responses: { 200: Account },
@@ -22,12 +26,16 @@ export const ACCOUNT_OPERATIONS = {
   '/api/v1/accounts/{account}': {
     get: {
       summary: 'Get an account',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [path('account', 'the key of the account', TEXT)],
       responses: { 200: Account },
       errors: [400, 404, 503],
     },
     delete: {
       summary: 'Forget an account; networks keep its key',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [path('account', 'the key of the account', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],

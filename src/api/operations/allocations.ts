@@ -50,6 +50,9 @@ export const ALLOCATION_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'List allocations by address, followed by past allocations, newest first',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [
         ...PAGE,
         ...PLACEMENT,
@@ -82,6 +85,9 @@ export const ALLOCATION_OPERATIONS = {
     post: {
       isFrozen: true,
       summary: 'Allocate an address, a range, a list, a prefix, or one address from each of several networks',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'allocate',
       parameters: [key, ACTOR],
       body: AllocationRequest,
       responses: { 200: allocated, 201: allocated },
@@ -92,6 +98,9 @@ export const ALLOCATION_OPERATIONS = {
     post: {
       isFrozen: true,
       summary: 'Allocate for up to 10,000 requests, each with its own result, or atomically',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'bulk',
       parameters: [key, ACTOR],
       body: BulkRequest,
       bodyLimit: BULK_BODY_LIMIT,
@@ -103,12 +112,17 @@ export const ALLOCATION_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Get a current or past allocation',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [id, NAMES_QUERY],
       responses: { 200: NetworkAllocation },
       errors: [400, 404, 503],
     },
     patch: {
       summary: 'Change attributes; null clears an attribute',
+      permission: 'operate',
+      rateClass: 'allocate',
       parameters: [id, dryRun, ACTOR],
       body: AllocationChange,
       responses: { 200: NetworkAllocation },
@@ -118,6 +132,9 @@ export const ALLOCATION_OPERATIONS = {
   '/api/v1/allocations/{id}/release': {
     post: {
       summary: 'Release an allocation; only a dry run has a response',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [id, HOST_QUERY, dryRun, ACTOR],
       responses: { 200: ReleasePreview, 204: null },
       errors: [400, 404, 409, ...CHANGE],
@@ -126,6 +143,9 @@ export const ALLOCATION_OPERATIONS = {
   '/api/v1/allocations/{id}/renew': {
     post: {
       summary: 'Renew a lease',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'allocate',
       parameters: [id, dryRun, ACTOR],
       body: RenewRequest,
       isBodyOptional: true,

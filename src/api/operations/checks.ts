@@ -8,6 +8,8 @@ export const CHECK_OPERATIONS = {
   '/api/v1/check': {
     get: {
       summary: 'Find what is wrong with networks and allocations, and what helps',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [
         query('severity', 'the least; default: info', oneOf('error', 'warning', 'info')),
         query('network', 'only this network, or this container and its content: its id, name, or CIDR', NAME),
@@ -20,6 +22,8 @@ export const CHECK_OPERATIONS = {
   '/api/v1/recommendations': {
     get: {
       summary: 'Recommend how to make better use of the addresses',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: RecommendationList },
       lines: Recommendation,
       errors: [400, 503],
@@ -28,6 +32,8 @@ export const CHECK_OPERATIONS = {
   '/api/v1/recommendations/{recommendation}/dismiss': {
     post: {
       summary: 'Silence a recommendation until what it depends on changes',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [path('recommendation', 'the id of the recommendation', TEXT), ACTOR],
       body: DismissRequest,
       responses: { 204: null },
@@ -38,6 +44,8 @@ export const CHECK_OPERATIONS = {
     get: {
       summary:
         'Compare what the service knows in several ways: indexes, free addresses, leases, history, and the other nodes',
+      permission: 'audit',
+      rateClass: 'read',
       responses: { 200: Verified },
       errors: [503],
     },

@@ -8,6 +8,8 @@ export const CLUSTER_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Show the members of the cluster and their health',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: ClusterStatus },
       errors: [400, 404, 503],
     },
@@ -16,6 +18,8 @@ export const CLUSTER_OPERATIONS = {
     post: {
       isFrozen: true,
       summary: 'Add a member; it votes once it has started and caught up',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: NodeRequest,
       responses: { 204: null },
@@ -26,6 +30,8 @@ export const CLUSTER_OPERATIONS = {
     delete: {
       isFrozen: true,
       summary: 'Remove a member and fence its node, whose later writes have no effect',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [path('node', 'the node_id, or the id or address of the member', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, 409, 403, 503],

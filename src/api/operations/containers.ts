@@ -11,6 +11,8 @@ export const CONTAINER_OPERATIONS = {
   '/api/v1/networks/{network}/children': {
     get: {
       summary: 'List what lies in a container and in no smaller one',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT],
       responses: { 200: NetworkList },
       lines: ListedNetwork,
@@ -18,6 +20,8 @@ export const CONTAINER_OPERATIONS = {
     },
     post: {
       summary: 'Carve networks or containers from the free space of a container',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, KEY, ACTOR],
       body: CarveRequest,
       responses: { 200: CarvedList, 201: CarvedList },
@@ -27,6 +31,8 @@ export const CONTAINER_OPERATIONS = {
   '/api/v1/networks/{network}/blocks': {
     get: {
       summary: 'List the blocks of a container: what is free, and who has the rest',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [
         NETWORK_PATH,
         query(

@@ -46,6 +46,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift': {
     get: {
       summary: 'List how the real network differs from the plan, the most severe first',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [...FILTERS, query('status', 'default: open', oneOf(...DRIFT_STATUSES)), ...PAGE],
       responses: { 200: DriftList },
       lines: Drift,
@@ -55,6 +57,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/summary': {
     get: {
       summary: 'Count drift by severity and by kind',
+      permission: 'read',
+      rateClass: 'read',
       parameters: FILTERS,
       responses: { 200: DriftSummary },
       errors: [400, 404, 409, 503],
@@ -63,6 +67,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/remedies': {
     post: {
       summary: 'Change the plan so that drift ends; a dry run unless dry_run is false',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [...FILTERS, ACTOR],
       body: RemedyRequest,
       responses: { 200: RemedyReport },
@@ -72,6 +78,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/proposals': {
     post: {
       summary: 'Propose to change providers so that drift ends; a dry run unless dry_run is false',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [...FILTERS, ACTOR],
       body: DriftProposalRequest,
       responses: { 200: DriftProposalReport },
@@ -81,12 +89,16 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/links': {
     get: {
       summary: 'List which observed resources the networks and containers are linked to',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: LinkList },
       lines: Link,
       errors: [400, 503],
     },
     post: {
       summary: 'Link an observed subnet to a network, or an observed network to a container',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: LinkRequest,
       responses: { 200: Link },
@@ -96,6 +108,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/links/{network}': {
     delete: {
       summary: 'Remove the links of a network or container',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [
         path('network', 'its id, name, or CIDR', TEXT),
         query('vrf', 'its VRF; may be omitted if only one VRF has it', VRF),
@@ -109,12 +123,16 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/vrfs': {
     get: {
       summary: 'List the observed networks with the VRFs that they map to',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: MappingList },
       lines: Mapping,
       errors: [400, 403, 503],
     },
     post: {
       summary: 'Map an observed network to a VRF by hand, or stop that',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: MappingRequest,
       responses: { 200: Mapping },
@@ -124,12 +142,16 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/rules': {
     get: {
       summary: 'List the rules for VRFs, severities, and unseen addresses, in the order in which they apply',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: DriftRuleList },
       lines: DriftRule,
       errors: [400, 403, 503],
     },
     post: {
       summary: 'Add a rule, or replace the one with its name',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: DriftRule,
       responses: { 200: DriftRule },
@@ -139,6 +161,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/rules/{rule}': {
     delete: {
       summary: 'Remove a rule',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [path('rule', 'its name', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
@@ -147,6 +171,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/items/{drift}': {
     get: {
       summary: 'Show a drift with both of its sides',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [DRIFT],
       responses: { 200: Drift },
       errors: [400, 404, 503],
@@ -155,6 +181,8 @@ export const DRIFT_OPERATIONS = {
   '/api/v1/drift/items/{drift}/ignore': {
     post: {
       summary: 'Ignore a drift for a reason, until a date',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [DRIFT, ACTOR],
       body: IgnoreRequest,
       responses: { 200: Drift },
@@ -162,6 +190,8 @@ export const DRIFT_OPERATIONS = {
     },
     delete: {
       summary: 'Stop ignoring a drift',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [DRIFT, ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],

@@ -8,6 +8,8 @@ export const EVENT_OPERATIONS = {
   '/api/v1/events': {
     get: {
       summary: 'List events, oldest first; as text/event-stream, also those to come',
+      permission: 'audit',
+      rateClass: 'read',
       parameters: [
         ...PAGE,
         query('after', 'only events behind the one with this id, as the header Last-Event-ID', TEXT),
@@ -27,6 +29,9 @@ export const EVENT_OPERATIONS = {
   '/api/v1/activity': {
     get: {
       summary: 'Watch what changes, summed up in at most two messages a second; send Accept: text/event-stream',
+      permission: 'watch',
+      allowsHostTokens: true,
+      rateClass: 'read',
       responses: { 200: { type: 'string', description: 'data: has one object each', contentSchema: Activity } },
       contentType: 'text/event-stream',
       errors: [400, 503],

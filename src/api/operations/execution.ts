@@ -18,12 +18,16 @@ export const EXECUTION_OPERATIONS = {
   '/api/v1/freezes': {
     get: {
       summary: 'List the freezes of providers, the oldest first',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: FreezeList },
       lines: Freeze,
       errors: [400, 403, 503],
     },
     post: {
       summary: 'Freeze a provider, or all: no further call that changes it begins',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: FreezeRequest,
       isBodyOptional: true,
@@ -34,6 +38,8 @@ export const EXECUTION_OPERATIONS = {
   '/api/v1/freezes/lift': {
     post: {
       summary: 'Lift the freeze of a provider, or every freeze',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: UnfreezeRequest,
       responses: { 200: FreezeList },
@@ -43,12 +49,16 @@ export const EXECUTION_OPERATIONS = {
   '/api/v1/providers/{provider}/limits': {
     get: {
       summary: 'Get how often, and when, a provider may be changed',
+      permission: 'operate',
+      rateClass: 'read',
       parameters: [PROVIDER],
       responses: { 200: ProviderLimits },
       errors: [400, 403, 404, 503],
     },
     post: {
       summary: 'Replace the limits of a provider; what is left out has its default',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [PROVIDER, ACTOR],
       body: LimitsRequest,
       responses: { 200: ProviderLimits },
@@ -58,6 +68,8 @@ export const EXECUTION_OPERATIONS = {
   '/api/v1/proposals/{proposal}/retry': {
     post: {
       summary: 'Propose again what has failed or is half done; a dry run unless dry_run is false',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [path('proposal', 'its id', TEXT), ACTOR],
       body: RetryRequest,
       isBodyOptional: true,

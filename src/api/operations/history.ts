@@ -19,6 +19,8 @@ export const HISTORY_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'List changes with their time and actor, newest first',
+      permission: 'audit',
+      rateClass: 'read',
       parameters: [
         ...PAGE,
         query('since', 'only changes at or after this time', TIME),
@@ -45,6 +47,8 @@ export const HISTORY_OPERATIONS = {
   '/api/v1/history': {
     get: {
       summary: 'List the owners of an address, or the addresses of a VM, newest first',
+      permission: 'audit',
+      rateClass: 'read',
       parameters: [
         query('ip', 'the address', TEXT),
         VRF_QUERY,
@@ -61,6 +65,8 @@ export const HISTORY_OPERATIONS = {
   '/api/v1/reconcile': {
     post: {
       summary: 'Find allocations whose VM is not in a list of existing VMs, and release those that stay missing',
+      permission: 'operate',
+      rateClass: 'bulk',
       parameters: [ACTOR],
       body: ReconcileRequest,
       bodyLimit: BULK_BODY_LIMIT,

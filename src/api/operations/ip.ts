@@ -18,6 +18,9 @@ export const IP_OPERATIONS = {
     post: {
       isFrozen: true,
       summary: 'Allocate an address for a VM; 200 with the same address if the VM already has one',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'allocate',
       parameters: [NETWORK_QUERY, VRF_QUERY, ACTOR],
       body: AllocateRequest,
       responses: { 200: { anyOf: [DualAllocation, Allocation] }, 201: { anyOf: [DualAllocation, Allocation] } },
@@ -28,6 +31,9 @@ export const IP_OPERATIONS = {
     delete: {
       isFrozen: true,
       summary: 'Release the address of a VM',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [
         vmId,
         query('ip', 'release only if this is still the address of the VM', TEXT),
@@ -44,6 +50,9 @@ export const IP_OPERATIONS = {
     delete: {
       isFrozen: true,
       summary: 'Release an address, whoever its owner is',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [
         path('ip', 'the address', TEXT),
         query('network', 'release only if the address is in this network', NAME),
@@ -58,6 +67,9 @@ export const IP_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'List allocations by address; the Link header has the next page',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [
         ...PAGE,
         ...PLACEMENT,
@@ -76,6 +88,8 @@ export const IP_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Count the allocated and available addresses of a network',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_QUERY, VRF_QUERY],
       responses: { 200: Stats },
       errors: [400, 404, 409, 503],
@@ -85,6 +99,9 @@ export const IP_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Get the address of a VM',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [vmId, NETWORK_QUERY, VRF_QUERY],
       reserved: ROUTE_WORDS,
       responses: { 200: Allocation },

@@ -9,6 +9,8 @@ export const JOB_OPERATIONS = {
   '/api/v1/jobs': {
     get: {
       summary: 'List background jobs, when they run, and what they came to last',
+      permission: 'admin',
+      rateClass: 'read',
       responses: { 200: JobList },
       lines: Job,
       errors: [400, 403, 503],
@@ -17,6 +19,8 @@ export const JOB_OPERATIONS = {
   '/api/v1/jobs/{job}/run': {
     post: {
       summary: 'Run a background job now, by default without changes',
+      permission: 'admin',
+      rateClass: 'bulk',
       parameters: [path('job', 'the name of the job', JOB), ACTOR],
       body: JobRequest,
       isBodyOptional: true,
@@ -27,6 +31,8 @@ export const JOB_OPERATIONS = {
   '/api/v1/report': {
     get: {
       summary: 'Report how each network is used',
+      permission: 'read',
+      rateClass: 'read',
       parameters: PLACEMENT,
       responses: { 200: UtilizationReport },
       lines: UseOfNetwork,

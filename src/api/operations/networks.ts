@@ -1,5 +1,12 @@
 import { SORT_FIELDS } from '../network-order.ts';
-import { ListedNetwork, Network, NetworkChange, NetworkList, NetworkRequest, NetworkStats } from '../schemas/networks.ts';
+import {
+  ListedNetwork,
+  Network,
+  NetworkChange,
+  NetworkList,
+  NetworkRequest,
+  NetworkStats,
+} from '../schemas/networks.ts';
 import { DecommissionRequest } from '../schemas/realization.ts';
 import {
   ACTOR,
@@ -23,6 +30,9 @@ export const NETWORK_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'List networks',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [
         query('vrf', 'only networks in this VRF', VRF),
         query(
@@ -58,6 +68,8 @@ export const NETWORK_OPERATIONS = {
     post: {
       isFrozen: true,
       summary: 'Add a network, or a container for networks',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: NetworkRequest,
       addedMembers: { names: ['provider', 'provider_network', 'zone', 'range_of', 'reason'], onlyWith: 'realize' },
@@ -70,6 +82,9 @@ export const NETWORK_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Get a network',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY, NAMES_QUERY],
       responses: { 200: Network },
       hasETag: true,
@@ -77,6 +92,8 @@ export const NETWORK_OPERATIONS = {
     },
     patch: {
       summary: 'Change settings; refused if an allocation would be outside the network',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, IF_MATCH, ACTOR],
       body: NetworkChange,
       responses: { 200: Network },
@@ -86,6 +103,8 @@ export const NETWORK_OPERATIONS = {
     delete: {
       isFrozen: true,
       summary: 'Remove a network without allocations; with force, a draining network and its allocations',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [
         NETWORK_PATH,
         query('force', 'also release the allocations', FLAG),
@@ -101,6 +120,8 @@ export const NETWORK_OPERATIONS = {
   '/api/v1/networks/{network}/restore': {
     post: {
       summary: 'Restore a deleted network or container, with what of it still fits',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, ACTOR],
       responses: { 200: Network },
       hasETag: true,
@@ -111,6 +132,8 @@ export const NETWORK_OPERATIONS = {
     post: {
       summary:
         'Propose to delete the subnet of a realized network, and then the network; a dry run unless dry_run is false',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, IF_MATCH, ACTOR],
       body: DecommissionRequest,
       isBodyOptional: true,
@@ -123,6 +146,8 @@ export const NETWORK_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Count the addresses of a network by state',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, query('free_ranges', 'also list the free ranges', FLAG), VRF_QUERY, NAMES_QUERY],
       responses: { 200: NetworkStats },
       errors: [400, 404, 409, 503],

@@ -1,9 +1,17 @@
 import type { TSchema } from 'typebox';
+import type { AccessRule } from '../../access/permissions.ts';
 import { header, ID_TEXT, integer, NAME, oneOf, type Parameter, query, RANGE, TEXT, VRF } from './parameter.ts';
 
-/** An endpoint: how its requests are parsed and validated, and how the OpenAPI document describes it. */
-export interface Operation {
+/**
+ * The rate limit that a request counts against. A release counts as a read, which has the highest limit, because an address that
+ * cannot be released is lost.
+ */
+export type RateClass = 'allocate' | 'reserve' | 'network' | 'bulk' | 'read';
+
+/** An endpoint: who may call it, how its requests are parsed and validated, and how the OpenAPI document describes it. */
+export interface Operation extends AccessRule {
   readonly summary: string;
+  readonly rateClass: RateClass | 'none';
   readonly parameters?: readonly Parameter[];
   /** Values of the last path parameter that belong to other routes, such as `stats` in `/api/v1/ip/{vm_id}`. */
   readonly reserved?: readonly string[];

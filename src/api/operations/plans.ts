@@ -17,6 +17,8 @@ export const PLAN_OPERATIONS = {
   '/api/v1/plans': {
     get: {
       summary: 'List the plans that are kept; with filters, those that add such a network or container',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [...PLACEMENT, ...METADATA_QUERY, ...NETWORK_METADATA_QUERY],
       responses: { 200: PlanList },
       lines: ListedPlan,
@@ -24,6 +26,8 @@ export const PLAN_OPERATIONS = {
     },
     post: {
       summary: 'Find room for networks of certain sizes, without adding them',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [query('save', 'true keeps the plan, so that it can be applied', FLAG), FORMAT, ACTOR],
       body: PlanRequest,
       bodyLimit: BULK_BODY_LIMIT,
@@ -35,6 +39,8 @@ export const PLAN_OPERATIONS = {
   '/api/v1/plans/{plan}': {
     get: {
       summary: 'Get a plan',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [PLAN_PATH, FORMAT],
       responses: { 200: SavedPlan },
       texts: TEXTS,
@@ -42,6 +48,8 @@ export const PLAN_OPERATIONS = {
     },
     delete: {
       summary: 'Discard a plan; what it has added stays',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
@@ -50,6 +58,8 @@ export const PLAN_OPERATIONS = {
   '/api/v1/plans/{plan}/apply': {
     post: {
       summary: 'Add the networks of a plan, all or none, and propose the subnets of those that are to be realized',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],
       body: PlanApplication,
       isBodyOptional: true,
@@ -60,6 +70,8 @@ export const PLAN_OPERATIONS = {
   '/api/v1/plans/{plan}/rebase': {
     post: {
       summary: 'Make a plan again, for what is free now',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],
       responses: { 200: SavedPlan },
       errors: [400, 404, 409, ...CHANGE],

@@ -34,6 +34,8 @@ export const PROPOSAL_OPERATIONS = {
   '/api/v1/proposals': {
     get: {
       summary: 'List proposals, the newest first',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [
         query('status', `only these, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`, someOf(PROPOSAL_STATUSES)),
         query('kind', `only these, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
@@ -51,6 +53,8 @@ export const PROPOSAL_OPERATIONS = {
     },
     post: {
       summary: 'Propose to delete or to tag an observed subnet; a dry run unless dry_run is false',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: ProposalRequest,
       responses: { 200: Proposed, 201: Proposed },
@@ -60,6 +64,8 @@ export const PROPOSAL_OPERATIONS = {
   '/api/v1/proposals/{proposal}': {
     get: {
       summary: 'Show a proposal: what it does, with which calls, and what has happened to it',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [PROPOSAL],
       responses: { 200: Proposal },
       errors: [400, 403, 404, 503],
@@ -68,18 +74,34 @@ export const PROPOSAL_OPERATIONS = {
   '/api/v1/proposals/{proposal}/approve': {
     post: {
       summary: 'Approve a proposal of somebody else; only a person can',
+      permission: 'approve',
+      rateClass: 'network',
       parameters: [PROPOSAL, ACTOR],
       responses: { 200: Proposal },
       errors: [400, 404, 409, ...CHANGE],
     },
   },
-  '/api/v1/proposals/{proposal}/reject': { post: { summary: 'Reject a proposal that has changed nothing', ...DROP } },
+  '/api/v1/proposals/{proposal}/reject': {
+    post: {
+      summary: 'Reject a proposal that has changed nothing',
+      permission: 'approve',
+      rateClass: 'network',
+      ...DROP,
+    },
+  },
   '/api/v1/proposals/{proposal}/withdraw': {
-    post: { summary: 'Withdraw a proposal that has changed nothing', ...DROP },
+    post: {
+      summary: 'Withdraw a proposal that has changed nothing',
+      permission: 'operate',
+      rateClass: 'network',
+      ...DROP,
+    },
   },
   '/api/v1/proposals/{proposal}/comments': {
     post: {
       summary: 'Comment on a proposal',
+      permission: 'review',
+      rateClass: 'network',
       parameters: [PROPOSAL, ACTOR],
       body: CommentRequest,
       responses: { 200: Proposal },
@@ -89,12 +111,16 @@ export const PROPOSAL_OPERATIONS = {
   '/api/v1/policies': {
     get: {
       summary: 'List the policies that say how many people must approve a proposal, by name',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: PolicyList },
       lines: Policy,
       errors: [400, 403, 503],
     },
     post: {
       summary: 'Add a policy, or replace the one with its name',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: Policy,
       responses: { 200: Policy },
@@ -104,6 +130,8 @@ export const PROPOSAL_OPERATIONS = {
   '/api/v1/policies/{policy}': {
     delete: {
       summary: 'Remove a policy',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [path('policy', 'its name', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],

@@ -23,6 +23,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/provider-types': {
     get: {
       summary: 'List the types of providers, with their settings',
+      permission: 'operate',
+      rateClass: 'read',
       responses: { 200: ProviderTypeHelpList },
       lines: ProviderTypeHelp,
       errors: [400, 503],
@@ -31,12 +33,16 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers': {
     get: {
       summary: 'List providers, with the state of their syncs',
+      permission: 'operate',
+      rateClass: 'read',
       responses: { 200: ProviderList },
       lines: Provider,
       errors: [400, 503],
     },
     post: {
       summary: 'Add a provider, or replace how it is read',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: ProviderRequest,
       responses: { 200: Provider, 201: Provider },
@@ -46,12 +52,16 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}': {
     get: {
       summary: 'Get a provider, with the state of its syncs',
+      permission: 'operate',
+      rateClass: 'read',
       parameters: [provider],
       responses: { 200: Provider },
       errors: [400, 404, 503],
     },
     delete: {
       summary: 'Remove a provider and all that it has reported',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [provider, ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
@@ -60,6 +70,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}/test': {
     post: {
       summary: 'Try the settings and the credentials of a provider',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [provider, ACTOR],
       responses: { 200: ProviderTest },
       errors: [400, 403, 404, 409, 503],
@@ -68,6 +80,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}/sync': {
     post: {
       summary: 'Begin a sync, unless one is running',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [provider, ACTOR],
       responses: { 202: Sync },
       errors: [400, 404, 409, ...CHANGE],
@@ -76,6 +90,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}/cancel': {
     post: {
       summary: 'End the sync that is running, if there is one',
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [provider, ACTOR],
       responses: { 200: Provider },
       errors: [400, 404, ...CHANGE],
@@ -84,6 +100,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}/syncs': {
     get: {
       summary: 'List the last syncs of a provider, newest first',
+      permission: 'operate',
+      rateClass: 'read',
       parameters: [provider],
       responses: { 200: SyncList },
       lines: Sync,
@@ -93,6 +111,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/providers/{provider}/listings': {
     get: {
       summary: 'List when each kind in each account and region was last read completely',
+      permission: 'operate',
+      rateClass: 'read',
       parameters: [provider],
       responses: { 200: ProviderListingList },
       lines: ProviderListing,
@@ -102,6 +122,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/discovery/resources': {
     get: {
       summary: 'List what providers have reported, by provider, account, region, kind, and id',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [
         query('provider', 'only of this provider', NAME),
         query('account', 'only in the account with this key', NAME),
@@ -122,6 +144,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/discovery/resources/{resource}': {
     get: {
       summary: 'Get a resource that a provider has reported',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [path('resource', 'the key of the resource', TEXT)],
       responses: { 200: DiscoveredResource },
       errors: [400, 404, 503],
@@ -130,6 +154,8 @@ export const PROVIDER_OPERATIONS = {
   '/api/v1/discovery/observations': {
     post: {
       summary: 'Report resources that the server cannot reach',
+      permission: 'operate',
+      rateClass: 'bulk',
       parameters: [ACTOR],
       body: ObservationRequest,
       bodyLimit: BULK_BODY_LIMIT,

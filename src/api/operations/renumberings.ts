@@ -19,27 +19,41 @@ export const RENUMBERING_OPERATIONS = {
   '/api/v1/renumberings': {
     get: {
       summary: 'List the renumberings',
+      permission: 'read',
+      rateClass: 'read',
       responses: { 200: RenumberingList },
       lines: Renumbering,
       errors: [400, 503],
     },
   },
   '/api/v1/networks/{network}/renumbering': {
-    get: { summary: 'Show the progress of the renumbering of a network', ...READS, responses: { 200: Renumbering } },
+    get: {
+      summary: 'Show the progress of the renumbering of a network',
+      permission: 'read',
+      rateClass: 'read',
+      ...READS,
+      responses: { 200: Renumbering },
+    },
     post: {
       summary: 'Start to move the VMs of a network into another one',
+      permission: 'operate',
+      rateClass: 'network',
       ...WITH_BODY,
       body: RenumberingRequest,
       responses: { 200: Renumbering },
     },
     patch: {
       summary: 'Pause or resume a renumbering, or change its date',
+      permission: 'operate',
+      rateClass: 'network',
       ...WITH_BODY,
       body: RenumberingChange,
       responses: { 200: Renumbering },
     },
     delete: {
       summary: 'Forget a renumbering that has ended, and stop forwarding requests',
+      permission: 'operate',
+      rateClass: 'network',
       ...CHANGES,
       responses: { 204: null },
     },
@@ -47,6 +61,8 @@ export const RENUMBERING_OPERATIONS = {
   '/api/v1/networks/{network}/renumbering/addresses': {
     get: {
       summary: 'List the old addresses that are left, each with its new one',
+      permission: 'read',
+      rateClass: 'read',
       ...READS,
       responses: { 200: RenumberedAddressList },
       lines: RenumberedAddress,
@@ -55,6 +71,8 @@ export const RENUMBERING_OPERATIONS = {
   '/api/v1/networks/{network}/renumbering/confirm': {
     post: {
       summary: 'Release the old addresses of VMs that use their new ones',
+      permission: 'operate',
+      rateClass: 'allocate',
       ...WITH_BODY,
       body: ConfirmRequest,
       responses: { 200: Renumbering },
@@ -63,6 +81,8 @@ export const RENUMBERING_OPERATIONS = {
   '/api/v1/networks/{network}/renumbering/abort': {
     post: {
       summary: 'Release the new addresses of VMs that still have their old ones',
+      permission: 'operate',
+      rateClass: 'network',
       ...CHANGES,
       responses: { 200: Renumbering },
     },

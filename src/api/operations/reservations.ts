@@ -10,6 +10,8 @@ export const RESERVATION_OPERATIONS = {
   '/api/v1/networks/{network}/reservations': {
     get: {
       summary: 'List reservations',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT],
       responses: { 200: ReservationList },
       lines: Reservation,
@@ -17,6 +19,8 @@ export const RESERVATION_OPERATIONS = {
     },
     post: {
       summary: 'Reserve addresses, optionally for one owner',
+      permission: 'operate',
+      rateClass: 'reserve',
       parameters: [NETWORK_PATH, VRF_QUERY, ACTOR],
       body: ReservationRequest,
       responses: { 201: Reservation },
@@ -27,6 +31,8 @@ export const RESERVATION_OPERATIONS = {
   '/api/v1/networks/{network}/reservations/{reservation}': {
     get: {
       summary: 'Get a reservation',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, reservation, VRF_QUERY],
       responses: { 200: Reservation },
       hasETag: true,
@@ -34,6 +40,8 @@ export const RESERVATION_OPERATIONS = {
     },
     delete: {
       summary: 'Remove a reservation',
+      permission: 'operate',
+      rateClass: 'reserve',
       parameters: [NETWORK_PATH, reservation, VRF_QUERY, IF_MATCH, ACTOR],
       responses: { 204: null },
       errors: [400, 404, 409, 412, ...CHANGE],

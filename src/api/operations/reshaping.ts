@@ -7,6 +7,8 @@ const reshape = <Body extends TSchema>(summary: string, body: Body) =>
   ({
     post: {
       summary,
+      permission: 'operate',
+      rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, IF_MATCH, ACTOR],
       body,
       responses: { 200: Reshaped },

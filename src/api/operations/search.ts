@@ -18,6 +18,8 @@ export const SEARCH_OPERATIONS = {
   '/api/v1/search': {
     get: {
       summary: 'Find networks and allocations by an address, a MAC, or a part of any text',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [
         query(
           'q',
@@ -33,6 +35,8 @@ export const SEARCH_OPERATIONS = {
   '/api/v1/networks/{network}/addresses/{ip}': {
     get: {
       summary: 'Tell the state of an address, who has it, and why it is not available',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, path('ip', 'an address of the network', TEXT), VRF_QUERY, NAMES_QUERY],
       responses: { 200: AddressReport },
       errors: [400, 404, 409, 503],
@@ -41,6 +45,8 @@ export const SEARCH_OPERATIONS = {
   '/api/v1/networks/{network}/map': {
     get: {
       summary: 'Draw a network as cells that say how much of each is in use',
+      permission: 'read',
+      rateClass: 'read',
       parameters: MAP_PARAMETERS,
       responses: { 200: NetworkMap },
       errors: [400, 404, 409, 503],

@@ -11,6 +11,8 @@ export const METRICS_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Get the metrics in the text format of Prometheus; a scope that is limited to networks sees only theirs',
+      permission: 'read',
+      rateClass: 'read',
       contentType: 'text/plain',
       responses: { 200: { type: 'string' } },
       errors: [503],
@@ -24,6 +26,8 @@ export const SERVICE_OPERATIONS = {
   '/api/v1/export': {
     get: {
       summary: 'The complete state, from which an import restores it',
+      permission: 'read',
+      rateClass: 'bulk',
       parameters: [query('network', 'only this network, by its id, name, or CIDR', NAME), VRF_QUERY],
       responses: { 200: Export },
       errors: [400, 404, 409, 503],
@@ -32,6 +36,8 @@ export const SERVICE_OPERATIONS = {
   '/api/v1/import': {
     post: {
       summary: 'Restore an export, or add networks and allocations; if a row is refused, nothing changes',
+      permission: 'operate',
+      rateClass: 'bulk',
       parameters: [query('dry_run', 'report the result without changing anything', FLAG), ACTOR],
       body: ImportBody,
       bodyLimit: BULK_BODY_LIMIT,
@@ -43,25 +49,50 @@ export const SERVICE_OPERATIONS = {
     get: {
       isFrozen: true,
       summary: 'Show status, version, and uptime; 503 only while the service shuts down',
+      permission: 'public',
+      rateClass: 'none',
       responses: { 200: HealthReport, 503: HealthReport },
       errors: [],
     },
   },
   '/api/v1/openapi.json': {
-    get: { isFrozen: true, summary: 'Get this document', responses: { 200: { type: 'object' } }, errors: [] },
+    get: {
+      isFrozen: true,
+      summary: 'Get this document',
+      permission: 'public',
+      rateClass: 'none',
+      responses: { 200: { type: 'object' } },
+      errors: [],
+    },
   },
   '/livez': {
-    get: { isFrozen: true, summary: 'Check that the process is running', responses: { 200: Liveness }, errors: [] },
+    get: {
+      isFrozen: true,
+      summary: 'Check that the process is running',
+      permission: 'public',
+      rateClass: 'none',
+      responses: { 200: Liveness },
+      errors: [],
+    },
   },
   '/readyz': {
     get: {
       isFrozen: true,
       summary: 'Check that the service accepts requests',
+      permission: 'public',
+      rateClass: 'none',
       responses: { 200: Readiness, 503: Readiness },
       errors: [],
     },
   },
   '/healthz': {
-    get: { isFrozen: true, summary: 'The same as /readyz', responses: { 200: Readiness, 503: Readiness }, errors: [] },
+    get: {
+      isFrozen: true,
+      summary: 'The same as /readyz',
+      permission: 'public',
+      rateClass: 'none',
+      responses: { 200: Readiness, 503: Readiness },
+      errors: [],
+    },
   },
 } as const satisfies Operations;

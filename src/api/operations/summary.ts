@@ -16,6 +16,8 @@ export const SUMMARY_OPERATIONS = {
   '/api/v1/summary': {
     get: {
       summary: 'Show how all networks are used, which are the fullest, and what needs attention',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [...SELECTION, query('include', 'also the status of the cluster', oneOf('cluster'))],
       responses: { 200: Summary },
       errors: [400, 503],
@@ -24,6 +26,8 @@ export const SUMMARY_OPERATIONS = {
   '/api/v1/summary/forecast': {
     get: {
       summary: 'List the networks that are expected to fill up first, and the allocations of the last 30 days',
+      permission: 'read',
+      rateClass: 'read',
       parameters: SELECTION,
       responses: { 200: SummaryForecast },
       errors: [400, 503],
@@ -32,6 +36,8 @@ export const SUMMARY_OPERATIONS = {
   '/api/v1/networks/{network}/summary': {
     get: {
       summary: 'Get a network together with its counts, its map, and its reservations',
+      permission: 'read',
+      rateClass: 'read',
       parameters: MAP_PARAMETERS,
       responses: { 200: NetworkSummary },
       errors: [400, 404, 409, 503],

@@ -18,12 +18,16 @@ export const TOKEN_OPERATIONS = {
   '/api/v1/tokens': {
     get: {
       summary: 'List tokens, without their secrets',
+      permission: 'admin',
+      rateClass: 'read',
       responses: { 200: TokenList },
       lines: Token,
       errors: [400, 503],
     },
     post: {
       summary: 'Create a token; from the first one on, every request needs a token',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: TokenRequest,
       responses: { 201: NewToken },
@@ -31,9 +35,18 @@ export const TOKEN_OPERATIONS = {
     },
   },
   '/api/v1/tenants': {
-    get: { summary: 'List tenants', responses: { 200: TenantList }, lines: Tenant, errors: [400, 503] },
+    get: {
+      summary: 'List tenants',
+      permission: 'admin',
+      rateClass: 'read',
+      responses: { 200: TenantList },
+      lines: Tenant,
+      errors: [400, 503],
+    },
     post: {
       summary: 'Say which VRFs and networks a tenant has: these, and no others',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: TenantRequest,
       responses: { 200: Tenant },
@@ -43,6 +56,8 @@ export const TOKEN_OPERATIONS = {
   '/api/v1/tenants/{tenant}': {
     delete: {
       summary: 'Delete a tenant without tokens; its networks stay',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [path('tenant', 'the name of the tenant', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, 409, ...CHANGE],
@@ -51,6 +66,8 @@ export const TOKEN_OPERATIONS = {
   '/api/v1/tokens/{token}': {
     delete: {
       summary: 'Revoke a token, at once and on every node',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [token, ACTOR],
       responses: { 204: null },
       errors: [400, 404, 409, ...CHANGE],
@@ -59,6 +76,8 @@ export const TOKEN_OPERATIONS = {
   '/api/v1/tokens/{token}/rotate': {
     post: {
       summary: 'Give a token a new secret',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [token, ACTOR],
       body: RotateRequest,
       isBodyOptional: true,

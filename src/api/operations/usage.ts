@@ -29,6 +29,8 @@ export const USAGE_OPERATIONS = {
   '/api/v1/networks/{network}/usage': {
     get: {
       summary: 'Show how many addresses of a network were allocated over time',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, ...PERIOD, query('include', 'also its forecast', oneOf('forecast')), VRF_QUERY],
       responses: { 200: NetworkUse },
       errors: [400, 404, 409, 503],
@@ -37,6 +39,8 @@ export const USAGE_OPERATIONS = {
   '/api/v1/networks/{network}/forecast': {
     get: {
       summary: 'Forecast how many addresses of a network will be allocated, and when it is full',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY],
       responses: { 200: NetworkForecast },
       errors: [400, 404, 409, 503],
@@ -45,6 +49,8 @@ export const USAGE_OPERATIONS = {
   '/api/v1/usage': {
     get: {
       summary: 'Show how many addresses were allocated over time by tenant, account, or another property of networks',
+      permission: 'read',
+      rateClass: 'read',
       parameters: [query('by', 'what the networks of a group have in common; default: network', GROUPING), ...PERIOD],
       responses: { 200: UseOfGroups },
       lines: UseOfGroup,

@@ -18,12 +18,16 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks': {
     get: {
       summary: 'List webhooks, without their secrets',
+      permission: 'admin',
+      rateClass: 'read',
       responses: { 200: WebhookList },
       lines: Webhook,
       errors: [400, 503],
     },
     post: {
       summary: 'Send each event to a URL from now on',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [ACTOR],
       body: WebhookRequest,
       responses: { 201: NewWebhook },
@@ -33,6 +37,8 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}': {
     delete: {
       summary: 'Send nothing more to a URL',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [webhook, ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
@@ -41,6 +47,8 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}/test': {
     post: {
       summary: 'Send a message of the type ping',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [webhook, ACTOR],
       responses: { 200: WebhookTest },
       errors: [400, 403, 404, 503],
@@ -49,6 +57,8 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}/failed': {
     get: {
       summary: 'List the events that a webhook did not get within a day, oldest first',
+      permission: 'admin',
+      rateClass: 'read',
       parameters: [webhook],
       responses: { 200: FailedEventList },
       lines: FailedEvent,
@@ -58,6 +68,8 @@ export const WEBHOOK_OPERATIONS = {
   '/api/v1/webhooks/{webhook}/resend': {
     post: {
       summary: 'Send these events again, up to the first one that fails',
+      permission: 'admin',
+      rateClass: 'network',
       parameters: [webhook, ACTOR],
       responses: { 200: Resent },
       errors: [400, 404, ...CHANGE],

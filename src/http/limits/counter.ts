@@ -1,6 +1,5 @@
 import { RateLimiterMemory, type RateLimiterAbstract, RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
-import type { LimitClass } from './classes.ts';
-import type { Quotas } from './profiles.ts';
+import type { LimitClass, Quotas } from './profiles.ts';
 
 export interface Count {
   /** Beyond its quota. */

@@ -1,4 +1,7 @@
-import type { LimitClass } from './classes.ts';
+import type { RateClass } from '../../api/operations/operation.ts';
+
+/** Requests that count together: those of operations with one rate class, or `login` for requests with a wrong token. */
+export type LimitClass = RateClass | 'login';
 
 /** How many requests of a class one caller may send within a time; all of them may come at once. */
 export interface Quota {

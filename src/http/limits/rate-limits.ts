@@ -1,15 +1,14 @@
 import type { IncomingMessage } from 'node:http';
-import type { OperationId } from '../../access/rules.ts';
+import { type OperationId, OPERATIONS_BY_ID } from '../../api/endpoints.ts';
 import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Range } from '../../net/range.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { bearerOf } from '../access.ts';
 import { digestOf } from '../secret.ts';
-import { CLASS_OF, type LimitClass } from './classes.ts';
 import { clientAddress } from './client-address.ts';
 import { type Count, type Counter, OWN, OWN_SECONDS } from './counter.ts';
-import type { Quota, Quotas } from './profiles.ts';
+import type { LimitClass, Quota, Quotas } from './profiles.ts';
 
 export interface RateLimitOptions {
   readonly quotas: Quotas;
@@ -50,9 +49,10 @@ export class RateLimits {
     set: (headers: Record<string, string>) => void,
   ): Promise<Scope> {
     const scope = await this.#identified(request, identify, set);
-    const limit = CLASS_OF[operation];
-    if (limit) await this.#take(limit, this.callerOf(request, scope), set);
-    if (limit && scope.role !== undefined && !RELEASE.test(operation)) {
+    const { rateClass } = OPERATIONS_BY_ID[operation];
+    if (rateClass === 'none') return scope;
+    await this.#take(rateClass, this.callerOf(request, scope), set);
+    if (scope.role !== undefined && !RELEASE.test(operation)) {
       for (const { caller, requests } of this.#tokens.requestQuotasOf(scope.actor, scope.tenant)) {
         refuseExcess(OWN, { requests, seconds: OWN_SECONDS }, await this.#counter.take(OWN, caller, requests), set);
       }

@@ -1,6 +1,6 @@
 import type { Context, Middleware } from 'koa';
 import type { IncomingMessage } from 'node:http';
-import type { OperationId } from '../../access/rules.ts';
+import type { OperationId } from '../../api/endpoints.ts';
 import { Histogram } from '../../collections/histogram.ts';
 import type { Spans } from './spans.ts';
 

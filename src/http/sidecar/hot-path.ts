@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
-import type { OperationId } from '../../access/rules.ts';
+import type { OperationId } from '../../api/endpoints.ts';
 import { vmIdField } from '../../api/fields.ts';
 import { BODY_LIMIT } from '../../api/limits.ts';
 import { AllocateRequest, ROUTE_WORDS } from '../../api/schema.ts';

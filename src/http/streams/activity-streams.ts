@@ -1,4 +1,4 @@
-import type { OperationId } from '../../access/rules.ts';
+import type { OperationId } from '../../api/endpoints.ts';
 import type { Activity } from '../../api/schemas/activity.ts';
 import { EVENT_TYPES } from '../../api/schemas/events.ts';
 import type { Events } from '../../service/history/events.ts';

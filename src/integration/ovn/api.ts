@@ -1,7 +1,7 @@
 import { STATUS_CODES } from 'node:http';
 import Router, { type RouterContext } from '@koa/router';
 import type { Context, Middleware } from 'koa';
-import type { OperationId } from '../../access/rules.ts';
+import type { OperationId } from '../../api/endpoints.ts';
 import type { Checked } from '../../api/validate.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { OvnUseCases } from '../../service/ovn/use-cases.ts';

@@ -6,10 +6,10 @@ import { Tokens } from './tokens.tsx';
 import { Webhooks } from './webhooks.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Tokens', Tokens, 'GET /api/v1/tokens'],
-  ['roles', 'Roles', Roles, 'GET /api/v1/tokens'],
-  ['tenants', 'Tenants and quotas', Tenants, 'GET /api/v1/tenants'],
-  ['webhooks', 'Webhooks', Webhooks, 'GET /api/v1/webhooks'],
+  [undefined, 'Tokens', Tokens, 'admin'],
+  ['roles', 'Roles', Roles, 'admin'],
+  ['tenants', 'Tenants and quotas', Tenants, 'admin'],
+  ['webhooks', 'Webhooks', Webhooks, 'admin'],
 ];
 
 /** Tokens, roles, tenants, and webhooks. Only for admins. */

@@ -1,17 +1,17 @@
 import { ROLES } from '../../access/roles.ts';
-import { isPermitted, type OperationId } from '../../access/rules.ts';
+import { isPermitted, type Permission } from '../../access/permissions.ts';
 
-/** What people do, each with an operation whose rule stands for it. */
-const TASKS: readonly (readonly [string, OperationId])[] = [
-  ['Read networks and allocations', 'GET /api/v1/allocations'],
-  ['Read the audit log and the history', 'GET /api/v1/audit'],
-  ['Allocate, renew, and release', 'POST /api/v1/allocations'],
-  ['Change networks, reservations, and plans', 'POST /api/v1/networks'],
-  ['Import, reclaim, and remedy drift', 'POST /api/v1/import'],
-  ['Propose changes of clouds', 'POST /api/v1/proposals'],
-  ['Approve and reject proposals', 'POST /api/v1/proposals/{proposal}/approve'],
-  ['Manage tokens, tenants, providers, policies, and webhooks', 'POST /api/v1/tokens'],
-  ['Back up, run jobs, and change the cluster', 'GET /api/v1/backup'],
+/** What people do, and the permission that it takes. */
+const TASKS: readonly (readonly [string, Permission])[] = [
+  ['Read networks and allocations', 'read'],
+  ['Read the audit log and the history', 'audit'],
+  ['Allocate, renew, and release', 'allocate'],
+  ['Change networks, reservations, and plans', 'operate'],
+  ['Import, reclaim, and remedy drift', 'operate'],
+  ['Propose changes of clouds', 'operate'],
+  ['Approve and reject proposals', 'approve'],
+  ['Manage tokens, tenants, providers, policies, and webhooks', 'admin'],
+  ['Back up, run jobs, and change the cluster', 'admin'],
 ];
 
 /** What each role may do, by the rules that the service applies. */
@@ -31,11 +31,11 @@ export function Roles() {
           </tr>
         </thead>
         <tbody>
-          {TASKS.map(([task, operation]) => (
+          {TASKS.map(([task, permission]) => (
             <tr key={task}>
               <th scope="row">{task}</th>
               {ROLES.map((role) => (
-                <td key={role}>{isPermitted({ role }, operation) ? <b>yes</b> : <small>no</small>}</td>
+                <td key={role}>{isPermitted({ role }, { permission }) ? <b>yes</b> : <small>no</small>}</td>
               ))}
             </tr>
           ))}

@@ -22,8 +22,8 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
   if (!allocation) return <Problem error={error} />;
   const { ip, vrf, vm_id, status, expires_at } = allocation;
   const isLive = status === 'allocated';
-  const canEdit = isLive && can('PATCH /api/v1/allocations/{id}');
-  const canRelease = isLive && can('POST /api/v1/allocations/{id}/release');
+  const canEdit = isLive && can('operate');
+  const canRelease = isLive && can('allocate');
   const props = { client, onClose: () => setForm(undefined) };
   return (
     <>
@@ -40,7 +40,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
       <Problem error={error} />
       <Facts allocation={allocation} />
       <Command path={`/api/v1/allocations/${id}`} />
-      {can('GET /api/v1/history') && (
+      {can('audit') && (
         <div class="timelines">
           <Timeline client={client} live={live} of={{ ip, vrf }} />
           {vm_id !== null && <Timeline client={client} live={live} of={{ vm_id }} />}

@@ -78,7 +78,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const [isAllocating, setAllocating] = useState(false);
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
-  const canAllocate = can('POST /api/v1/allocations');
+  const canAllocate = can('allocate');
   const [cutQuery, setCutQuery] = useState<string>();
   const query = route.query.toString();
   const isCut = cutQuery === query;
@@ -149,7 +149,7 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
           </button>
         )}
       </Table>
-      {can('GET /api/v1/history') && text.length >= 2 && (
+      {can('audit') && text.length >= 2 && (
         <Timeline
           client={client}
           live={live}

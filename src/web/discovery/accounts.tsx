@@ -61,7 +61,7 @@ export function Accounts({ client, live, route, can }: PageProps) {
   );
   const [form, setForm] = useState<{ readonly action: 'set' | 'forget'; readonly account?: Account }>();
   if (!value) return <Pending error={error} />;
-  const isAdmin = can('POST /api/v1/accounts');
+  const isAdmin = can('admin');
   const actions: Column<Account> = {
     name: 'actions',
     title: '',

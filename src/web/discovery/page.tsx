@@ -6,10 +6,10 @@ import { Providers } from './providers.tsx';
 import { Resources } from './resources.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Providers', Providers, 'GET /api/v1/providers'],
-  ['accounts', 'Accounts', Accounts, 'GET /api/v1/accounts'],
-  ['resources', 'Resources', Resources, 'GET /api/v1/discovery/resources'],
-  ['jobs', 'Jobs', Jobs, 'GET /api/v1/providers/{provider}/syncs'],
+  [undefined, 'Providers', Providers, 'operate'],
+  ['accounts', 'Accounts', Accounts, 'read'],
+  ['resources', 'Resources', Resources, 'read'],
+  ['jobs', 'Jobs', Jobs, 'operate'],
 ];
 
 /** The clouds and hypervisors that ippool reads, and what they report. */

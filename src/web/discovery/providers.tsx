@@ -98,13 +98,13 @@ export function Providers(props: PageProps) {
     ({ type }) => /^(?:freeze_|proposal_ended)/.test(type),
   );
   if (!value) return <Pending error={error} />;
-  const isAdmin = can('POST /api/v1/providers');
+  const isAdmin = can('admin');
   const { value: freezes = [] } = frozen;
   /** What the reader can do about the freeze of a provider; null: of all. */
   const switchOf = (name: string | null) => {
     const isFrozen = freezes.some(({ provider }) => provider === name);
-    if (isFrozen) return can('POST /api/v1/freezes/lift') ? 'Unfreeze' : undefined;
-    return can('POST /api/v1/freezes') && !freezes.some(({ provider }) => provider === null) ? 'Freeze' : undefined;
+    if (isFrozen) return can('admin') ? 'Unfreeze' : undefined;
+    return can('operate') && !freezes.some(({ provider }) => provider === null) ? 'Freeze' : undefined;
   };
   const forAll = switchOf(null);
   const FormForAll = formForAll && FORMS[formForAll];

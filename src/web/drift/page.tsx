@@ -56,7 +56,7 @@ export function DriftPage(props: PageProps) {
   const [isRemedyingAll, setRemedyingAll] = useState(false);
   const [approved, setApproved] = useState<string>();
   const { status, ...filter } = filtersIn(route.query, FILTERS);
-  const canChange = can('POST /api/v1/drift/remedies');
+  const canChange = can('operate');
   /** Each button acts on those of the drifts to which it applies. */
   const buttons = (drifts: readonly Drift[], actions: readonly Action[]) =>
     actions.map((action) => {
@@ -76,7 +76,7 @@ export function DriftPage(props: PageProps) {
     value: ({ problem }) => problem,
     cell: (drift) => (
       <Card drift={drift}>
-        {drift.proposal !== null && can('POST /api/v1/proposals/{proposal}/approve') && (
+        {drift.proposal !== null && can('approve') && (
           <button type="button" class="primary" onClick={() => setApproved(drift.proposal ?? undefined)}>
             Approve
           </button>

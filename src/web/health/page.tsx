@@ -5,9 +5,9 @@ import { Integrity } from './integrity.tsx';
 import { Recommendations } from './recommendations.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Findings', Findings, 'GET /api/v1/check'],
-  ['recommendations', 'Recommendations', Recommendations, 'GET /api/v1/recommendations'],
-  ['integrity', 'Integrity', Integrity, 'GET /api/v1/verify'],
+  [undefined, 'Findings', Findings, 'read'],
+  ['recommendations', 'Recommendations', Recommendations, 'read'],
+  ['integrity', 'Integrity', Integrity, 'audit'],
 ];
 
 /** What is wrong, and what helps. Its checks read every allocation, so they run on request and not after each change. */

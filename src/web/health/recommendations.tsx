@@ -58,7 +58,7 @@ export function Recommendations({ client, route, can }: PageProps) {
         client={client}
         rows={value}
         lockKeysOf={({ objects }) => objects}
-        columns={can('POST /api/v1/recommendations/{recommendation}/dismiss') ? [...COLUMNS, actions] : COLUMNS}
+        columns={can('operate') ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={({ id }) => id}
         note={<Problem error={error} />}

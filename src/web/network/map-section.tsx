@@ -45,7 +45,7 @@ export function MapSection(props: SectionProps) {
   const { client, route, can, network, changes, label_keys, onRange, onOpen } = props;
   const { id } = network;
   const [at, subject] = [route.query.get('at') ?? '', route.query.get('by') ?? 'use'];
-  const hasChanges = can('GET /api/v1/audit');
+  const hasChanges = can('audit');
   // The link may come from somebody with another role.
   const by = subject === 'change' && !hasChanges ? 'use' : subject;
   const map = useMemo(
@@ -65,7 +65,7 @@ export function MapSection(props: SectionProps) {
         onRange={onRange}
         describe={(addresses, isExact) => <About {...{ client, network, map, addresses, isExact }} />}
         actions={(addresses, count) =>
-          can('POST /api/v1/networks/{network}/reservations') && (
+          can('operate') && (
             <>
               <button onClick={() => onOpen('reserve', addresses)}>Reserve this</button>
               <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
@@ -76,7 +76,7 @@ export function MapSection(props: SectionProps) {
           )
         }
       />
-      {can('POST /api/v1/networks/{network}/reservations') && (
+      {can('operate') && (
         <p class="hint">Reserve addresses for a purpose; exclude those that ippool should never manage.</p>
       )}
       <Command path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />

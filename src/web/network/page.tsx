@@ -34,7 +34,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
     [id, view.prefix, view.by],
     ({ type, network_id }) => network_id === id || /^(?:realization_|proposal_ended)/.test(type),
   );
-  const hasChanges = value?.addresses !== undefined && props.can('GET /api/v1/audit');
+  const hasChanges = value?.addresses !== undefined && props.can('audit');
   const changes = useChanges(props, hasChanges ? value.network.id : undefined);
   const [form, setForm] = useState<keyof typeof FORMS>();
   const [ranged, setRanged] = useState<{ readonly form: RangeForm; readonly range: string }>();

@@ -118,7 +118,7 @@ export function Reservations({
                 {vm_id !== null && ` (for ${vm_id})`}
               </span>
             </span>
-            {can('DELETE /api/v1/networks/{network}/reservations/{reservation}') && (
+            {can('operate') && (
               <button aria-label={`End the reservation of ${range}`} onClick={() => end(id)}>
                 End
               </button>

@@ -18,5 +18,5 @@ export function useSelection({ can }: Pick<PageProps, 'can'>): NetworkFilters {
     if (!next.delete(network.id)) next.set(network.id, network);
     setNetworks(next);
   };
-  return { canChange: can('PATCH /api/v1/networks/{network}'), networks, toggle, clear: () => setNetworks(new Map()) };
+  return { canChange: can('operate'), networks, toggle, clear: () => setNetworks(new Map()) };
 }

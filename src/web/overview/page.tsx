@@ -34,7 +34,7 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
         <span class="hint store">
           {summary.cluster_mode ? 'Cluster' : 'Single node'}, store {summary.status}
         </span>
-        {can('POST /api/v1/networks/{network}/reservations') && (
+        {can('operate') && (
           <a class="button" href={linkTo('networks', undefined, { reserve: '1' })}>
             Reserve a range
           </a>

@@ -33,7 +33,7 @@ const PAST = 100;
  */
 export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Recent | undefined {
   const [recent, setRecent] = useState<Recent>({ changes: [], perMinute: [] });
-  const isPermitted = can('GET /api/v1/audit');
+  const isPermitted = can('audit');
   useEffect(() => {
     if (!isPermitted) return undefined;
     const byMinute = new Map<number, number>();

@@ -74,7 +74,7 @@ function PlanList({ client, live, route, can }: PageProps) {
       path={`/api/v1/plans${route.query.size === 0 ? '' : `?${search}`}`}
       empty="There is no plan yet. In a new plan, you say how many hosts each network needs, and ippool finds room for them."
     >
-      {can('POST /api/v1/plans') && (
+      {can('operate') && (
         <a class="button primary" href={linkTo('plans', 'new')}>
           New plan
         </a>

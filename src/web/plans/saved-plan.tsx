@@ -34,8 +34,8 @@ export function SavedPlan({ client, live, can, id }: PageProps & { readonly id: 
         <h1 class="text">
           {name || id} <span class={`tag ${status}`}>{status}</span>
         </h1>
-        {can('DELETE /api/v1/plans/{plan}') && <button onClick={() => setAction('discard')}>Discard</button>}
-        {can('POST /api/v1/plans/{plan}/apply') && status === 'open' && (
+        {can('operate') && <button onClick={() => setAction('discard')}>Discard</button>}
+        {can('operate') && status === 'open' && (
           <>
             <button onClick={() => setAction('rebase')}>Rebase</button>
             <button class="primary" disabled={!complete} onClick={() => setAction('apply')}>

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { OperationId } from '../../access/rules.ts';
+import type { Permission } from '../../access/permissions.ts';
 import type { Proposal } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
@@ -15,12 +15,12 @@ const FORMS = { Comment, Withdraw, Reject, Retry, Approve } as const;
 type Action = keyof typeof FORMS;
 
 /** What a role must permit for each, and in which states it is possible; absent: in all. */
-const ACTIONS: readonly (readonly [Action, OperationId, (readonly Proposal['status'][])?])[] = [
-  ['Comment', 'POST /api/v1/proposals/{proposal}/comments'],
-  ['Withdraw', 'POST /api/v1/proposals/{proposal}/withdraw', ['pending', 'approved']],
-  ['Reject', 'POST /api/v1/proposals/{proposal}/reject', ['pending', 'approved']],
-  ['Retry', 'POST /api/v1/proposals/{proposal}/retry', ['failed', 'half_done']],
-  ['Approve', 'POST /api/v1/proposals/{proposal}/approve', ['pending']],
+const ACTIONS: readonly (readonly [Action, Permission, (readonly Proposal['status'][])?])[] = [
+  ['Comment', 'review'],
+  ['Withdraw', 'operate', ['pending', 'approved']],
+  ['Reject', 'approve', ['pending', 'approved']],
+  ['Retry', 'operate', ['failed', 'half_done']],
+  ['Approve', 'approve', ['pending']],
 ];
 
 /** One proposal: what it does, who has approved it, and what has been sent. */
@@ -29,7 +29,7 @@ export function ProposalPage({ client, live, can, id }: PageProps & { readonly i
   const [action, setAction] = useState<Action>();
   if (!proposal) return <Pending error={error} />;
   const { status, description, calls, cannot_approve, waiting, ended } = proposal;
-  const possible = ACTIONS.filter(([, operation, states]) => can(operation) && (states?.includes(status) ?? true));
+  const possible = ACTIONS.filter(([, permission, states]) => can(permission) && (states?.includes(status) ?? true));
   const Form = action && FORMS[action];
   return (
     <>

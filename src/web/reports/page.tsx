@@ -5,9 +5,9 @@ import { Usage } from './usage.tsx';
 import { Utilization } from './utilization.tsx';
 
 const TABS: readonly Tab[] = [
-  [undefined, 'Usage', Usage, 'GET /api/v1/usage'],
-  ['utilization', 'Utilization', Utilization, 'GET /api/v1/report'],
-  ['jobs', 'Jobs', Jobs, 'GET /api/v1/jobs'],
+  [undefined, 'Usage', Usage, 'read'],
+  ['utilization', 'Utilization', Utilization, 'read'],
+  ['jobs', 'Jobs', Jobs, 'admin'],
 ];
 
 /** How the address space is used, and the jobs that run in the background. */

@@ -3,7 +3,8 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { type Role, TOKEN_ROLES } from '../../../src/access/roles.ts';
-import { type OperationId, type Rule, RULES } from '../../../src/access/rules.ts';
+import { ROLES_BY_PERMISSION } from '../../../src/access/permissions.ts';
+import { type OperationId, OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
 import type { NewToken } from '../../../src/api/schemas/tokens.ts';
 import { TokenTable } from '../../../src/access/token-table.ts';
 import { byToken } from '../../../src/http/access.ts';
@@ -72,7 +73,7 @@ describe('the role of a token', () => {
     const operations = operationsOf(await documentOf(handler)).map(
       ({ method, path }) => `${method.toUpperCase()} ${path}`,
     );
-    assert.deepEqual(Object.keys(RULES).sort(), operations.sort());
+    assert.deepEqual(Object.keys(OPERATIONS_BY_ID).sort(), operations.sort());
   });
 
   it('decides about every operation, before the request is read, also for those of a tenant', async () => {
@@ -85,9 +86,11 @@ describe('the role of a token', () => {
       const name = `${role} of a tenant`;
       callers.push({ name, role, secret: await create(`acme-${role}`, role, { tenant: 'acme' }) });
     }
-    for (const [id, rule] of sampled(Object.entries(RULES) as [OperationId, Rule][], 11)) {
+    for (const id of sampled(Object.keys(OPERATIONS_BY_ID) as OperationId[], 11)) {
+      const { permission } = OPERATIONS_BY_ID[id];
+      const rule: readonly string[] = ROLES_BY_PERMISSION[permission];
       const [method = ''] = id.split(' ');
-      const isOpen = rule === 'everybody';
+      const isOpen = permission === 'public';
       const nobody = await send(method, pathOf(id));
       assert.equal(nobody.status === 401, !isOpen, `${id} without a token: ${nobody.status}`);
       for (const { name, role, secret } of callers) {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ROLES } from '../../../../src/access/roles.ts';
-import { RULES } from '../../../../src/access/rules.ts';
+import { ROLES_BY_PERMISSION } from '../../../../src/access/permissions.ts';
+import { OPERATIONS_BY_ID } from '../../../../src/api/endpoints.ts';
 import { PROPOSAL_OPERATIONS } from '../../../../src/api/operations/proposals.ts';
 import { listEndpoints } from '../../../../src/api/endpoints.ts';
 import { SCOPE } from '../../../support/service.ts';
@@ -72,7 +73,8 @@ describe('the roles, over the operations of proposals and policies', () => {
   });
 
   it('let an approver read what a viewer reads, and change nothing but proposals', () => {
-    for (const [operation, rule] of Object.entries<readonly string[] | string>(RULES)) {
+    for (const [operation, { permission }] of Object.entries(OPERATIONS_BY_ID)) {
+      const rule: readonly string[] = ROLES_BY_PERMISSION[permission];
       if (!(operation in EXPECTED)) assert.equal(rule.includes('approver'), rule.includes('viewer'), operation);
     }
   });

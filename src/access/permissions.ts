@@ -1,0 +1,42 @@
+import { type Role, ROLES } from './roles.ts';
+
+/** The roles that have each permission. Every operation in api/operations/ names the permission that it requires. */
+export const ROLES_BY_PERMISSION = {
+  /** Needs no token: the probes and the OpenAPI document. */
+  public: ROLES,
+  watch: ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'],
+  read: ['viewer', 'approver', 'allocator', 'operator', 'admin'],
+  audit: ['auditor', 'operator', 'admin'],
+  allocate: ['allocator', 'operator', 'admin'],
+  operate: ['operator', 'admin'],
+  review: ['approver', 'operator', 'admin'],
+  approve: ['approver', 'admin'],
+  admin: ['admin'],
+} as const satisfies Readonly<Record<string, readonly Role[]>>;
+
+export type Permission = keyof typeof ROLES_BY_PERMISSION;
+
+/** Who may call an operation. */
+export interface AccessRule {
+  readonly permission: Permission;
+  /**
+   * Whether a token that is limited to the allocations of one host may call it. Set it only if the response neither shows nor
+   * counts the allocations of other hosts.
+   */
+  readonly allowsHostTokens?: boolean;
+}
+
+interface Caller {
+  readonly role: Role;
+  /** A signed-in user who has the role `approver` in addition to `role`. */
+  readonly isApprover?: boolean | undefined;
+  /** The host whose allocations the caller sees; undefined: it sees all. */
+  readonly host?: string | undefined;
+}
+
+export function isPermitted({ role, isApprover, host }: Caller, { permission, allowsHostTokens }: AccessRule): boolean {
+  if (permission === 'public') return true;
+  const roles: readonly Role[] = ROLES_BY_PERMISSION[permission];
+  const hasRole = roles.includes(role) || (isApprover === true && roles.includes('approver'));
+  return hasRole && (host === undefined || allowsHostTokens === true);
+}
