@@ -1,6 +1,12 @@
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher, randomBytes } from 'node:crypto';
 import { isLimited, type Scope } from '../service/core/scope.ts';
-import type { UseCases } from '../service/use-cases.ts';
+import type { HistoryService } from '../service/history/history.ts';
+import type { Tokens } from '../service/access/tokens.ts';
+
+interface Services {
+  readonly history: HistoryService;
+  readonly tokens: Tokens;
+}
 
 interface Ciphers {
   readonly seal: Cipher;
@@ -19,13 +25,13 @@ const MAX_CALLERS = 1000;
  *     …b20000000004711a2  in a shared log, 20000000004711-2
  */
 export class CallerIds {
-  readonly #useCases: Pick<UseCases, 'history' | 'tokens'>;
+  readonly #services: Services;
   readonly #ciphers = new Map<string, Ciphers>();
   /** Of those who can have seen no id: their tenant does not exist. */
   readonly #otherKey = randomBytes(16).toString('hex');
 
-  constructor(useCases: Pick<UseCases, 'history' | 'tokens'>) {
-    this.#useCases = useCases;
+  constructor(services: Services) {
+    this.#services = services;
   }
 
   /** The id of a record for a caller that may see it. */
@@ -41,7 +47,7 @@ export class CallerIds {
   /** The id that a caller has got from {@link show} or {@link showPosition}; undefined for any other text. */
   read(scope: Scope, text: string): string | undefined {
     const id = isLimited(scope) ? this.#open(scope, text) : text;
-    return this.#useCases.history.isRecord(id) ? id : undefined;
+    return this.#services.history.isRecord(id) ? id : undefined;
   }
 
   #open(scope: Scope, text: string): string {
@@ -57,7 +63,7 @@ export class CallerIds {
   }
 
   #ciphersOf(scope: Scope): Ciphers {
-    const key = this.#useCases.tokens.idKeyOf(scope) ?? this.#otherKey;
+    const key = this.#services.tokens.idKeyOf(scope) ?? this.#otherKey;
     const known = this.#ciphers.get(key);
     if (known) return known;
     if (this.#ciphers.size >= MAX_CALLERS) this.#ciphers.clear();

@@ -1,15 +1,18 @@
 import type { Account, AccountRecord, AccountRequest } from '../../api/schemas/accounts.ts';
 import { timeField } from '../../api/fields.ts';
 import type { ACCOUNT_OPERATIONS } from '../../api/operations/accounts.ts';
-import type { AccountSet, AccountSpec } from '../../service/access/accounts.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { AccountSet, AccountSpec, Accounts } from '../../service/access/accounts.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
+interface Services {
+  readonly accounts: Accounts;
+}
+
 /** The handlers of accounts. */
-export function accountHandlers({ accounts }: UseCases): Handlers<typeof ACCOUNT_OPERATIONS> {
+export function accountHandlers({ accounts }: Services): Handlers<typeof ACCOUNT_OPERATIONS> {
   return {
     'GET /api/v1/accounts': async (ctx) => {
       await respondAll(ctx, accounts.list(scopeOf(ctx)).map(viewAccount));

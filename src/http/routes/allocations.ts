@@ -2,14 +2,22 @@ import type { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import type { InputOf } from '../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts';
 import { PoolError } from '../../errors.ts';
-import type { AllocationRequest, AllocationResult, Outcome } from '../../service/allocations/allocations.ts';
+import type {
+  AllocationRequest,
+  AllocationResult,
+  Outcome,
+  Allocations,
+} from '../../service/allocations/allocations.ts';
 import { limitedTtl } from '../../service/allocations/allocation-request.ts';
 import { cooldownOf } from '../../service/core/dry-run.ts';
 import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
-import type { ListFilter } from '../../service/allocations/listing.ts';
+import type { ListFilter, Listing } from '../../service/allocations/listing.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Bulk } from '../../service/allocations/bulk.ts';
+import type { HistoryService } from '../../service/history/history.ts';
+import type { NetworkPicker } from '../../service/allocations/network-picker.ts';
+import type { AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
 import { bulkRequestOf, macOf, metadataOf, requestsOf, selectedRequestOf, ttlOf } from '../requests/allocation-body.ts';
 import { BulkBody } from '../views/bulk-response.ts';
 import type { CallerIds } from '../caller-ids.ts';
@@ -24,13 +32,23 @@ import { keyOf } from '../requests/idempotency-key.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
+interface Services {
+  readonly allocations: Allocations;
+  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
+  readonly bulk: Bulk;
+  readonly listing: Listing;
+  readonly history: HistoryService;
+  readonly networkPicker: NetworkPicker;
+  readonly waitQueue: AllocationWaitQueue;
+}
+
 /** The handlers of allocations in any network. */
 export function allocationHandlers(
-  useCases: UseCases,
+  services: Services,
   log: Log,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
-  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue } = useCases;
+  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue } = services;
   const view = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;

@@ -1,12 +1,20 @@
 import type { CHECK_OPERATIONS } from '../../api/operations/checks.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Checks } from '../../service/reports/checks.ts';
+import type { Recommendations } from '../../service/reports/recommendations.ts';
+import type { Verification } from '../../service/reports/verification.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
+interface Services {
+  readonly checks: Checks;
+  readonly recommendations: Recommendations;
+  readonly verification: Verification;
+}
+
 /** The handlers of what an operator should look at. */
-export function checkHandlers({ checks, recommendations, verification }: UseCases): Handlers<typeof CHECK_OPERATIONS> {
+export function checkHandlers({ checks, recommendations, verification }: Services): Handlers<typeof CHECK_OPERATIONS> {
   return {
     'GET /api/v1/check': async (ctx, { query }) => {
       const { findings, ...counts } = await checks.run(scopeOf(ctx), query, () => ctx.res.destroyed);

@@ -3,8 +3,9 @@ import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';
 import { isPlaced, rangeOf } from '../../net/placement.ts';
-import type { BlockState, CarveRequest as ServiceRequest } from '../../service/networks/carving.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { BlockState, CarveRequest as ServiceRequest, Carving } from '../../service/networks/carving.ts';
+import type { Containers } from '../../service/networks/containers.ts';
+import type { Realizations } from '../../service/cloud/realization/realizations.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -16,12 +17,18 @@ import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
 import { specOf } from '../requests/network-body.ts';
 
+interface Services {
+  readonly containers: Containers;
+  readonly carving: Carving;
+  readonly realizations: Realizations;
+}
+
 /** A /8 has more than a million blocks of /28. */
 const PAGE_SIZE = 1000;
 
 /** The handlers of what lies in containers. The containers themselves are among the networks: see {@link ./networks.ts}. */
 export function containerHandlers(
-  { containers, carving, realizations }: UseCases,
+  { containers, carving, realizations }: Services,
   templates: Templates,
 ): Handlers<typeof CONTAINER_OPERATIONS> {
   const view = new Views();

@@ -2,13 +2,24 @@ import type { Context } from 'koa';
 import { PROPOSAL_LIMIT, REMEDY_LIMIT } from '../../api/drift-words.ts';
 import { timeField } from '../../api/fields.ts';
 import type { DRIFT_OPERATIONS } from '../../api/operations/drift.ts';
-import type { Drift } from '../../service/cloud/drift/drifts.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Drift, Drifts } from '../../service/cloud/drift/drifts.ts';
+import type { Remedies } from '../../service/cloud/drift/remedies.ts';
+import type { Links } from '../../service/cloud/drift/links.ts';
+import type { DriftRules } from '../../service/cloud/drift/rules.ts';
+import type { DriftProposals } from '../../service/cloud/realization/drift-proposals.ts';
 import { scopeOf } from '../access.ts';
 import { viewDrift, viewLink, viewMapping, viewProposed } from '../views/drift-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { parseCursor, respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
+
+interface Services {
+  readonly drifts: Drifts;
+  readonly remedies: Remedies;
+  readonly links: Links;
+  readonly driftRules: DriftRules;
+  readonly driftProposals: DriftProposals;
+}
 
 /** Drifts in a page, unless the request says how many. */
 const PAGE = 100;
@@ -20,7 +31,7 @@ export function driftHandlers({
   links,
   driftRules: rules,
   driftProposals,
-}: UseCases): Handlers<typeof DRIFT_OPERATIONS> {
+}: Services): Handlers<typeof DRIFT_OPERATIONS> {
   const viewOne = (ctx: Context, drift: Drift) => viewDrift(drifts, driftProposals.prospects(scopeOf(ctx)), drift);
 
   return {

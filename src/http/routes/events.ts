@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import type { EVENT_OPERATIONS } from '../../api/operations/events.ts';
 import { invalid } from '../../api/fields.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Events } from '../../service/history/events.ts';
 import type { Recorded } from '../../service/history/history.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { scopeOf } from '../access.ts';
@@ -16,6 +16,10 @@ import type { RateLimits } from '../limits/rate-limits.ts';
 import { OpenStreams } from '../streams/open-streams.ts';
 import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 
+interface Services {
+  readonly events: Events;
+}
+
 const DEFAULT_LIMIT = 100;
 const STREAM_TYPE = 'text/event-stream';
 const LAST_ID = 'Last-Event-ID';
@@ -26,7 +30,7 @@ const LAST_ID = 'Last-Event-ID';
  * @param limits undefined: one caller may have all streams
  */
 export function eventHandlers(
-  { events }: UseCases,
+  { events }: Services,
   callerIds: CallerIds,
   limits: RateLimits | undefined,
 ): Handlers<typeof EVENT_OPERATIONS> {

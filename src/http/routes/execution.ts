@@ -1,15 +1,20 @@
 import type { Freeze as FreezeResponse, ProviderLimits as LimitsResponse } from '../../api/schemas/execution.ts';
 import type { EXECUTION_OPERATIONS } from '../../api/operations/execution.ts';
-import type { Freeze, ProviderLimits } from '../../service/cloud/execution/interventions.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Freeze, ProviderLimits, Interventions } from '../../service/cloud/execution/interventions.ts';
+import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { viewProposed } from '../views/proposal-view.ts';
 import { respondJson } from '../respond.ts';
 
+interface Services {
+  readonly interventions: Interventions;
+  readonly reviews: Reviews;
+}
+
 /** The handlers of freezes, limits, and retries. */
-export function executionHandlers({ interventions, reviews }: UseCases): Handlers<typeof EXECUTION_OPERATIONS> {
+export function executionHandlers({ interventions, reviews }: Services): Handlers<typeof EXECUTION_OPERATIONS> {
   return {
     'GET /api/v1/freezes': async (ctx) => {
       await respondAll(ctx, (await interventions.freezes(scopeOf(ctx))).map(viewFreeze));

@@ -6,9 +6,8 @@ import { formatAddress, parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../service/core/located-allocation.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
-import { type Recorded, resourceOf } from '../../service/history/history.ts';
-import { DEFAULT_GRACE_SECONDS, type Missing } from '../../service/allocations/reclaim.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import { type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
+import { DEFAULT_GRACE_SECONDS, type Missing, type Reclaim } from '../../service/allocations/reclaim.ts';
 import { respondJson } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
@@ -16,13 +15,18 @@ import { scopeOf } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../views/history-view.ts';
 
+interface Services {
+  readonly history: HistoryService;
+  readonly reclaim: Reclaim;
+}
+
 const DEFAULT_LIMIT = 100;
 /** What only the plan itself shows: it may have thousands of networks. */
 const OF_PLANS = ['blocks', 'unplaced', 'shortages', 'request'] as const;
 
 /** The handlers of the audit log, the history, and reclaiming. */
 export function historyHandlers(
-  { history, reclaim }: UseCases,
+  { history, reclaim }: Services,
   callerIds: CallerIds,
 ): Handlers<typeof HISTORY_OPERATIONS> {
   const ids = new AllocationIds();

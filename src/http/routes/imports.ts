@@ -6,8 +6,9 @@ import { rowChecker } from '../../api/names.ts';
 import { Network } from '../../api/schemas/networks.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
-import type { ImportRow, ImportSummary } from '../../service/transfer/imports.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { ImportRow, ImportSummary, Imports } from '../../service/transfer/imports.ts';
+import type { Exports } from '../../service/transfer/exports.ts';
+import type { Accounts } from '../../service/access/accounts.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { Log } from '../error-handler.ts';
@@ -20,12 +21,18 @@ import { warnOfUse } from '../use-warning.ts';
 import { accountSpecOf } from './accounts.ts';
 import { newNetworkOf } from '../requests/network-body.ts';
 
+interface Services {
+  readonly imports: Imports;
+  readonly exports: Exports;
+  readonly accounts: Accounts;
+}
+
 const checkNetwork = rowChecker(NetworkRow, Network);
 const checkAllocation = rowChecker(AllocationRow, NetworkAllocation);
 
 /** The handlers of exports and imports. */
 export function importHandlers(
-  { imports, exports, accounts }: UseCases,
+  { imports, exports, accounts }: Services,
   ignoredNames: IgnoredNames,
   log: Log,
 ): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/import' | '/api/v1/export'>> {

@@ -1,15 +1,19 @@
 import type { Job, JobResult, UseOfNetwork } from '../../api/schemas/jobs.ts';
 import type { JOB_OPERATIONS } from '../../api/operations/jobs.ts';
-import type { JobStatus } from '../../service/reports/jobs.ts';
-import type { NetworkReport } from '../../service/reports/reports.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { JobStatus, Jobs } from '../../service/reports/jobs.ts';
+import type { NetworkReport, Reports } from '../../service/reports/reports.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
 
+interface Services {
+  readonly jobs: Jobs;
+  readonly reports: Reports;
+}
+
 /** The handlers of background jobs and reports. */
-export function jobHandlers({ jobs, reports }: UseCases): Handlers<typeof JOB_OPERATIONS> {
+export function jobHandlers({ jobs, reports }: Services): Handlers<typeof JOB_OPERATIONS> {
   return {
     'GET /api/v1/jobs': async (ctx) => {
       await respondAll(ctx, jobs.list(scopeOf(ctx)).map(viewJob));

@@ -2,14 +2,18 @@ import type { Context } from 'koa';
 import type { NETWORK_OPERATIONS } from '../../api/operations/networks.ts';
 import type { Handlers } from '../endpoints.ts';
 import { formatRange } from '../../net/range.ts';
-import type { Block, TreeEntry } from '../../service/networks/containers.ts';
+import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { matcherOf } from '../../service/core/network-filter.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Networks } from '../../service/networks/networks.ts';
+import type { Carving } from '../../service/networks/carving.ts';
+import type { DeletedNetworks } from '../../service/networks/deleted-networks.ts';
+import type { Deletions } from '../../service/networks/deletions.ts';
+import type { Listing } from '../../service/allocations/listing.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '../realization.ts';
-import type { Realized } from '../../service/cloud/realization/realizations.ts';
+import type { Realized, Realizations } from '../../service/cloud/realization/realizations.ts';
 import { type SpacedEntry, withFreeRanges } from '../views/free-ranges.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
@@ -24,12 +28,22 @@ import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
 
+interface Services {
+  readonly networks: Networks;
+  readonly containers: Containers;
+  readonly carving: Carving;
+  readonly deleted: DeletedNetworks;
+  readonly deletions: Deletions;
+  readonly listing: Listing;
+  readonly realizations: Realizations;
+}
+
 /** Of free ranges, and of cooling ones. */
 const MAX_RANGES = 10_000;
 
 /** The handlers of networks. Paths name a network by its id, name, or CIDR. */
 export function networkHandlers(
-  { networks, containers, carving, deleted, deletions, listing, realizations }: UseCases,
+  { networks, containers, carving, deleted, deletions, listing, realizations }: Services,
   templates: Templates,
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();

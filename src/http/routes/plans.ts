@@ -2,8 +2,7 @@ import type { Context } from 'koa';
 import type { PLAN_OPERATIONS } from '../../api/operations/plans.ts';
 import { formatPlan, type PlanFormat } from '../../api/plan-text.ts';
 import type { SavedPlan as PlanView, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
-import type { SavedPlan, Planned } from '../../service/planning/plans.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { SavedPlan, Planned, Plans } from '../../service/planning/plans.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
@@ -12,8 +11,12 @@ import { viewProposing } from '../realization.ts';
 import { respondEmpty, respondJson, respondText } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 
+interface Services {
+  readonly plans: Plans;
+}
+
 /** The handlers of plans. */
-export function planHandlers({ plans }: UseCases, templates: Templates): Handlers<typeof PLAN_OPERATIONS> {
+export function planHandlers({ plans }: Services, templates: Templates): Handlers<typeof PLAN_OPERATIONS> {
   const read = (request: object) => ({ ...planSpecOf(request, templates), request });
 
   return {

@@ -1,10 +1,9 @@
 import { invalid } from '../../api/fields.ts';
 import type { PROVIDER_OPERATIONS } from '../../api/operations/providers.ts';
 import type { ProviderRequest } from '../../api/schemas/providers.ts';
-import { type Discovered, positionOf } from '../../service/cloud/discovery/discovery.ts';
-import { inOrder, type ProviderSpec, PUSH } from '../../service/cloud/discovery/providers.ts';
+import { type Discovered, positionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
+import { inOrder, type ProviderSpec, PUSH, type Providers } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
-import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { listingsOf } from '../requests/observation-body.ts';
@@ -12,12 +11,17 @@ import { parseCursor, respondAll, respondList, pageRequestOf } from '../paginati
 import { viewListing, viewProvider, viewResource, viewSync } from '../views/provider-view.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
+interface Services {
+  readonly providers: Providers;
+  readonly discovery: Discovery;
+}
+
 const DEFAULT_INTERVAL_SECONDS = 900;
 /** Resources in a page, unless the request says otherwise. */
 const PAGE_SIZE = 1000;
 
 /** The handlers of providers, and of what they report. */
-export function providerHandlers({ providers, discovery }: UseCases): Handlers<typeof PROVIDER_OPERATIONS> {
+export function providerHandlers({ providers, discovery }: Services): Handlers<typeof PROVIDER_OPERATIONS> {
   return {
     'GET /api/v1/provider-types': async (ctx) => {
       const types = await providers.types(scopeOf(ctx));

@@ -1,15 +1,18 @@
 import { timeField } from '../../api/fields.ts';
 import type { RENUMBERING_OPERATIONS } from '../../api/operations/renumberings.ts';
 import type { RenumberedAddress, Renumbering } from '../../api/schemas/renumberings.ts';
-import type { Progress } from '../../service/planning/renumberings.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Progress, Renumberings } from '../../service/planning/renumberings.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
+interface Services {
+  readonly renumberings: Renumberings;
+}
+
 /** The handlers of renumberings. */
-export function renumberingHandlers({ renumberings }: UseCases): Handlers<typeof RENUMBERING_OPERATIONS> {
+export function renumberingHandlers({ renumberings }: Services): Handlers<typeof RENUMBERING_OPERATIONS> {
   return {
     'GET /api/v1/renumberings': async (ctx) => {
       await respondAll(ctx, (await renumberings.list(scopeOf(ctx))).map(view));

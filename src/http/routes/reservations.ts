@@ -1,6 +1,6 @@
 import type { RESERVATION_OPERATIONS } from '../../api/operations/reservations.ts';
 import { isPlaced } from '../../net/placement.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Reservations } from '../../service/allocations/reservations.ts';
 import type { Handlers } from '../endpoints.ts';
 import { ifMatch, respondTagged } from '../etag.ts';
 import { respondAll } from '../pagination.ts';
@@ -9,8 +9,12 @@ import { respondEmpty } from '../respond.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
 
+interface Services {
+  readonly reservations: Reservations;
+}
+
 /** The handlers of reservations. Paths name a network by its id, name, or CIDR. */
-export function reservationHandlers({ reservations }: UseCases): Handlers<typeof RESERVATION_OPERATIONS> {
+export function reservationHandlers({ reservations }: Services): Handlers<typeof RESERVATION_OPERATIONS> {
   const view = new Views();
 
   return {

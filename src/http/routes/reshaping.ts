@@ -2,9 +2,8 @@ import type { Context } from 'koa';
 import { addressField, cidrField } from '../../api/fields.ts';
 import type { RESHAPING_OPERATIONS } from '../../api/operations/reshaping.ts';
 import type { Reshaped } from '../../api/schemas/reshaping.ts';
-import type { ReshapedNetworks, ReshapeOptions } from '../../service/planning/reshaping.ts';
+import type { ReshapedNetworks, ReshapeOptions, Reshaping } from '../../service/planning/reshaping.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { ifMatch } from '../etag.ts';
@@ -13,8 +12,12 @@ import { warnOfUse } from '../use-warning.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { gatewayOf } from '../requests/network-body.ts';
 
+interface Services {
+  readonly reshaping: Reshaping;
+}
+
 /** The handlers of networks that take the place of others. */
-export function reshapingHandlers({ reshaping }: UseCases): Handlers<typeof RESHAPING_OPERATIONS> {
+export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESHAPING_OPERATIONS> {
   const views = new Views();
   const viewOf = (networks: ReshapedNetworks['after']) =>
     networks.map(({ network, ...counts }) => ({ ...views.network(network), ...counts }));

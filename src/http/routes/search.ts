@@ -2,8 +2,8 @@ import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { AddressReport } from '../../service/search/search.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { AddressReport, SearchService } from '../../service/search/search.ts';
+import type { HistoryService } from '../../service/history/history.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondJson } from '../respond.ts';
@@ -11,12 +11,17 @@ import { viewHistory } from '../views/history-view.ts';
 import { viewMap } from '../views/map-view.ts';
 import { Views } from '../views/view.ts';
 
+interface Services {
+  readonly search: SearchService;
+  readonly history: HistoryService;
+}
+
 const DEFAULT_LIMIT = 20;
 /** Former owners in the report about an address. */
 const OWNERS = 3;
 
 /** The handlers that find things. */
-export function searchHandlers({ search, history }: UseCases): Handlers<typeof SEARCH_OPERATIONS> {
+export function searchHandlers({ search, history }: Services): Handlers<typeof SEARCH_OPERATIONS> {
   const view = new Views();
 
   const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressReport) => {

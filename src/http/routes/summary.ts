@@ -6,10 +6,17 @@ import { PoolError } from '../../errors.ts';
 import type { Cluster } from '../../service/cluster/cluster.ts';
 import { labelKeysOf } from '../../service/networks/network-map.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { NetworkGroup } from '../../service/reports/summaries.ts';
+import type { NetworkGroup, Summaries } from '../../service/reports/summaries.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import type { Health } from '../../service/core/health.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { CapacityForecasts } from '../../service/reports/capacity-forecasts.ts';
+import type { Reservations } from '../../service/allocations/reservations.ts';
+import type { SearchService } from '../../service/search/search.ts';
+import type { Drifts } from '../../service/cloud/drift/drifts.ts';
+import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
+import type { Containers } from '../../service/networks/containers.ts';
+import type { Realizations } from '../../service/cloud/realization/realizations.ts';
+import type { Networks } from '../../service/networks/networks.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { viewMap } from '../views/map-view.ts';
@@ -20,13 +27,25 @@ import { Views } from '../views/view.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 
+interface Services {
+  readonly summaries: Summaries;
+  readonly forecasts: CapacityForecasts;
+  readonly reservations: Reservations;
+  readonly search: SearchService;
+  readonly drifts: Drifts;
+  readonly reviews: Reviews;
+  readonly containers: Containers;
+  readonly realizations: Realizations;
+  readonly networks: Networks;
+}
+
 /** The handlers of the summaries. @param cluster undefined: this is a single node */
 export function summaryHandlers(
-  useCases: UseCases,
+  services: Services,
   health: Health,
   cluster: Cluster | undefined,
 ): Handlers<typeof SUMMARY_OPERATIONS> {
-  const { summaries, forecasts, reservations, search, drifts, reviews } = useCases;
+  const { summaries, forecasts, reservations, search, drifts, reviews } = services;
   const view = new Views();
   // The summary says what is wrong with the store, so it must not fail together with the cluster.
   const clusterFor = (scope: Scope) =>
@@ -41,15 +60,15 @@ export function summaryHandlers(
   return {
     'GET /api/v1/networks/{network}/summary': async (ctx, { params, query: { vrf, cells = MAX_CELLS, ...rest } }) => {
       const scope = scopeOf(ctx);
-      const block = await useCases.containers.resolve(scope, params.network, vrf);
-      const realization = realizationFor(useCases.realizations, scope, block);
+      const block = await services.containers.resolve(scope, params.network, vrf);
+      const realization = realizationFor(services.realizations, scope, block);
       const network = Object.assign(view.block(block), creatorFor(scope, block), realization);
       if (block.kind === 'container') {
         respondJson(ctx, 200, { network } satisfies NetworkSummary);
         return;
       }
       const [stats, map, reserved] = await Promise.all([
-        useCases.networks.stats(scope, block.id),
+        services.networks.stats(scope, block.id),
         search.map(scope, block.id, { cells, ...rest }),
         reservations.list(scope, block.id),
       ]);

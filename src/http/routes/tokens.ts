@@ -2,16 +2,19 @@ import type { TOKEN_OPERATIONS } from '../../api/operations/tokens.ts';
 import type { Tenant as TenantResponse, Token as TokenResponse } from '../../api/schemas/tokens.ts';
 import type { CallerQuota } from '../../access/quota.ts';
 import { timeField } from '../../api/fields.ts';
-import type { TenantSet, Token } from '../../service/access/tokens.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { TenantSet, Token, Tokens } from '../../service/access/tokens.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { digestOf, newIdKey, newSecret } from '../secret.ts';
 
+interface Services {
+  readonly tokens: Tokens;
+}
+
 /** The handlers of tokens. A secret exists only here and in the response. */
-export function tokenHandlers({ tokens }: UseCases): Handlers<typeof TOKEN_OPERATIONS> {
+export function tokenHandlers({ tokens }: Services): Handlers<typeof TOKEN_OPERATIONS> {
   return {
     'GET /api/v1/tokens': async (ctx) => {
       await respondAll(ctx, (await tokens.list()).map(viewToken));

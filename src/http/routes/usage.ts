@@ -1,15 +1,18 @@
 import type { USAGE_OPERATIONS } from '../../api/operations/usage.ts';
 import type { StepOfUse } from '../../api/schemas/usage.ts';
-import type { UseCases } from '../../service/use-cases.ts';
-import type { UseOfStep } from '../../service/reports/usage.ts';
+import type { UseOfStep, Usage } from '../../service/reports/usage.ts';
 import { scopeOf } from '../access.ts';
 import { viewForecast } from '../views/forecast-view.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
 
+interface Services {
+  readonly usage: Usage;
+}
+
 /** The handlers of the use over time. */
-export function usageHandlers({ usage }: UseCases): Handlers<typeof USAGE_OPERATIONS> {
+export function usageHandlers({ usage }: Services): Handlers<typeof USAGE_OPERATIONS> {
   return {
     'GET /api/v1/networks/{network}/usage': async (ctx, { params, query: { vrf, include, ...period } }) => {
       const scope = scopeOf(ctx);

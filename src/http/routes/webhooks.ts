@@ -2,20 +2,25 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { WEBHOOK_OPERATIONS } from '../../api/operations/webhooks.ts';
 import type { Webhook as WebhookResponse } from '../../api/schemas/webhooks.ts';
 import { urlOf } from '../../webhooks/target.ts';
-import type { UseCases } from '../../service/use-cases.ts';
-import type { Webhook } from '../../service/history/webhooks.ts';
+import type { Events } from '../../service/history/events.ts';
+import type { Webhook, Webhooks } from '../../service/history/webhooks.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import type { Deliveries } from '../../webhooks/deliveries.ts';
 
+interface Services {
+  readonly webhooks: Webhooks;
+  readonly events: Events;
+}
+
 /** Bytes of a generated secret; the specification recommends 24 to 64. */
 const SECRET_BYTES = 32;
 
 /** The handlers of webhooks. */
 export function webhookHandlers(
-  { webhooks, events }: UseCases,
+  { webhooks, events }: Services,
   deliveries: Deliveries,
 ): Handlers<typeof WEBHOOK_OPERATIONS> {
   const view = ({ added, failed }: Webhook): WebhookResponse => ({

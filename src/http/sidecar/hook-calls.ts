@@ -1,9 +1,18 @@
 import type { AddressOfVm, AllocateRequest, DualAllocation, Released } from '../../api/schema.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { UseCases } from '../../service/use-cases.ts';
-import type { Wait } from '../../service/allocations/wait-queue.ts';
+import type { Allocations } from '../../service/allocations/allocations.ts';
+import type { Listing } from '../../service/allocations/listing.ts';
+import type { VmAddresses } from '../../service/allocations/vm-addresses.ts';
+import type { Wait, AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { Views, type Serializable } from '../views/view.ts';
+
+export interface HookServices {
+  readonly allocations: Allocations;
+  readonly waitQueue: AllocationWaitQueue;
+  readonly listing: Listing;
+  readonly vms: VmAddresses;
+}
 
 /** The response to a successful call. */
 export interface Reply {
@@ -24,11 +33,11 @@ interface ReleaseOptions {
 
 /** The most frequent calls, those of lifecycle hooks. They are independent of Koa: the routes and the hot path share them. */
 export class HookCalls {
-  readonly #useCases: UseCases;
+  readonly #services: HookServices;
   readonly #view = new Views().sidecar;
 
-  constructor(useCases: UseCases) {
-    this.#useCases = useCases;
+  constructor(services: HookServices) {
+    this.#services = services;
   }
 
   /**
@@ -43,7 +52,7 @@ export class HookCalls {
     vrf?: string,
     wait?: Wait,
   ): Promise<Reply> {
-    const { allocations, waitQueue } = this.#useCases;
+    const { allocations, waitQueue } = this.#services;
     const owner = { vm_id, nic: '' };
     const attributes = { hostname: hostname === '' ? undefined : (hostname ?? undefined) };
     const report = hostReportOf({ host, migrating });
@@ -66,11 +75,11 @@ export class HookCalls {
 
   async get(scope: Scope, network: string, vm_id: string, vrf?: string): Promise<Reply> {
     const owner = { vm_id, nic: '' };
-    return { status: 200, body: this.#view(await this.#useCases.listing.get(scope, { network, vrf, owner })) };
+    return { status: 200, body: this.#view(await this.#services.listing.get(scope, { network, vrf, owner })) };
   }
 
   async release(scope: Scope, network: string, vm_id: string, options: ReleaseOptions = {}): Promise<Reply> {
-    const { allocations, vms } = this.#useCases;
+    const { allocations, vms } = this.#services;
     const released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
     const remaining = vms.of(scope, vm_id).map(viewAddress);
     return { status: 200, body: { ...viewReleased(released), ...(remaining.length > 0 ? { remaining } : {}) } };
@@ -78,13 +87,13 @@ export class HookCalls {
 
   /** Releases the addresses of a VM in all networks and for all NICs. */
   async releaseAll(scope: Scope, vmId: string, options: ReleaseOptions): Promise<Reply> {
-    const released = await this.#useCases.vms.release(scope, { ...options, vmId });
+    const released = await this.#services.vms.release(scope, { ...options, vmId });
     const [first] = released;
     return { status: 200, body: { ...(first && viewReleased(first)), released: released.map(viewAddress) } };
   }
 }
 
-type ReleasedAllocation = Awaited<ReturnType<UseCases['allocations']['release']>>;
+type ReleasedAllocation = Awaited<ReturnType<Allocations['release']>>;
 
 export function viewReleased({ network, allocation }: ReleasedAllocation): Released {
   return { message: 'IP released successfully', vm_id: allocation.vm_id, ip: network.ipAt(allocation.offset) };

@@ -5,23 +5,26 @@ import { parseAddress } from '../../net/address.ts';
 import { countOf } from '../../net/count.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
-import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import { DEFAULT_NETWORK_ID, type Networks } from '../../service/networks/networks.ts';
 import { respondJson } from '../respond.ts';
-import { ALL_NETWORKS, HookCalls, viewReleased } from './hook-calls.ts';
+import { ALL_NETWORKS, HookCalls, type HookServices, viewReleased } from './hook-calls.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
+interface Services extends HookServices {
+  readonly networks: Networks;
+}
+
 /**
  * The handlers of the sidecar API, which clients of the Rust ippool know. They use the network `default` unless the query
  * names another.
  */
-export function ipHandlers(useCases: UseCases): Handlers<typeof IP_OPERATIONS> {
-  const { allocations, listing, networks } = useCases;
+export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
+  const { allocations, listing, networks } = services;
   const { sidecar: view } = new Views();
-  const calls = new HookCalls(useCases);
+  const calls = new HookCalls(services);
 
   return {
     'POST /api/v1/ip/allocate': async (ctx, { query, body }) => {

@@ -2,9 +2,14 @@ import { MAX_FREE_BLOCKS } from '../../api/limits.ts';
 import { PoolError } from '../../errors.ts';
 import { rangeOf } from '../../net/placement.ts';
 import { formatRange, type Range } from '../../net/range.ts';
-import type { Block, TreeEntry } from '../../service/networks/containers.ts';
+import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
-import type { UseCases } from '../../service/use-cases.ts';
+import type { Carving } from '../../service/networks/carving.ts';
+
+interface Services {
+  readonly carving: Carving;
+  readonly containers: Containers;
+}
 
 /** An entry of the tree, with the free space of a container. */
 export interface SpacedEntry extends TreeEntry {
@@ -13,7 +18,7 @@ export interface SpacedEntry extends TreeEntry {
 
 /** Adds their free space to the containers of a tree, except to those that have too many free blocks. */
 export async function* withFreeRanges(
-  { carving, containers }: Pick<UseCases, 'carving' | 'containers'>,
+  { carving, containers }: Services,
   scope: Scope,
   slices: AsyncIterable<readonly TreeEntry[]>,
 ): AsyncGenerator<SpacedEntry[]> {
