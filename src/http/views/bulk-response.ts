@@ -1,6 +1,5 @@
 import type { BulkResponse } from '../../api/schemas/allocations.ts';
-import type { AllocationResult, Outcome } from '../../service/allocations/allocations.ts';
-import type { Network } from '../../service/networks/networks.ts';
+import type { Outcome } from '../../service/allocations/allocations.ts';
 import type { PoolError } from '../../errors.ts';
 import { errorBody, STATUS } from '../errors.ts';
 import type { Serializable, Views } from './view.ts';
@@ -28,9 +27,8 @@ export class BulkBody {
 
   add(outcomes: readonly Outcome[]): void {
     if (outcomes.length === 0) return;
-    const templates = new Map<Network, Template>();
     let text = '';
-    for (const outcome of outcomes) text += `,${this.#encode(outcome, templates)}`;
+    for (const outcome of outcomes) text += `,${this.#encode(outcome)}`;
     this.#results.push(Buffer.from(this.#results.length === 0 ? text.slice(1) : text));
   }
 
@@ -45,7 +43,7 @@ export class BulkBody {
     return [Buffer.from(head), ...this.#results, Buffer.from(']}')];
   }
 
-  #encode(outcome: Outcome, templates: Map<Network, Template>): string {
+  #encode(outcome: Outcome): string {
     if ('error' in outcome) {
       const { error } = outcome;
       this.#failed++;
@@ -54,55 +52,12 @@ export class BulkBody {
       const status = STATUS[error.code];
       return encode({ status, error: errorBody(error, status, this.#requestId) });
     }
-    const { created, network, allocation } = outcome;
-    if (created) this.#created++;
+    if (outcome.created) this.#created++;
     else this.#existing++;
-    if (!created || !isPlain(outcome)) {
-      return encode({ status: created ? 201 : 200, allocation: this.#view.allocation(outcome) });
-    }
-    let template = templates.get(network);
-    if (template?.allocated_at !== allocation.allocated_at) {
-      template = new Template(this.#view, outcome);
-      templates.set(network, template);
-    }
-    return template.fill(outcome);
+    return encode({ status: outcome.created ? 201 : 200, allocation: this.#view.allocation(outcome) });
   }
 }
 
 function encode(result: Result): string {
   return JSON.stringify(result);
-}
-
-/** Whether the result differs only in address, VM, and host name from others of the same network and time. */
-function isPlain({ allocation: { nic, offset, last, attributes } }: AllocationResult): boolean {
-  for (const name in attributes) if (name !== 'hostname') return false;
-  return nic === '' && last === offset;
-}
-
-/** A character that no other value in a response contains. */
-const PLACEHOLDER = '\0';
-
-/** The JSON that all plain results of one network and time share. Filling it in costs less than half of JSON.stringify. */
-class Template {
-  readonly allocated_at: number;
-  readonly #view: Views;
-  readonly #pieces: readonly string[];
-
-  constructor(view: Views, result: AllocationResult) {
-    this.#view = view;
-    this.allocated_at = result.allocation.allocated_at;
-    const unique = { id: PLACEHOLDER, ip: PLACEHOLDER, vm_id: PLACEHOLDER, hostname: PLACEHOLDER };
-    const allocation = { ...view.allocation(result), ...unique };
-    this.#pieces = encode({ status: 201, allocation }).split(JSON.stringify(PLACEHOLDER));
-  }
-
-  fill(result: AllocationResult): string {
-    const { network, allocation } = result;
-    const { offset, vm_id, attributes } = allocation;
-    const [first, beforeIp, beforeVm, beforeHostname, last] = this.#pieces;
-    const id = this.#view.id(result);
-    const vm = vm_id === '' ? 'null' : JSON.stringify(vm_id);
-    const hostname = JSON.stringify(attributes.hostname ?? '');
-    return `${first}"${id}"${beforeIp}"${network.ipAt(offset)}"${beforeVm}${vm}${beforeHostname}${hostname}${last}`;
-  }
 }
