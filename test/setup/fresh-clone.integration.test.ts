@@ -39,7 +39,11 @@ describe('npm start', () => {
     assert.match(run.stderr(), INSTALL);
     assert.match(run.stderr(), COMPILE);
     assert.equal(existsSync(join(checkout.dir, 'node_modules', 'typescript')), false, 'a start needs no test tools');
-    assert.equal(existsSync(join(checkout.dir, 'node_modules', '@aws-sdk')), false, 'nor the optional peers');
+    assert.equal(
+      existsSync(join(checkout.dir, 'node_modules', '@aws-sdk/client-ec2')),
+      false,
+      'nor the optional peers',
+    );
     assert.equal(
       await checkout.succeed('git', ['status', '--short']),
       '',

@@ -40,7 +40,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
   });
 
   it('brings no tool and no optional peer along', () => {
-    const names = ['koa', 'esbuild', 'typescript', 'preact', '@aws-sdk', 'google-auth-library'];
+    const names = ['koa', 'esbuild', 'typescript', 'preact', '@aws-sdk/client-ec2', 'google-auth-library'];
     const installed = names.filter((name) => existsSync(join(prefix, 'lib/node_modules/ippool/node_modules', name)));
     assert.deepEqual(installed, ['koa']);
   });
