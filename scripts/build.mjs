@@ -1,5 +1,7 @@
 // @ts-check
 // Compiles src/ into dist/. Packages stay in node_modules, and are loaded from there.
+// Our own modules are joined into one file for each part that `import()` loads on demand. With one file for each source, the server
+// needs about 1.5 times the CPU to start (Node 20, medians of 5 alternating starts: 2.4 s against 1.6 s on a busy machine).
 import { rmSync, writeFileSync } from 'node:fs';
 import { bundle, licenseTexts, ROOT } from './bundle.mjs';
 

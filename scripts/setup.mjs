@@ -52,8 +52,16 @@ function install() {
   });
   if (isCurrent) return;
   process.stderr.write(`ippool: install ${wantsAll ? 'all packages' : 'packages'} …\n`);
-  // --no-global: `npm install --global .` passes its own location on to its scripts.
-  const flags = ['--no-global', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
+  // npm passes its flags on to its scripts, such as those of `npm install --global .` and `npm publish --dry-run`.
+  const flags = [
+    '--no-global',
+    '--no-dry-run',
+    '--ignore-scripts',
+    '--prefer-offline',
+    '--no-audit',
+    '--no-fund',
+    '--loglevel=error',
+  ];
   if (wantsAll) return run('npm', ['ci', '--include=dev', ...flags]);
   // A third of the time of a full install. `npm ci` cannot pick among the devDependencies; `npm install` follows the lock file too,
   // and --save-prod exempts the named packages from --omit=dev.
