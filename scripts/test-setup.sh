@@ -2,13 +2,20 @@
 # Installs the programs that the integration tests, the fault tests, and the benchmarks need, on Debian 12.
 #
 # Command-line tools and libraries are installed with apt. Servers are only unpacked into a cache folder, so that no service
-# starts. Whatever is already there is skipped. With --short, it installs only what .ci/run needs.
+# starts. Whatever is already there is skipped. With --short, it installs only what .ci/run needs. --cache prints the folder.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DEBIAN_FRONTEND=noninteractive
 
-# test/support/programs/cache.ts finds the programs here.
-cache=${XDG_CACHE_HOME:-$HOME/.cache}/ippool-test
+# test/support/programs/cache.ts finds the programs here. Root runs PostgreSQL as another user, who cannot enter root's home.
+if [ "$(id -u)" -eq 0 ]; then
+  cache=/var/cache/ippool-test
+else
+  cache=${XDG_CACHE_HOME:-$HOME/.cache}/ippool-test
+fi
+
+# PostgreSQL's client library, with those of its dependencies that a minimal system lacks.
+libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 short_form() {
   install_packages chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps redis-tools \
@@ -16,7 +23,6 @@ short_form() {
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
-  cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
   cached node-24 from_conda_forge nodejs=24
@@ -25,6 +31,7 @@ short_form() {
 full_form() {
   install_packages bsdutils buildah busybox-static docker-compose fish golang-go man-db mandoc perl-base python3 slowhttptest \
     strace systemd zsh
+  cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
@@ -41,9 +48,6 @@ full_form() {
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
 }
-
-# PostgreSQL's client library, with those of its dependencies that a minimal system lacks.
-libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 fail() {
   echo "test-setup: $1" >&2
@@ -94,7 +98,7 @@ cached() {
 unpack() {
   update_package_lists
   mkdir -p "$1/debs"
-  (cd "$1/debs" && apt-get download -qq "${download_options[@]}" "${@:2}")
+  (cd "$1/debs" && apt-get download -qq -o Acquire::Retries=3 "${@:2}")
   extract "$1"
 }
 
@@ -103,7 +107,7 @@ unpack() {
 make_chroot() {
   update_package_lists
   mkdir -p "$1/debs/partial"
-  apt-get install -qq --yes --download-only --no-install-recommends "${download_options[@]}" -o Debug::NoLocking=true \
+  apt-get install -qq --yes --download-only --no-install-recommends -o Acquire::Retries=3 -o Debug::NoLocking=true \
     -o Dir::State::status=/dev/null -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Cache::archives="$1/debs" \
     base-files dash coreutils "${@:2}"
   extract "$1"
@@ -111,8 +115,6 @@ make_chroot() {
   echo 'root:x:0:' >"$1/etc/group"
   echo '127.0.0.1 localhost' >"$1/etc/hosts"
 }
-
-download_options=(-o Acquire::Retries=3)
 
 extract() {
   for deb in "$1"/debs/*.deb; do dpkg -x "$deb" "$1"; done
@@ -133,7 +135,8 @@ from_npm() {
 
 case "$*" in
   '' | --short) ;;
-  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--short]" 2 ;;
+  --cache) echo "$cache" && exit ;;
+  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--short | --cache]" 2 ;;
 esac
 has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
 

@@ -1,19 +1,30 @@
 import type { Tier } from './tiers.ts';
 
 /**
- * The sample of each long tier that CI runs, slowest first. `scripts/test-setup.sh --short` installs what these files need.
+ * The sample of each long tier that CI runs; slow files come first. `scripts/test-setup.sh --short` installs what these files need.
  * Together they should take about five minutes on two cores.
  */
 export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>> = {
   integration: [
-    'test/store/etcd/conformance.integration.test.ts',
+    'test/setup/tarball.integration.test.ts',
+    'test/docs/guides.integration.test.ts',
     'test/store/postgres/conformance.integration.test.ts',
+    'test/store/etcd/conformance.integration.test.ts',
     'test/web/console.integration.test.ts',
     'test/config-files/vm-hook.integration.test.ts',
     'test/compatibility/hook.integration.test.ts',
     'test/provider/aws/provider.integration.test.ts',
     'test/provider/neighbor/provider.integration.test.ts',
     'test/http/limits/redis.integration.test.ts',
+    'test/http/access/login.integration.test.ts',
+    'test/http/server/secure.integration.test.ts',
+    'test/http/sidecar/regular.integration.test.ts',
   ],
-  faults: ['test/faults/cluster/etcd-short.faults.test.ts', 'test/faults/powercut.faults.test.ts'],
+  faults: [
+    'test/faults/cluster/etcd-short.faults.test.ts',
+    'test/faults/powercut.faults.test.ts',
+    // At their full size, these two check the roles and the tenant isolation of every endpoint.
+    'test/http/access/scope.test.ts',
+    'test/http/access/access.test.ts',
+  ],
 };

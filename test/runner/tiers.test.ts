@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { SHORT } from './short.ts';
-import { batchesOf, filesOf, type Tier, tierOf } from './tiers.ts';
+import { batchesOf, filesOf, type Tier } from './tiers.ts';
 
 describe('the tiers', () => {
   it('select the files of a folder by suffix, and a named file in any case', (t) => {
@@ -33,8 +33,13 @@ describe('the tiers', () => {
     ]);
   });
 
-  it('have short forms that name existing files of that tier', () => {
-    for (const tier of ['integration', 'faults'] as const)
-      for (const file of filesOf(tier, SHORT[tier])) assert.equal(tierOf(file), tier, file);
+  it('have short forms that name only files of that tier', () => {
+    for (const tier of ['integration', 'faults'] as const) {
+      const all = filesOf(tier, ['test']);
+      assert.deepEqual(
+        SHORT[tier].filter((file) => !all.includes(file)),
+        [],
+      );
+    }
   });
 });

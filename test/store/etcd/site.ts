@@ -42,8 +42,13 @@ export class Site {
     return new EtcdGateway(this.etcd.endpoints[0] ?? '', 30_000);
   }
 
-  engine(prefix = this.prefix(), endpoints: readonly string[] = this.etcd.endpoints): EtcdEngine {
-    return new EtcdEngine(new EtcdClient({ endpoints, now: () => Date.now() }), prefix);
+  /** @param patience by default, it gives up as soon as a node does */
+  engine(
+    prefix = this.prefix(),
+    endpoints: readonly string[] = this.etcd.endpoints,
+    patience: { timeoutMs?: number } = {},
+  ): EtcdEngine {
+    return new EtcdEngine(new EtcdClient({ endpoints, now: () => Date.now(), ...patience }), prefix);
   }
 
   /** A store on a prefix; it is closed with the test. */

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-const { XDG_CACHE_HOME = '' } = process.env;
-
 /** Where scripts/test-setup.sh unpacks programs. It is outside the checkout, so it survives `npm ci`. */
-export const CACHE = join(XDG_CACHE_HOME === '' ? join(homedir(), '.cache') : XDG_CACHE_HOME, 'ippool-test');
+export const CACHE = join(cacheHome(), 'ippool-test');
 
 /** What to do about a missing program. */
 export const RUN_SETUP = 'Run `npm run test:setup` to install the programs that the tests need.';
@@ -20,4 +18,11 @@ export function cached(name: string): string {
   const folder = join(CACHE, name);
   if (!existsSync(join(folder, '.complete'))) throw new Error(`${name} is missing from ${CACHE}. ${RUN_SETUP}`);
   return folder;
+}
+
+function cacheHome(): string {
+  // Root runs PostgreSQL as another user, who cannot enter root's home.
+  if (process.getuid?.() === 0) return '/var/cache';
+  const { XDG_CACHE_HOME = '' } = process.env;
+  return XDG_CACHE_HOME === '' ? join(homedir(), '.cache') : XDG_CACHE_HOME;
 }
