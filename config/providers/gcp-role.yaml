@@ -1,4 +1,4 @@
-# What ippool needs in each project that it reads. See docs/guides/clouds.md.
+# What ippool needs in each project that it reads. See docs/guides/providers/gcp.md.
 title: ippool read
 description: Lists networks, subnetworks, and the addresses in them
 stage: GA

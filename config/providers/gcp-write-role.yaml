@@ -1,4 +1,4 @@
-# What ippool needs besides gcp-role.yaml in each project whose subnetworks it changes. See docs/guides/clouds.md.
+# What ippool needs besides gcp-role.yaml in each project whose subnetworks it changes. See docs/guides/providers/gcp.md.
 title: ippool write
 description: Creates and deletes subnetworks, and changes their secondary ranges
 stage: GA

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lets the user ippool@pve, who has the role IppoolRead, change the SDN of Proxmox VE. See docs/guides/clouds.md.
+# Lets the user ippool@pve, who has the role IppoolRead, change the SDN of Proxmox VE. See docs/guides/providers/proxmox.md.
 # Usage, on a node: sh proxmox-write.sh ZONE...
 set -eu
 : "${1:?name the zones in which ippool may create vnets}"
