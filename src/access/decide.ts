@@ -37,6 +37,9 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
   if (role === 'admin' && tenant !== undefined) {
     throw refused('tenant', 'an admin belongs to no tenant, because it could make a token that does not');
   }
+  if (role === 'backup' && (networks || tenant !== undefined)) {
+    throw refused(networks ? 'networks' : 'tenant', 'omit it for a backup token, because a backup contains everything');
+  }
   if (tenant !== undefined) requireTenant(tokens, tenant);
   if (own && role !== 'allocator' && role !== 'viewer') {
     throw refused('own', 'the other roles than allocator and viewer are for all allocations');
@@ -152,7 +155,7 @@ function isSame(known: Token, role: Role, spec: TokenSpec): boolean {
 }
 
 function roleOf(text: string): Role {
-  const role = parseRole(text);
+  const role = text === 'backup' ? text : parseRole(text);
   if (role === undefined) throw refused('role', `it must be one of ${TOKEN_ROLES.join(', ')}`);
   if (role === 'approver') throw refused('role', 'only people approve: give it to a group with --oidc-roles');
   return role;

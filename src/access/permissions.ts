@@ -1,9 +1,9 @@
-import { type Role, ROLES } from './roles.ts';
+import { ALL_ROLES, type Role } from './roles.ts';
 
 /** The roles that have each permission. Every operation in api/operations/ names the permission that it requires. */
 export const ROLES_BY_PERMISSION = {
   /** Needs no token: the probes and the OpenAPI document. */
-  public: ROLES,
+  public: ALL_ROLES,
   watch: ['viewer', 'approver', 'auditor', 'allocator', 'operator', 'admin'],
   read: ['viewer', 'approver', 'allocator', 'operator', 'admin'],
   audit: ['auditor', 'operator', 'admin'],
@@ -11,6 +11,7 @@ export const ROLES_BY_PERMISSION = {
   operate: ['operator', 'admin'],
   review: ['approver', 'operator', 'admin'],
   approve: ['approver', 'admin'],
+  backup: ['backup', 'admin'],
   admin: ['admin'],
 } as const satisfies Readonly<Record<string, readonly Role[]>>;
 

@@ -8,7 +8,7 @@ export const BACKUP_OPERATIONS = {
   '/api/v1/backup': {
     get: {
       summary: 'Everything, with tokens and the history, for ippool restore',
-      permission: 'admin',
+      permission: 'backup',
       rateClass: 'bulk',
       parameters: [query('history', 'false: leave out the history; default: true', FLAG)],
       responses: { 200: Line },

@@ -20,7 +20,7 @@ export const TokenRequest = Type.Object(
     }),
     role: Type.String({
       maxLength: 16,
-      description: 'viewer, auditor, allocator, operator, or admin; read is a viewer, and write an operator',
+      description: 'viewer, auditor, allocator, operator, admin, or backup; read is a viewer, and write an operator',
     }),
     networks: Type.Optional(
       nullable(

@@ -41,7 +41,7 @@ describe('GET /api/v1/backup', () => {
     assert.deepEqual(namesIn((await backup('root', '?history=false')).text), ['v', 'state', 'end']);
   });
 
-  it('is for an admin of everything only: a backup has the networks and tokens of all tenants', async () => {
+  it('is refused to all roles but admin and backup: a backup has the networks and tokens of all tenants', async () => {
     const { backup, create } = await start();
     await create({ name: 'operator', role: 'operator' });
     await create({ name: 'auditor', role: 'auditor' });
@@ -50,6 +50,33 @@ describe('GET /api/v1/backup', () => {
       const { status, text } = await backup(name);
       assert.equal(status, name === 'nobody' ? 401 : 403, name);
       assert.ok(!text.includes('"state"'));
+    }
+  });
+
+  it('is all that the role backup permits', async () => {
+    const { api, backup, create, secrets } = await start();
+    await create({ name: 'nightly', role: 'backup' });
+    const { status, text } = await backup('nightly');
+    assert.equal(status, 200);
+    assert.match(text, /"role":"backup"/);
+    for (const path of ['networks', 'export', 'audit', 'tokens']) {
+      await api
+        .get(`/api/v1/${path}`)
+        .auth(secrets.nightly ?? '', { type: 'bearer' })
+        .expect(403);
+    }
+  });
+
+  it('cannot be limited to a tenant or a network, so such a token is not created', async () => {
+    const { api, secrets } = await start();
+    for (const limit of [{ tenant: 'red' }, { networks: ['default'] }, { own: true }]) {
+      const token = { name: 'nightly', role: 'backup', ...limit };
+      const { status, text } = await api
+        .post('/api/v1/tokens')
+        .auth(secrets.root ?? '', { type: 'bearer' })
+        .send(token);
+      assert.equal(status, 400, text);
+      assert.match(text, new RegExp(`"field":"${Object.keys(limit).join()}"`));
     }
   });
 });
