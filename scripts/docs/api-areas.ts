@@ -66,7 +66,8 @@ export const AREAS: readonly Area[] = [
   {
     name: 'transfer',
     title: 'Import, export, and backup',
-    intro: 'See the guides to [import](../../guides/import.md), [export](../../guides/export.md), and [backup](../../operate/backup.md).',
+    intro:
+      'See the guides to [import](../../guides/import.md), [export](../../guides/export.md), and [backup](../../operate/backup.md).',
     paths: /^(import|export|backup)/,
   },
   {

@@ -1,10 +1,10 @@
 import { isPermitted } from '../../src/access/permissions.ts';
-import { type Role, ROLES } from '../../src/access/roles.ts';
+import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
 import type { Endpoint } from '../../src/api/endpoints.ts';
 
 /** The roles that may make a call; undefined if it needs no token. */
 export function rolesOf({ operation }: Endpoint): Role[] | undefined {
-  return operation.permission === 'public' ? undefined : ROLES.filter((role) => isPermitted({ role }, operation));
+  return operation.permission === 'public' ? undefined : ALL_ROLES.filter((role) => isPermitted({ role }, operation));
 }
 
 /** Whether a token with `--own` may make a call, provided that its role may. */

@@ -1,4 +1,4 @@
-import { type Role, ROLES } from '../../src/access/roles.ts';
+import { ALL_ROLES, type Role } from '../../src/access/roles.ts';
 import { areaOf, ENDPOINTS } from './api-areas.ts';
 import { anchor, code, codeList, page, shell, table } from './markdown.ts';
 import { isForOwnTokens, rolesOf } from './permissions.ts';
@@ -11,6 +11,7 @@ const PURPOSES: Readonly<Record<Role, string>> = {
   allocator: 'Read as a viewer, and allocate, renew, and release addresses. Use it for hooks.',
   operator: 'Act as an allocator and an auditor, and change networks, reservations, and plans. Also called `write`.',
   admin: 'Do everything, including managing tokens, tenants, providers, webhooks, and nodes.',
+  backup: 'Download a [backup](../operate/backup.md), and nothing else. Only for tokens, not for people.',
 };
 
 export function rolesPage(): string {
@@ -18,7 +19,7 @@ export function rolesPage(): string {
   const rows = ENDPOINTS.flatMap((endpoint) => {
     const roles = rolesOf(endpoint);
     if (!roles) return [];
-    const marks = [...ROLES.map((role) => roles.includes(role)), isForOwnTokens(endpoint)];
+    const marks = [...ALL_ROLES.map((role) => roles.includes(role)), isForOwnTokens(endpoint)];
     const link = `[${code(endpoint.id)}](api/${areaOf(endpoint).name}.md#${anchor(endpoint.id)})`;
     return [[link, ...marks.map((isPermitted) => (isPermitted ? 'yes' : ''))]];
   });
@@ -28,11 +29,11 @@ export function rolesPage(): string {
     shell(['ippool token create hv-7 --role allocator --own']),
     table(
       ['role', 'may'],
-      ROLES.map((role) => [code(role), PURPOSES[role]]),
+      ALL_ROLES.map((role) => [code(role), PURPOSES[role]]),
     ),
     '## Calls',
     `These calls need no token: ${codeList(open)}.`,
     'A token with `--own` may make only those calls of its role that are also marked in the last column.',
-    table(['call', ...ROLES, '`--own`'], rows),
+    table(['call', ...ALL_ROLES, '`--own`'], rows),
   );
 }
