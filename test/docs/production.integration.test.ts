@@ -47,7 +47,7 @@ describe('docs/operate/production.md', { skip: missingMachine(TOOLS) }, () => {
     for (const line of lines) await type(line);
 
     // The doctor also judges the clock and the speed of the disk, which the checklist does not control.
-    const report = await type(`${doctor} --json || true`);
+    const report = await type(`${doctor} --json || [ $? = 1 ]`);
     const { findings } = JSON.parse(report) as { findings: { about: string; level: string }[] };
     for (const subject of ['Service', 'Tokens', 'Backups']) {
       assert.equal(findings.find(({ about }) => about === subject)?.level, 'ok', report);
