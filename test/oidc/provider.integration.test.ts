@@ -125,6 +125,7 @@ describe('the OpenID Connect provider', () => {
         });
       });
       const provider = providerOf();
+      provider.start();
       await asked;
       t.mock.timers.enable({ apis: ['setTimeout'] });
       const refused = assert.rejects(verify(provider, token), { code: 'login_unavailable' });

@@ -38,7 +38,7 @@ describe('a request that is never finished', () => {
 });
 
 describe('a client that does not read', () => {
-  it('is disconnected after a timeout, and does not block others', { timeout: LIMIT_MS }, async (t) => {
+  it('is disconnected after a timeout, and does not block others', async (t) => {
     const { handler, pool } = await createTestApp({ cidr: '10.0.0.0/16' });
     for (let n = 0; n < MANY; n++) {
       const ip = `10.0.${(n >> 8) + 1}.${n & 255}`;
@@ -59,7 +59,9 @@ describe('a client that does not read', () => {
     stalled.write(call('GET', STALLED)); // and never reads
     const state = { ended: false };
     void closed.then(() => (state.ended = true));
-    while (!state.ended) assert.equal((await fetch(`${server.url}/livez`)).status, 200);
+    const patience = AbortSignal.timeout(LIMIT_MS);
+    while (!state.ended && !patience.aborted) assert.equal((await fetch(`${server.url}/livez`)).status, 200);
+    assert.ok(state.ended);
     let received = 0;
     stalled.on('data', ({ length }) => (received += length));
     await once(stalled, 'close');
