@@ -59,6 +59,10 @@ async function start() {
   return { ...site, lines, paged };
 }
 
+let started: ReturnType<typeof start> | undefined;
+/** One site for all tests that only read. */
+const shared = () => (started ??= start());
+
 describe('a list as application/x-ndjson', () => {
   const paged: readonly [path: string, rows: number][] = [
     ['/ip/allocations', 0],
@@ -74,7 +78,7 @@ describe('a list as application/x-ndjson', () => {
   ];
   for (const [path, rows] of paged) {
     it(`is all that the pages of ${path} hold, in their order`, async () => {
-      const site = await start();
+      const site = await shared();
       const lines = await site.lines(path);
       assert.equal(lines.length, rows);
       for (const limit of [1, 2, 7]) assert.deepEqual(await site.paged(path, limit), lines, `pages of ${limit}`);
@@ -83,7 +87,7 @@ describe('a list as application/x-ndjson', () => {
 
   for (const path of ['/networks', '/networks/ten/reservations', '/history?ip=172.16.0.99', '/history?vm_id=vm-0']) {
     it(`holds what the array of ${path} holds`, async () => {
-      const site = await start();
+      const site = await shared();
       const lines = await site.lines(path);
       assert.ok(lines.length >= 3);
       assert.deepEqual((await site.get<object[]>(path)).body, lines);
@@ -91,7 +95,7 @@ describe('a list as application/x-ndjson', () => {
   }
 
   it('has no pages: limit applies to the whole list, which begins after the cursor', async () => {
-    const site = await start();
+    const site = await shared();
     for (const path of ['/allocations?all=true', '/audit', '/history?ip=172.16.0.99']) {
       const all = await site.lines(path);
       const and = path.includes('?') ? '&' : '?';
@@ -127,7 +131,7 @@ describe('a list as application/x-ndjson', () => {
   ];
   for (const [accept, isLines] of accepts) {
     it(`is ${isLines ? '' : 'not '}what Accept: ${accept} requests`, async () => {
-      const { api } = await start();
+      const { api } = await shared();
       for (const path of ['/networks', '/allocations?limit=2', '/allocations', '/audit']) {
         const answer = await api
           .get(V1 + path)
@@ -140,7 +144,7 @@ describe('a list as application/x-ndjson', () => {
   }
 
   it('has the same errors as other lists', async () => {
-    const { api } = await start();
+    const { api } = await shared();
     const ask = (path: string) => api.get(V1 + path).set('Accept', LINES);
     assertError(await ask('/allocations?network=nowhere'), 404, 'network_not_found');
     assertError(await ask('/allocations?status=released&network=nowhere'), 404, 'network_not_found');
@@ -150,13 +154,13 @@ describe('a list as application/x-ndjson', () => {
   });
 
   it('has only headers for HEAD', async () => {
-    const { api } = await start();
+    const { api } = await shared();
     const answer = await api.head(`${V1}/allocations`).set('Accept', LINES).expect(200);
     assert.equal(answer.get('Content-Type'), `${LINES}; charset=utf-8`);
   });
 
   it('is an array for HTTP/1.0, which cannot detect an interrupted stream', async (t) => {
-    const { url } = await serve(t, (await start()).handler);
+    const { url } = await serve(t, (await shared()).handler);
     const ask = call('GET', `${V1}/networks`, `Accept: ${LINES}\r\n`);
     const { headers, body } = await sendRaw(url, ask.replace('HTTP/1.1', 'HTTP/1.0'));
     assert.equal(headers.get('content-type'), 'application/json; charset=utf-8');

@@ -5,12 +5,15 @@ import type { ImportResponse } from '../../../src/api/schemas/imports.ts';
 import type { Network } from '../../../src/api/schemas/networks.ts';
 import type { Reservation } from '../../../src/api/schemas/reservations.ts';
 import { seededRandom, startSite } from '../../support/site.ts';
+import { sized } from '../../support/size.ts';
 
 // The API accepts whatever it returns: a program may read an object, and send it back later, or after a change of one member.
 
 const FOUR = '10.1.0.0/16';
 const SIX = 'fd00:1::/32';
 const CIDRS = [FOUR, SIX, 'fd00:2::/112', '10.2.0.9/32', 'fd00:3::7/128'];
+
+const VMS = sized(18, 60);
 
 /** Every kind of allocation in every kind of network, with attributes by chance. */
 async function start() {
@@ -19,7 +22,7 @@ async function start() {
   const random = seededRandom(7);
   const maybe = (attributes: object) => (random() < 0.5 ? attributes : {});
   const kinds = [{}, { count: 1 }, { count: 5 }, { prefix_length: 128 }, { prefix_length: 64 }, { prefix_length: 56 }];
-  for (let i = 0; i < 60; i++) {
+  for (let i = 0; i < VMS; i++) {
     const cidr = i < CIDRS.length ? CIDRS[i] : random() < 0.4 ? FOUR : SIX;
     await site.give({
       ...(i >= CIDRS.length && kinds[Math.floor(random() * (cidr === SIX ? kinds.length : 3))]),
@@ -50,7 +53,7 @@ describe('an allocation that the API returned', () => {
   it('is the same after it was sent back to POST /allocations', async () => {
     const { allocations, post, pass } = await start();
     const before = await allocations();
-    assert.equal(before.length, 63);
+    assert.equal(before.length, VMS + 3);
     pass(1000);
     for (const one of before) {
       const response = await post('/allocations', one);

@@ -9,6 +9,7 @@ import type { BackupCommit } from '../../../src/store/backup/format.ts';
 import { readBackup } from '../../../src/store/backup/read.ts';
 import type { DomainEvent } from '../../../src/store/reducers.ts';
 import { seal } from '../../../src/store/journal/codec/format.ts';
+import { sized } from '../../support/size.ts';
 import { FIXTURE } from './fixture.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-backup-'));
@@ -55,7 +56,7 @@ describe('a damaged backup', () => {
   it('is refused wherever it was cut off, compressed or not', async () => {
     assert.equal(await read(text), await read(compressed));
     for (const whole of [compressed, text]) {
-      for (let length = 0; length < whole.length; length += whole === text ? 97 : 7) {
+      for (let length = 0; length < whole.length; length += sized(5, 1) * (whole === text ? 97 : 7)) {
         const result = await read(whole.subarray(0, length));
         assert.match(codeOf(result), /^data_(?:corrupt|mismatch)$/, `${length} of ${whole.length} bytes`);
       }
@@ -65,7 +66,7 @@ describe('a damaged backup', () => {
   it('is refused whichever byte has changed, unless the byte means nothing', async () => {
     const sound = await read(compressed);
     for (const whole of [compressed, text]) {
-      for (let at = 0; at < whole.length; at += whole === text ? 89 : 5) {
+      for (let at = 0; at < whole.length; at += sized(5, 1) * (whole === text ? 89 : 5)) {
         const bytes = Buffer.from(whole);
         bytes[at] = (bytes[at] ?? 0) ^ 0x41;
         const result = await read(bytes);

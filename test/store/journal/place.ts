@@ -123,6 +123,23 @@ export class Place {
   }
 }
 
+/**
+ * Returns a function that gives a test its own copy of a folder. The folder is written only once, because each start of a journal
+ * spawns a process for its lock.
+ */
+export function copiesOf(write: (place: Place) => Promise<void>): (t: TestContext) => Promise<Place> {
+  let files: Files | undefined;
+  return async (t) => {
+    const place = await Place.make(t);
+    if (files) await place.restore(files);
+    else {
+      await write(place);
+      files = await place.files();
+    }
+    return place;
+  };
+}
+
 /** From the opening of a journal to its end. */
 export class Session {
   readonly pool = new AddressSpace();

@@ -1,26 +1,24 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, unlink, writeFile } from 'node:fs/promises';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
 import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
 import { HistoryRetention } from '../../../../src/store/journal/history/retention.ts';
 import { event, found } from '../../history.conformance.ts';
-import { Place } from '../place.ts';
+import { copiesOf, Place } from '../place.ts';
 import { allocated, history, names, openedBy, segments, spoil, tidied } from '../segments.ts';
 
 const SEGMENT = /^history-\d+\.jsonl$/;
 
 /** history-0 (vm1, vm2), history-2 (vm3, vm4), history-4 (vm5, vm6), journal-6, and journal-8. */
-async function written(t: TestContext) {
-  const place = await Place.make(t);
+const written = copiesOf(async (place) => {
   await segments(
     place,
     [1, 3, 5, 7].map((n) => [allocated(n), allocated(n + 1)]),
   );
-  return place;
-}
+});
 
 const absent = { vm_id: 'nobody' };
 

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { appendFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import type { HistoryQuery } from '../../../../src/store/history.ts';
 import { event, found } from '../../history.conformance.ts';
-import { Place } from '../place.ts';
+import { copiesOf, Place } from '../place.ts';
 import { allocated, history, ipOf, openedBy, segments, spoil, tidied } from '../segments.ts';
 
 const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 /** history-0 with vm1 to vm10, history-10 with vm11 to vm20, history-20; journal-30 with vm31 to vm40, which no index covers. */
-async function written(t: TestContext) {
-  const place = await Place.make(t);
+const written = copiesOf(async (place) => {
   await segments(
     place,
     [0, 10, 20, 30].map((base) => range(base + 1, base + 10).map((n) => allocated(n))),
@@ -20,8 +19,7 @@ async function written(t: TestContext) {
     [...(await place.files()).keys()].filter((name) => name.startsWith('history-')),
     range(0, 2).flatMap((i) => [`history-${i * 10}.index.json`, `history-${i * 10}.jsonl`]),
   );
-  return place;
-}
+});
 
 describe('history: a search', () => {
   it('reads segments, the previous generation, and the newest journal', async (t) => {

@@ -1,26 +1,24 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { rename, unlink, writeFile } from 'node:fs/promises';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { FORMAT_VERSION } from '../../../../src/store/journal/codec/format.ts';
 import { repairFolder } from '../../../../src/store/journal/repair.ts';
 import { verifyFolder } from '../../../../src/store/journal/verify.ts';
 import { found } from '../../history.conformance.ts';
 import { added, allocated, allocatedAll } from '../history.ts';
-import { Place } from '../place.ts';
+import { copiesOf, Place } from '../place.ts';
 import { history, names, spoil, tidied } from '../segments.ts';
 import { headOf } from '../versions.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 
 describe('journal verify and repair: the history', () => {
   /** A valid history: history-0, history-5, history-10; journal-15 and journal-20. */
-  async function sound(t: TestContext) {
-    const place = await Place.make(t);
+  const sound = copiesOf(async (place) => {
     await place.compact(added, ...allocatedAll(2, 5));
     for (const first of [6, 11, 16]) await place.compact(...allocatedAll(first, first + 4));
     await tidied(place);
-    return place;
-  }
+  });
 
   it('is valid, and its records are counted', async (t) => {
     const place = await sound(t);
