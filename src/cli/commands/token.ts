@@ -42,8 +42,8 @@ export const tokenCreate: Command = {
     {
       name: 'role',
       kind: 'text',
-      choices: ['viewer', 'auditor', 'allocator', 'operator', 'admin', 'read', 'write'],
-      help: 'Role: viewer, auditor, allocator, operator, or admin',
+      choices: ['viewer', 'auditor', 'allocator', 'operator', 'admin', 'backup', 'read', 'write'],
+      help: 'Role: viewer, auditor, allocator, operator, admin, or backup',
     },
     { name: 'network', short: 'n', kind: 'list', completes: 'network', help: 'Limit the token to these networks' },
     { name: 'tenant', kind: 'text', help: 'Limit the token to the VRFs and networks of this tenant' },
@@ -59,7 +59,8 @@ export const tokenCreate: Command = {
   missingFolder: 'create',
   run: async ({ input, out, env, client }) => {
     const role = input.text('role');
-    if (role === undefined) throw flagError('role', 'is missing: viewer, auditor, allocator, operator, or admin');
+    if (role === undefined)
+      throw flagError('role', 'is missing: viewer, auditor, allocator, operator, admin, or backup');
     const request = defined({
       name: input.operand ?? '',
       role,

@@ -15,6 +15,7 @@ Steps, as root:
   5. ippool doctor --data /var/lib/ippool
 
 The unit starts ${PROGRAM}, with node in /usr/local/bin or /usr/bin. The data is stored in /var/lib/ippool.
+docs/operate/production.md continues with TLS, tokens, and backups.
 `;
 
 export const install: Command = {
