@@ -19,6 +19,7 @@ const MAY: Readonly<Record<(typeof TOKEN_ROLES)[number], string>> = {
   allocator: 'allocates and releases addresses: for hooks',
   operator: 'also changes networks',
   admin: 'also gives access',
+  backup: 'downloads backups, and nothing else',
 };
 
 type Form =
