@@ -16,7 +16,6 @@ export const LAYERS = {
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['errors.ts', 'claim.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
-  'api/': { imports: ['net/', 'errors.ts'], packages: ['typebox'] },
   // the machine and its settings
   'host/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
   'config/': {
@@ -25,6 +24,7 @@ export const LAYERS = {
     node: true,
   },
   // layer 2
+  'api/': { imports: ['net/', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
   'store/': {
     imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'host/flock.ts'],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
@@ -58,7 +58,6 @@ export const LAYERS = {
       '@hapi/bourne',
       'rate-limiter-flexible',
       'prom-client',
-      '@opentelemetry/api',
     ],
     node: true,
   },

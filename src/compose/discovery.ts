@@ -5,7 +5,7 @@ import type { Observed } from '../drift/observed/observed.ts';
 import { lastSuccess, type Source } from '../drift/observed/source.ts';
 import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric } from '../http/metrics/sample.ts';
-import type { Spans } from '../http/metrics/spans.ts';
+import type { Spans } from './spans.ts';
 import type { CallOutcome } from '../provider/calls.ts';
 import type { ProviderAccess } from '../service/cloud/discovery/use-cases.ts';
 

@@ -1,8 +1,9 @@
+import type { SpanExporter } from '@opentelemetry/sdk-trace-base';
 import type { Config } from '../config/config.ts';
 import { PoolError } from '../errors.ts';
 import { packageVersion } from '../host/version.ts';
-import { type SpanExporter, Spans } from '../http/metrics/spans.ts';
 import type { Log } from '../http/error-handler.ts';
+import type { Spans } from './spans.ts';
 
 /** Not a part of ippool: few sites need it, and it is larger than everything else. */
 const PACKAGE: string = '@opentelemetry/exporter-trace-otlp-http';
@@ -19,5 +20,6 @@ export async function spansTo({ otlp, nodeId }: Config, log: Log): Promise<Spans
     throw new PoolError('usage', text, { field: '--otlp' }, cause);
   })) as Package;
   const exporter = new loaded.OTLPTraceExporter({ url: `${otlp.replace(/\/$/, '')}/v1/traces` });
+  const { Spans } = await import('./spans.ts');
   return new Spans({ exporter, version: packageVersion(), node: nodeId, log });
 }

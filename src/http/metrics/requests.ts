@@ -2,7 +2,12 @@ import type { Context, Middleware } from 'koa';
 import type { IncomingMessage } from 'node:http';
 import type { OperationId } from '../../api/endpoints.ts';
 import { Histogram } from '../../collections/histogram.ts';
-import type { Spans } from './spans.ts';
+
+/** Records finished requests as spans of a trace. */
+export interface RequestTracer {
+  /** @param began see `performance.now` */
+  add(request: IncomingMessage, id: string, route: string, status: number, began: number): void;
+}
 
 /** Milliseconds. An allocation takes one or two disk syncs, or one write to the database of a cluster. */
 const BOUNDS = [0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 1000, 2500, 10_000] as const;
@@ -24,10 +29,10 @@ export class Requests {
   /** Refused because too many were waiting. */
   shed = 0;
 
-  readonly #spans: Spans | undefined;
+  readonly #spans: RequestTracer | undefined;
 
   /** @param spans undefined: requests are not traced */
-  constructor(spans?: Spans) {
+  constructor(spans?: RequestTracer) {
     this.#spans = spans;
   }
 
