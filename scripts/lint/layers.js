@@ -10,6 +10,7 @@ export const LAYERS = {
   'net/': { imports: [] },
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
+  'retry.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
@@ -26,14 +27,14 @@ export const LAYERS = {
   // layer 2
   'api/': { imports: ['net/', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
   'store/': {
-    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'host/flock.ts'],
+    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'retry.ts', 'host/flock.ts'],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
   'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   'provider/': {
-    imports: ['net/', 'errors.ts', 'drift/resource.ts', 'drift/action.ts'],
-    packages: ['@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
+    imports: ['net/', 'errors.ts', 'retry.ts', 'drift/resource.ts', 'drift/action.ts'],
+    packages: ['async-mutex', '@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
     node: true,
   },
   // layer 3
@@ -41,14 +42,14 @@ export const LAYERS = {
     imports: [
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
-      ...['store/position.ts', 'store/membership.ts'],
+      ...['store/position.ts', 'store/membership.ts', 'retry.ts'],
     ],
     packages: ['async-mutex'],
   },
   'oidc/': { imports: ['access/', 'errors.ts'], packages: ['jose', 'openid-client'], node: true },
   // layer 4
   'http/': {
-    imports: ['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'host/flock.ts'],
+    imports: ['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
     packages: [
       'koa',
       '@koa/cors',
@@ -61,15 +62,19 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'webhooks/': { imports: ['net/', 'api/', 'service/', 'errors.ts'], node: true },
+  'webhooks/': {
+    imports: ['net/', 'api/', 'service/', 'errors.ts', 'retry.ts'],
+    packages: ['async-mutex'],
+    node: true,
+  },
   'integration/': {
     imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts'],
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
   },
-  'client/': { imports: ['api/'], node: true },
-  'etcd-member/': { imports: ['errors.ts', 'config/', 'store/'], node: true },
-  'migration/': { imports: ['errors.ts', 'pool/', 'store/'], node: true },
+  'client/': { imports: ['api/', 'retry.ts'], node: true },
+  'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
+  'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
   'web/': { imports: ['net/', 'access/', 'api/', 'client/'], packages: ['preact', 'uplot'] },
   'compose/': {

@@ -3,6 +3,7 @@ import type { Event } from '../api/schemas/events.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
+import { sleep } from '../retry.ts';
 
 /** Which events. All fields that are set must match. */
 export interface EventFilter extends PlacementQuery {
@@ -57,7 +58,7 @@ export async function* watchEvents(
       if (!isConnected || !isTemporary(error)) throw error;
       onInterrupted?.(error);
     }
-    await new Promise((resolve) => setTimeout(resolve, retry));
+    await sleep(retry);
   }
 }
 

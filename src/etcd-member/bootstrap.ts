@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { urlOf } from '../config/cluster-file.ts';
 import { type Beginning, folderOf } from './arguments.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
+import { sleep } from '../retry.ts';
 
 interface Peer {
   /** Missing until the member has started. */
@@ -47,7 +48,7 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<B
       const why = peers ? `waiting to be added: ${what} at one of its nodes` : 'waiting for a member that responds';
       log('warn', facts, `the cluster does not know this node: ${why}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+    await sleep(AGAIN_MS);
   }
 }
 

@@ -8,6 +8,7 @@ import { fenceOff, type PublishedNode, publishedNodes } from '../store/replicate
 import { MemberCalls, type Member as EtcdMember } from './member-calls.ts';
 import { Quotas } from './quota.ts';
 import { decimalOf, hexOf, stateOf } from './member-state.ts';
+import { sleep } from '../retry.ts';
 
 export interface EtcdMembershipOptions {
   readonly client: EtcdClient;
@@ -123,7 +124,7 @@ export class EtcdMembership implements Membership {
       if (response?.state.leader !== undefined && !response.isLearner) return;
       const lack = response?.isLearner === true ? 'it has yet to catch up' : 'it waits for the other members';
       if (attempt % SAY_AGAIN === 0) waiting(lack);
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+      await sleep(AGAIN_MS);
     }
   }
 

@@ -22,6 +22,7 @@ import {
   textIn,
 } from '../store/replicated/names.ts';
 import { Replica } from '../store/replicated/replica.ts';
+import { retry } from '../retry.ts';
 
 /** The state before the first segment. */
 const FIRST = {
@@ -162,21 +163,19 @@ export class ClusterState {
 
   /** The first condition is the word of this migration, so that a change whose outcome is unknown can be repeated. */
   async #change(change: Change): Promise<void> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        const { isDone, found } = await this.#engine.change({
-          ...change,
-          when: [...(change.when ?? []), [FIRST.snapshot, undefined]],
-        });
-        // An earlier attempt of unknown outcome may have done it.
-        if (isDone || found[0]?.value.toString() === this.#word) return;
-        throw this.#occupied();
-      } catch (error) {
-        const isUnknown = error instanceof EngineError && error.failure === 'unknown';
-        if (!isUnknown || attempt === ATTEMPTS) throw error;
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-      }
-    }
+    const send = async (): Promise<void> => {
+      const { isDone, found } = await this.#engine.change({
+        ...change,
+        when: [...(change.when ?? []), [FIRST.snapshot, undefined]],
+      });
+      // An earlier attempt of unknown outcome may have done it.
+      if (isDone || found[0]?.value.toString() === this.#word) return;
+      throw this.#occupied();
+    };
+    await retry(send, (error, attempt) => {
+      const isUnknown = error instanceof EngineError && error.failure === 'unknown';
+      return isUnknown && attempt < ATTEMPTS ? RETRY_MS : undefined;
+    });
   }
 
   get #isOwn(): Condition {

@@ -1,3 +1,5 @@
+import { Semaphore } from 'async-mutex';
+import { backoffMs, retry, type RetryPolicy } from '../retry.ts';
 import { type Failure, isTemporary, ProviderError } from './error.ts';
 
 export interface CallLimits {
@@ -28,12 +30,11 @@ const LIMITS: CallLimits = { concurrency: 8, timeoutMs: 60_000, attempts: 8, bac
 /** The requests of one provider: limits them, and repeats those that may succeed later. */
 export class Calls {
   readonly #options: CallOptions & CallLimits;
-  /** In the order of their arrival. */
-  readonly #waiting = new Set<() => void>();
-  #running = 0;
+  readonly #slots: Semaphore;
 
   constructor(options: CallOptions) {
     this.#options = { ...LIMITS, ...options };
+    this.#slots = new Semaphore(this.#options.concurrency);
   }
 
   /**
@@ -44,20 +45,20 @@ export class Calls {
    */
   async call<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { attempts, backOffMs, maxBackOffMs, random } = this.#options;
-    for (let attempt = 1; ; attempt++) {
-      await this.#enter(signal);
-      let waitMs: number;
+    const sendOnce = async (): Promise<T> => {
+      const release = await this.#acquire(signal);
       try {
         return await this.#attempt(operation, signal, send);
-      } catch (error) {
-        if (!isTemporary(error) || attempt >= attempts) throw error;
-        const jitter = random() * Math.min(maxBackOffMs, backOffMs * 2 ** (attempt - 1));
-        waitMs = Math.min(maxBackOffMs, (error.retryAfterMs ?? 0) + jitter);
       } finally {
-        this.#leave();
+        release();
       }
-      await sleep(waitMs, signal);
-    }
+    };
+    const policy: RetryPolicy = (error, attempt) => {
+      if (!isTemporary(error) || attempt >= attempts) return undefined;
+      const jitter = random() * backoffMs(attempt, backOffMs, maxBackOffMs);
+      return Math.min(maxBackOffMs, (error.retryAfterMs ?? 0) + jitter);
+    };
+    return retry(sendOnce, policy, signal);
   }
 
   async #attempt<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
@@ -87,45 +88,17 @@ export class Calls {
     }
   }
 
-  async #enter(signal: AbortSignal): Promise<void> {
+  /** Waits for a free slot, and returns the function that releases it. @throws the reason of `signal` when that is aborted */
+  #acquire(signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted();
-    if (this.#running < this.#options.concurrency) {
-      this.#running++;
-      return;
-    }
-    await new Promise<void>((resolve, reject) => {
-      const abort = () => {
-        this.#waiting.delete(admit);
-        reject(signal.reason as Error);
-      };
-      const admit = () => {
-        signal.removeEventListener('abort', abort);
-        resolve();
-      };
-      this.#waiting.add(admit);
+    return new Promise((resolve, reject) => {
+      const abort = (): void => reject(signal.reason as Error);
       signal.addEventListener('abort', abort, { once: true });
+      this.#slots.acquire().then(([, release]) => {
+        signal.removeEventListener('abort', abort);
+        if (signal.aborted) release();
+        else resolve(release);
+      }, reject);
     });
   }
-
-  /** Passes the place on to the request that has waited longest. */
-  #leave(): void {
-    const [admit] = this.#waiting;
-    if (admit) {
-      this.#waiting.delete(admit);
-      admit();
-    } else this.#running--;
-  }
-}
-
-/** Resolves after so many milliseconds, or as soon as the signal is aborted. */
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, signal.aborted ? 0 : ms);
-    signal.addEventListener('abort', end);
-  });
 }

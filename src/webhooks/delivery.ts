@@ -1,4 +1,6 @@
+import { Semaphore } from 'async-mutex';
 import type { Recorded } from '../service/history/history.ts';
+import { backoffMs, sleep } from '../retry.ts';
 
 /** A message that is on its way, or waits for those of its network before it. */
 interface Waiting {
@@ -39,9 +41,8 @@ export class Delivery {
   #waiting: Waiting[] = [];
   /** By network; "" for what belongs to none. */
   readonly #lanes = new Map<string, Waiting[]>();
-  readonly #idle: (() => void)[] = [];
   readonly #abort = new AbortController();
-  #free = MAX_AT_ONCE;
+  readonly #slots = new Semaphore(MAX_AT_ONCE);
   #hasRoom: (() => void) | undefined;
   /** The last event up to which all are delivered or given up; undefined: none yet. */
   after: string | undefined;
@@ -101,23 +102,21 @@ export class Delivery {
         );
         if (isNoted) return true;
       }
-      const wait = Math.min(LAST_RETRY_MS, firstRetryMs * 2 ** (attempt - 1));
-      await this.#sleep(wait * (0.75 + random() / 2));
+      const wait = backoffMs(attempt, firstRetryMs, LAST_RETRY_MS);
+      await sleep(wait * (0.75 + random() / 2), this.#abort.signal);
     }
   }
 
   /** @returns why it failed */
   async #attempt(event: Recorded): Promise<string | undefined> {
-    while (this.#free === 0) await new Promise<void>((resolve) => this.#idle.push(resolve));
-    this.#free--;
+    const [, release] = await this.#slots.acquire();
     try {
       if (!this.#abort.signal.aborted) await this.#options.send(event);
       this.problem = undefined;
     } catch (error) {
       this.problem = error instanceof Error ? error.message : String(error);
     } finally {
-      this.#free++;
-      this.#idle.shift()?.();
+      release();
     }
     return this.problem;
   }
@@ -131,19 +130,5 @@ export class Delivery {
     if (this.#waiting.length >= MAX_WAITING) return;
     this.#hasRoom?.();
     this.#hasRoom = undefined;
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const { signal } = this.#abort;
-      const timer = setTimeout(done, ms);
-      timer.unref();
-      signal.addEventListener('abort', done, { once: true });
-      function done() {
-        clearTimeout(timer);
-        signal.removeEventListener('abort', done);
-        resolve();
-      }
-    });
   }
 }

@@ -1,5 +1,6 @@
 import client from 'prom-client';
 import type { Metric, Sample } from './sample.ts';
+import { sleep } from '../../retry.ts';
 
 /** What cannot be read is absent, and does not hide the rest. */
 async function valuesOf(read: Metric['read']): Promise<readonly Sample[]> {
@@ -25,7 +26,7 @@ export async function registryOf(metrics: readonly Metric[]): Promise<Pick<clien
   const registry = new client.Registry();
   client.collectDefaultMetrics({ register: registry });
   for (const name of MISNAMED) registry.removeSingleMetric(name);
-  await new Promise((resolve) => setTimeout(resolve, MEASURED_MS));
+  await sleep(MEASURED_MS);
   for (const { name, help, type, read } of metrics) {
     // The registry only calls `get`. A counter or a histogram of prom-client can be added to, but not set when it is read.
     const collected = { name, get: async () => ({ name, help, type, values: await valuesOf(read) }) };

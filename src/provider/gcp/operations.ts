@@ -1,6 +1,6 @@
 // Compute Engine responds to a change with an operation, which is PENDING, then RUNNING, and then DONE, with or without an error.
 // https://cloud.google.com/compute/docs/api/how-tos/api-requests-responses
-import { sleep } from '../calls.ts';
+import { sleep } from '../../retry.ts';
 import { ProviderError } from '../error.ts';
 import type { Call } from '../writer.ts';
 import type { Api } from './api.ts';

@@ -4,6 +4,7 @@ import type { Feed, Subscription } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
 import type { NetworkSelector } from './network-picker.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { sleep } from '../../retry.ts';
 
 /** Requests that wait on a node at the same time. Each has a connection and a few kilobytes. */
 const MAX_WAITERS = 1000;
@@ -178,7 +179,7 @@ class Queue extends Set<Waiter> {
       if (refusal === 'pool_exhausted') break;
       if (refusal) limited.add(waiter.caller); // its quota may concern nobody else
     }
-    if (this.size > 0) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    if (this.size > 0) await sleep(PAUSE_MS);
   }
 }
 

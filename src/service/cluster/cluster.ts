@@ -2,6 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { isNearlyFull, type LiveNode, type Member, type Membership } from '../../store/membership.ts';
 import type { Seen } from '../../system/decide.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
+import { retry } from '../../retry.ts';
 
 export interface ClusterOptions {
   readonly membership: Membership;
@@ -154,16 +155,10 @@ export class Cluster {
    */
   async #change(change: () => Promise<void>): Promise<void> {
     const late = AbortSignal.timeout(this.#options.settleMs);
-    for (;;) {
-      try {
-        await change();
-        return;
-      } catch (error) {
-        const isTemporary = error instanceof PoolError && error.code === 'quorum_at_risk';
-        if (!isTemporary || late.aborted || !(await this.#allRespond())) throw error;
-      }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-    }
+    await retry(change, async (error) => {
+      const isTemporary = error instanceof PoolError && error.code === 'quorum_at_risk';
+      return isTemporary && !late.aborted && (await this.#allRespond()) ? RETRY_MS : undefined;
+    });
   }
 
   async #allRespond(): Promise<boolean> {

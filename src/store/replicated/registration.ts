@@ -3,6 +3,7 @@ import type { Document } from './engine.ts';
 import { named, NODE, textIn } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { skewOf } from './skew.ts';
+import { sleep } from '../../retry.ts';
 
 const RENEW_MS = 5000;
 const POLL_INTERVAL_MS = 500;
@@ -91,7 +92,7 @@ export class Registration {
         log('warn', { node }, 'this node was registered a moment ago: waiting until that process is gone');
       else if (seen !== there.position) throw inUseError(there);
       seen = there.position;
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 

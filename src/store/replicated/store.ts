@@ -15,10 +15,11 @@ import { Compactor } from './compactor.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
 import { numbered, numberIn, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
-import { retry } from './retry.ts';
+import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
 import { TIMEOUT_MS, Writer } from './writer.ts';
+import { sleep } from '../../retry.ts';
 
 const HEARTBEAT_MS = 1000;
 /** How often a node that reads from a standby looks for what a client has seen. */
@@ -109,20 +110,20 @@ export class LogStore implements ReplicatedStore {
     const { engine, clock, log, readsOnly = false } = this.#options;
     this.#deliver = deliver;
     const started = clock();
-    await retry(this.#options, () => engine.open(readsOnly));
-    if (!readsOnly) await retry(this.#options, () => this.#registration.alone());
-    if (!readsOnly) await retry(this.#options, () => this.#fence.take());
-    await retry(this.#options, () => this.#registration.poll());
-    if (!readsOnly) await retry(this.#options, () => this.#beginLog());
-    const { position, stored } = await retry(this.#options, async () => {
+    await retryAtStart(this.#options, () => engine.open(readsOnly));
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#registration.alone());
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.take());
+    await retryAtStart(this.#options, () => this.#registration.poll());
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#beginLog());
+    const { position, stored } = await retryAtStart(this.#options, async () => {
       const view = await engine.view();
       return { position: view.position, stored: await readAll(view) };
     });
     await applyAll(stored, this.#replica, deliver);
     this.#follower.open(position);
-    if (!readsOnly) await retry(this.#options, () => this.#fence.confirm()); // another process may have taken it before that
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken it before that
     this.#state = 'open';
-    await (readsOnly ? this.#compactor.close() : retry(this.#options, () => this.#compactor.open()));
+    await (readsOnly ? this.#compactor.close() : retryAtStart(this.#options, () => this.#compactor.open()));
     this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT_MS).unref();
     log('info', { revision: position, ms: Math.round(clock() - started) }, 'the state of the cluster is loaded');
   }
@@ -157,7 +158,7 @@ export class LogStore implements ReplicatedStore {
       await this.barrier();
       if (!readsOnly) return; // a client can only know it from a node that has it
       if (clock() - began > TIMEOUT_MS) throw unavailable('the standby has not received so much yet');
-      await new Promise((resolve) => setTimeout(resolve, BEHIND_MS));
+      await sleep(BEHIND_MS);
     }
   }
 

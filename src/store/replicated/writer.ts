@@ -7,6 +7,7 @@ import { numbered, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
 import { MAX_UNITS, RECORD_BYTES, recordOf, type Unit } from './record.ts';
 import type { Replica } from './replica.ts';
+import { sleep } from '../../retry.ts';
 
 /** A client gets its response within 3 s. */
 export const TIMEOUT_MS = 2500;
@@ -240,8 +241,6 @@ export class Writer {
     this.#trouble = undefined;
   }
 }
-
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 function storageFullError(cause: EngineError): PoolError {
   const text =

@@ -1,4 +1,4 @@
-import { sleep } from '../../../provider/calls.ts';
+import { sleep } from '../../../retry.ts';
 
 /**
  * How long a sync rests for a page, and for each of its resources, while addresses are being allocated; milliseconds. That is about

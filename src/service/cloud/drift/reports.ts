@@ -6,6 +6,7 @@ import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
 import { Scheduler } from '../../core/time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
+import { sleep } from '../../../retry.ts';
 
 export interface DriftReportsOptions extends DiffInput {
   readonly transactions: Transactions;
@@ -102,7 +103,7 @@ export class DriftReports {
       if (done) return { ...value, ...facts };
       const isBusy = before !== position();
       before = position();
-      if (isBusy && this.#waiting === 0) await new Promise((resolve) => setTimeout(resolve, REST_MS));
+      if (isBusy && this.#waiting === 0) await sleep(REST_MS);
       else await this.#scheduler.next();
     }
   }

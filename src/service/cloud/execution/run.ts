@@ -14,6 +14,7 @@ import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import type { Call } from '../../../provider/writer.ts';
 import type { ExecutionOptions } from './options.ts';
 import { type Fence, scopeOf, Sender } from './sender.ts';
+import { backoffMs } from '../../../retry.ts';
 
 /** A step, with what it takes to send its call. */
 interface Plan {
@@ -166,7 +167,7 @@ export class Run {
 
   /** Half of the wait is jitter, so that proposals that were throttled together do not return together. */
   #backOff(call: number, retryAfterMs = 0): void {
-    const longest = Math.min(MAX_BACK_OFF_MS, MIN_WAIT_MS * 2 ** (call - 1));
+    const longest = backoffMs(call, MIN_WAIT_MS, MAX_BACK_OFF_MS);
     this.postpone(Math.min(MAX_BACK_OFF_MS, retryAfterMs) + (longest * (1 + this.#options.random())) / 2);
   }
 }

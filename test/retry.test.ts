@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { backoffMs, retry, sleep } from '../src/retry.ts';
+
+describe('retry', () => {
+  it('repeats a call until it succeeds', async () => {
+    let calls = 0;
+    const call = () => (++calls < 3 ? Promise.reject(new Error('not yet')) : Promise.resolve('done'));
+    assert.equal(await retry(call, () => 0), 'done');
+    assert.equal(calls, 3);
+  });
+
+  it('throws the last error when the policy gives up', async () => {
+    let calls = 0;
+    const call = () => Promise.reject(new Error(`attempt ${++calls}`));
+    await assert.rejects(
+      retry(call, (_error, attempt) => (attempt < 2 ? 0 : undefined)),
+      { message: 'attempt 2' },
+    );
+  });
+});
+
+describe('sleep', () => {
+  it('ends when its signal is aborted', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const abort = new AbortController();
+    const sleeping = sleep(1000, abort.signal).then(() => 'ended');
+    const state = () => Promise.race([sleeping, new Promise((resolve) => setImmediate(resolve, 'sleeping'))]);
+    assert.equal(await state(), 'sleeping');
+    abort.abort();
+    assert.equal(await state(), 'ended');
+  });
+});
+
+describe('backoffMs', () => {
+  it('doubles up to the maximum', () => {
+    assert.deepEqual(
+      [1, 2, 3, 4, 5000].map((attempt) => backoffMs(attempt, 100, 500)),
+      [100, 200, 400, 500, 500],
+    );
+  });
+});
