@@ -49,7 +49,10 @@ export const LAYERS = {
   'oidc/': { imports: ['access/', 'errors.ts'], packages: ['jose', 'openid-client'], node: true },
   // layer 4
   'http/': {
-    imports: ['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
+    imports: [
+      ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
+      ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts'],
+    ],
     packages: [
       'koa',
       '@koa/cors',
@@ -68,7 +71,7 @@ export const LAYERS = {
     node: true,
   },
   'integration/': {
-    imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts'],
+    imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts', 'pool/located-allocation.ts'],
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
   },

@@ -18,7 +18,7 @@ export function isRustDebug({ RUST_LOG = '' }: NodeJS.ProcessEnv): boolean {
   return /(?:^|[,=])(?:debug|trace)(?:,|$)/i.test(RUST_LOG);
 }
 
-/** Variables of DotMac that ippool does not need, and the reason. docs/migrate/compatibility.md lists them too. */
+/** Variables of DotMac that ippool does not need, and the reason. docs/migrate/dotmac.md lists them too. */
 export const NEEDLESS: Readonly<Record<string, string>> = {
   IPAM_BATCH_SCANNING_ENABLED: 'free addresses are found in memory, not by scanning a database',
   IPAM_BATCH_SIZE: 'free addresses are found in memory, not by scanning a database',

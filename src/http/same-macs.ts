@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import type { Outcome } from '../service/allocations/allocations.ts';
-import type { LocatedAllocation } from '../service/core/located-allocation.ts';
-import { findSameMac } from '../service/allocations/same-mac.ts';
+import type { LocatedAllocation } from '../pool/located-allocation.ts';
+import { findSameMac } from '../pool/decide/mac.ts';
 import type { Log } from './error-handler.ts';
 import { warningOf } from './warning.ts';
 

@@ -82,45 +82,57 @@ export class Network {
   get cidr(): Cidr {
     return this.#shape.cidr;
   }
+
   get gateway(): bigint | undefined {
     return this.#shape.gateway;
   }
+
   get settings(): NetworkSettings {
     return this.#shape.settings;
   }
+
   get assignable(): Assignable {
     return this.freeSpace.assignable;
   }
+
   get reservations(): ReadonlyMap<string, Reservation> {
     return this.#reservations;
   }
+
   /** The free offsets. Read only. */
   get free(): Offsets {
     return this.freeSpace.free;
   }
+
   /** What was released. Made when it is needed first: it takes as much memory as a third of an empty network. */
   get cooldown(): Cooldown {
     return (this.released ??= new Cooldown(this.#seed, () => this.free));
   }
+
   /** How many addresses are allocated. */
   get allocated(): bigint {
     return this.#allocations.addresses;
   }
+
   /** What of that counts against quotas. */
   get amount(): AllocationTable['amount'] {
     return this.#allocations.amount;
   }
+
   /** How many allocations there are; a range is one. */
   get count(): number {
     return this.#allocations.count;
   }
+
   get leases(): AllocationTable['leases'] {
     return this.#allocations.leases;
   }
+
   /** How many addresses are free, including those that are held for decisions that are not durable yet. */
   get available(): bigint {
     return this.freeSpace.available;
   }
+
   get pools(): NetworkPools | undefined {
     return this.#allocations.pools;
   }
@@ -133,50 +145,63 @@ export class Network {
     const { first, last } = this.assignable.space;
     return offset >= first && offset <= last ? offset : undefined;
   }
+
   /** The address at an offset, as text. */
   ipAt(offset: bigint): string {
     return formatAddress(this.cidr.family, this.origin + offset);
   }
+
   /** The allocation that includes an offset. */
   byOffset(offset: bigint): Allocation | undefined {
     return this.#allocations.at(offset);
   }
+
   /** The first allocation that includes an offset of a span. */
   within(span: Span): Allocation | undefined {
     return this.#allocations.within(span);
   }
+
   /** See {@link AllocationTable.find}. */
   byRecord(record: number): Allocation | undefined {
     return this.#allocations.find(record);
   }
+
   byOwner(owner: Owner): Allocation | undefined {
     return this.#allocations.of(owner);
   }
+
   ofVm(vmId: string): Allocation[] {
     return this.#allocations.ofVm(vmId);
   }
+
   get hasOddSpelling(): boolean {
     return this.#allocations.hasOddSpelling;
   }
+
   byMac(mac: string): readonly Allocation[] {
     return this.#allocations.macs.all(mac);
   }
+
   /** Every MAC that several VMs have, and perhaps others. */
   get sharedMacs(): Iterable<string> {
     return this.#allocations.macs.shared;
   }
-  /** The allocations that pass a sieve; see {@link ./sift.ts}. */
+
+  /** The allocations that match a predicate; see {@link ./table/scan.ts}. */
   scan(predicate: RecordPredicate, span = this.assignable.space): ReturnType<AllocationTable['scan']> {
     return this.#allocations.scan(span, predicate);
   }
+
   /** See {@link AllocationTable.watch}. */
   watch(watcher: (offset: bigint) => void): void {
     this.#allocations.watch(watcher);
   }
+
   /** The allocations from an offset on, in the order of their addresses. Safe against changes between two steps. */
   allocations(from = this.assignable.space.first): Iterable<Allocation> {
     return this.#allocations.from(from);
   }
+
   /** The allocations at the moment of the call, in the order of their addresses. Iterate over it once. */
   snapshotView(): Iterable<Allocation> {
     return this.#allocations.snapshotView();
@@ -237,6 +262,7 @@ export class Network {
     this.#reservations.set(reservation.id, reservation);
     this.freeSpace.setAssignable(this.#makeAssignable(), [reservation]);
   }
+
   unreserve(id: string): void {
     const reservation = this.#reservations.get(id);
     if (!reservation) return;

@@ -15,7 +15,7 @@ const ShortText = Text(255, 'a text');
 const Address = Type.String({ maxLength: 64, description: 'an address such as 10.1.0.1 or fd00:1::1' });
 const { Optional } = Type;
 
-/** The members of all kinds; docs/guides/clouds.md says which kind has which. */
+/** The members of all kinds; docs/guides/observe.md says which kind has which. */
 export const Resource = Type.Object({
   kind: ResourceKind,
   id: Id,

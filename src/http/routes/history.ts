@@ -4,7 +4,7 @@ import type { AuditEntry } from '../../api/schemas/history.ts';
 import { type ReconcileResponse } from '../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
-import { AllocationIds } from '../../service/core/located-allocation.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
 import { DEFAULT_GRACE_SECONDS, type Missing, type Reclaim } from '../../service/allocations/reclaim.ts';

@@ -1,7 +1,7 @@
 import type { Since } from '../../access/events.ts';
 import type { Event, EventType } from '../../api/schemas/events.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { AllocationIds } from '../../service/core/located-allocation.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
 import { statusOf } from '../../service/networks/networks.ts';
 import type { NetworkPart, NetworksReshaped } from '../../service/planning/reshaping.ts';
 import { type Recorded, resourceOf } from '../../service/history/history.ts';

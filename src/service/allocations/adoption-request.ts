@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { Owner } from '../../pool/events.ts';
 import type { AttributesSpec } from '../../pool/decide/update.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 
 /** A request to give an allocation to a VM. */
 export interface AdoptionRequest {

@@ -16,7 +16,8 @@ import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Decision } from '../core/decision.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
-import { AllocationIds, type LocatedAllocation } from '../core/located-allocation.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 
 export interface AllocationResult extends LocatedAllocation {

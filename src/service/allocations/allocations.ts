@@ -24,7 +24,7 @@ import {
   partOf,
   type NetworkReference,
 } from './allocation-request.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isDual, partsOf, lockKeysOf, withIndex } from './request-parts.ts';
 
 export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';

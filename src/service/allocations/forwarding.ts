@@ -5,7 +5,7 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 

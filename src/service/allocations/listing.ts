@@ -12,7 +12,7 @@ import type { NetworkReference } from './allocation-request.ts';
 import { type AllocationsOptions, invalidAddressError, notFoundError } from './allocations.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { type ListPosition, parseListPosition } from './list-position.ts';
 import { type ContentFilter, predicateOf } from './list-predicate.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';

@@ -6,7 +6,7 @@ import { foldVm } from '../../pool/normalize.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -3,7 +3,7 @@ import { decideHostRelease } from '../../pool/decide/host.ts';
 import { spellingsOf } from '../../pool/normalize.ts';
 import { notFoundError } from './allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -2,7 +2,7 @@ import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Network } from '../../pool/network.ts';
 import { type Exclusive, ownerLockKey, type LockKey } from './inflight.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 
 /** What a transaction changes. It is computed again before each attempt, because it may depend on the state. */
 export interface Affected {

@@ -2,17 +2,25 @@ import type { Destruction } from '../../drift/action.ts';
 import { decideProposeDestruction, decideSpend, findOpen, isApprovalOf } from '../../drift/proposals/destruction.ts';
 import { termsOf } from '../../drift/proposals/policy.ts';
 import { approvalsOf, type Proposal } from '../../drift/proposals/proposal.ts';
+import type { ProposalTable } from '../../drift/proposals/table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Deletion } from '../../pool/deleted.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { newId, newUuid } from './id.ts';
 import { isLimited, peopleOf, type Scope } from './scope.ts';
-import type { ProposalOptions } from '../cloud/proposals/options.ts';
+import type { SerialChanges } from './serial-changes.ts';
+import type { Transactions } from './transactions.ts';
 
 /** Stops a request, before it changes anything, unless its destruction may happen. @param description in words, for approvers */
 export type Permit = (action: Destruction, description: string) => void;
 
-type DestructionOptions = Pick<ProposalOptions, 'table' | 'transactions' | 'changes' | 'random'>;
+interface DestructionOptions {
+  readonly table: ProposalTable;
+  readonly transactions: Transactions;
+  readonly changes: SerialChanges;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
 
 /** Addresses that a description names. */
 const MAX_NAMED = 20;

@@ -1,5 +1,5 @@
 import { coolingAt } from '../../pool/space/network-pools.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Transactions } from './transactions.ts';
 
 /** Transactions that decide as these do, behind the same changes and with the same errors, and commit nothing. */

@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Affected } from './decision.ts';
 import { allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';

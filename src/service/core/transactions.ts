@@ -4,7 +4,7 @@ import { contradictionOf } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Store } from '../../store/store.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
 import { type Affected, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';

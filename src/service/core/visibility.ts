@@ -15,7 +15,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { findById } from '../../pool/allocation-id.ts';
 import { CONCEALED, TAKEN } from './concealed-errors.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { containerError, networkNotFoundError } from './network-errors.ts';
 import { onlyNetwork } from './only-network.ts';
 import type { DomainEvent } from '../../store/reducers.ts';

@@ -9,7 +9,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { AllocationIds, isAllocationId, parseAllocationId } from '../../pool/allocation-id.ts';
 import { invalidAddressError, notFoundError } from '../allocations/allocations.ts';
 import { type AuditQuery, auditTest } from './audit-filter.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSyncDetail } from '../../drift/observed/reducer.ts';
 import { isHousekeeping } from '../../system/reducer.ts';
 import type { Scope } from '../core/scope.ts';

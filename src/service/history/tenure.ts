@@ -5,7 +5,7 @@ import { sidesOf } from '../../pool/adoption.ts';
 import type { IpAllocated, IpReleased } from '../../pool/events.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 
 /** The time during which an owner had an address. */
 export interface Tenure {

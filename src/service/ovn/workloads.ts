@@ -8,7 +8,7 @@ import type { Network } from '../../pool/network.ts';
 import { type AllocationRequest, type AllocationResult, decidePart } from '../allocations/allocation-request.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { partsOf, lockKeysOf } from '../allocations/request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 import {

@@ -10,7 +10,7 @@ import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { invalidAddressError } from '../allocations/address-errors.ts';
 import { type AddressReport, reportAddress } from './address-report.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
 import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';

@@ -6,7 +6,7 @@ import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { ALL, type Exclusive, type LockKey } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
-import type { LocatedAllocation } from '../core/located-allocation.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Destructions } from '../core/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -1,1 +1,0 @@
-export { findSameMac } from '../../pool/decide/mac.ts';

@@ -1,2 +1,0 @@
-export { AllocationIds } from '../../pool/allocation-id.ts';
-export type { LocatedAllocation } from '../../pool/located-allocation.ts';
