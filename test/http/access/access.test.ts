@@ -82,7 +82,7 @@ describe('the role of a token', () => {
     const callers: { name: string; role: Role; secret: string }[] = [];
     for (const role of TOKEN_ROLES) {
       callers.push({ name: role, role, secret: await create(role, role) });
-      if (role === 'admin') continue; // belongs to no tenant
+      if (role === 'admin' || role === 'backup') continue; // these belong to no tenant
       const name = `${role} of a tenant`;
       callers.push({ name, role, secret: await create(`acme-${role}`, role, { tenant: 'acme' }) });
     }
