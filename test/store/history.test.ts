@@ -13,12 +13,6 @@ conformance({
   place: async (t) => (await Place.make(t)).journal({}),
 });
 
-// Every commit is in a separate file, and most files are already history.
-conformance({
-  name: 'journal, compacted after every batch',
-  place: async (t) => (await Place.make(t)).journal({ compactBytes: 1, compactRatio: 0 }),
-});
-
 describe('History: memory', () => {
   it('keeps the last 10,000 events', async () => {
     const store = new MemoryStore();

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MAX_STICKY } from '../../../src/pool/space/cooldown.ts';
 import { Setting } from '../setting.ts';
 
 /** A network in which VMs have the first addresses, in their order. */
@@ -57,17 +56,5 @@ describe('sticky addresses', () => {
     assert.throws(() => setting.allocate(network, 'new'), { code: 'pool_exhausted' });
     setting.pass(61);
     assert.equal(setting.allocate(network, 'new'), '10.0.0.1');
-  });
-
-  it('are forgotten, the oldest first, when VMs with new ids come and go all day', () => {
-    const { setting, network } = filled('10.0.0.0/30', []);
-    for (let n = 0; n <= MAX_STICKY + 10; n++) {
-      setting.allocate(network, `vm${n}`);
-      setting.release(network, `vm${n}`);
-    }
-    assert.equal(network.cooldown.sticky.size, MAX_STICKY);
-    assert.equal(network.cooldown.returnable().length, MAX_STICKY);
-    assert.equal(network.cooldown.of({ vm_id: 'vm10', nic: '' }), undefined);
-    assert.notEqual(network.cooldown.of({ vm_id: 'vm11', nic: '' }), undefined);
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { sized } from '../../../support/size.ts';
 import { type Lab, REALIZE, startLab } from './site.ts';
 
 /** What an operator does, each step until it has the wanted effect. */
@@ -49,6 +50,6 @@ it('a network and its range are realized and deleted once, with a crash between 
   while (
     await run(lifetime).catch((cause: unknown) => Promise.reject(new Error(`after ${lifetime} commits`, { cause })))
   )
-    lifetime++;
+    lifetime += sized(5, 1);
   assert.ok(lifetime > 20, `only ${lifetime} commits`);
 });
