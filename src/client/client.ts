@@ -63,7 +63,12 @@ export type { NetworkSummary } from '../api/schemas/network-summary.ts';
 export type * from '../api/schemas/networks.ts';
 export type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/schemas/reshaping.ts';
 export type { SavedPlan, ListedPlan, Plan, PlanRequest } from '../api/schemas/plans.ts';
-export type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/schemas/renumberings.ts';
+export type {
+  RenumberedAddress,
+  Renumbering,
+  RenumberingChange,
+  RenumberingRequest,
+} from '../api/schemas/renumberings.ts';
 export type * from '../api/schemas/reservations.ts';
 export type { Summary, SummaryForecast } from '../api/schemas/summary.ts';
 export type { UseOfGroup } from '../api/schemas/usage.ts';
@@ -156,7 +161,7 @@ export class Client {
     return this.#transport.json('GET', '/api/v1/summary', { query: { ...query } });
   }
 
-  /** How many addresses were allocated over time, in groups of networks; see docs/reference/api.md. */
+  /** How many addresses were allocated over time, in groups of networks; see docs/reference/reports.md. */
   usage(query: UsageQuery = {}): Promise<UseOfGroup[]> {
     return this.#transport.json('GET', '/api/v1/usage', { query: { ...query } });
   }

@@ -54,7 +54,7 @@ export class NetworksClient {
     return this.#transport.json('GET', PATH, { query: { vrf, tree: true, stats } });
   }
 
-  /** One page of the tree. @param query filters, `sort`, `limit`, and the `next` of the page before as `cursor`; see docs/reference/api.md */
+  /** One page of the tree. @param query filters, `sort`, `limit`, and the `next` of the page before as `cursor`; see docs/reference/networks.md */
   page(query: Readonly<Record<string, string | number | boolean | undefined>>): Promise<Page<ListedNetwork>> {
     return this.#transport.page(PATH, { ...query, tree: true }) as Promise<Page<ListedNetwork>>;
   }

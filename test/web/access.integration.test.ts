@@ -75,8 +75,8 @@ describe('the page for access', () => {
     const { page, problems } = await (await consoleSite()).open('#/access/roles');
     const { heading, rights } = accessPage(page);
     await heading('Roles').waitFor();
-    assert.deepEqual(await rights('Read the audit log'), ['no', 'no', 'yes', 'no', 'yes', 'yes']);
-    assert.deepEqual(await rights('Allocate'), ['no', 'no', 'no', 'yes', 'yes', 'yes']);
+    assert.deepEqual(await rights('Read the audit log'), ['no', 'no', 'yes', 'no', 'yes', 'yes', 'no']);
+    assert.deepEqual(await rights('Allocate'), ['no', 'no', 'no', 'yes', 'yes', 'yes', 'no']);
     assert.deepEqual(problems, []);
   });
 });

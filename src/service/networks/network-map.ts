@@ -41,7 +41,7 @@ export interface NetworkMap {
   readonly prefix: Cidr;
   /** Prefix length of a cell. */
   readonly cellLength: number;
-  /** One character for each cell: see docs/reference/api.md. */
+  /** One character for each cell: see docs/reference/reports.md. */
   readonly marks: string;
   /** What the letters A, B, … stand for. */
   readonly values: readonly string[];

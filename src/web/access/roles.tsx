@@ -1,4 +1,4 @@
-import { ROLES } from '../../access/roles.ts';
+import { ALL_ROLES } from '../../access/roles.ts';
 import { isPermitted, type Permission } from '../../access/permissions.ts';
 
 /** What people do, and the permission that it takes. */
@@ -11,7 +11,8 @@ const TASKS: readonly (readonly [string, Permission])[] = [
   ['Propose changes of clouds', 'operate'],
   ['Approve and reject proposals', 'approve'],
   ['Manage tokens, tenants, providers, policies, and webhooks', 'admin'],
-  ['Back up, run jobs, and change the cluster', 'admin'],
+  ['Run jobs, and change the cluster', 'admin'],
+  ['Back up', 'backup'],
 ];
 
 /** What each role may do, by the rules that the service applies. */
@@ -25,7 +26,7 @@ export function Roles() {
         <thead>
           <tr>
             <th>May</th>
-            {ROLES.map((role) => (
+            {ALL_ROLES.map((role) => (
               <th key={role}>{role}</th>
             ))}
           </tr>
@@ -34,7 +35,7 @@ export function Roles() {
           {TASKS.map(([task, permission]) => (
             <tr key={task}>
               <th scope="row">{task}</th>
-              {ROLES.map((role) => (
+              {ALL_ROLES.map((role) => (
                 <td key={role}>{isPermitted({ role }, { permission }) ? <b>yes</b> : <small>no</small>}</td>
               ))}
             </tr>
