@@ -131,7 +131,7 @@ export class AddressSpace {
 
   /**
    * Applies an event: the only path for replay, for our own writes, and for those of other nodes. It cannot fail, because
-   * {@link ./invariants.ts} finds events that contradict the state before.
+   * {@link ./rules/invariants.ts} finds events that contradict the state before.
    */
   apply(event: PoolEvent): void {
     if (event.at !== undefined && event.at > this.#time) this.#time = event.at;

@@ -94,7 +94,7 @@ export interface NetworksReshaped extends Origin, InNetwork {
   readonly parts: readonly NetworkPart[];
 }
 
-/** With all settings. Its id is that of no network; see {@link ./container.ts}. */
+/** With all settings. Its id is that of no network; see {@link ./tree/container.ts}. */
 export interface ContainerChanged extends Origin, ContainerSettings, InNetwork {
   readonly type: 'container_added' | 'container_updated';
   readonly cidr: string;
@@ -159,7 +159,7 @@ interface Identity {
 
 export interface IpAllocated extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_allocated';
-  /** Its network was chosen for its owner, who gets one address in all networks that a request selects: see {@link ./claims.ts}. */
+  /** Its network was chosen for its owner, who gets one address in all networks that a request selects: see {@link ./rules/claims.ts}. */
   readonly selected?: true;
   /** Not chosen by the strategy, so it does not move the search cursor. */
   readonly requested?: true;

@@ -26,7 +26,7 @@ const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
  * The shortest history that leads to the current state: applied to an empty pool, it gives an equal pool.
  *
  * The state is that of the moment of the call. The events are created one by one as they are read, so that a caller can spread
- * the work while the pool changes. {@link ./snapshot-view.ts} says what that costs.
+ * the work while the pool changes. {@link ./table/snapshot-view.ts} says what that costs.
  */
 export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
   const parts = [...pool.networks].map((network) => ({

@@ -3,7 +3,7 @@ import type { IpAllocated, IpReleased, PoolEvent } from './events.ts';
 
 /**
  * What changed in a network within an hour, in addresses. How many were allocated at any time follows from the present: see
- * {@link ../service/usage.ts}.
+ * {@link ../service/reports/usage.ts}.
  */
 export interface HourOfUse {
   allocated: number;

@@ -5,7 +5,7 @@ export function isUuid(vm_id: string): boolean {
   return vm_id.length === 36 && UUID.test(vm_id);
 }
 
-/** Whether the id of a VM is a UUID with small letters and capitals; see {@link ./spelling.ts}. */
+/** Whether the id of a VM is a UUID with small letters and capitals; see {@link ./normalize.ts}. */
 export function isInBothCases(vm_id: string): boolean {
   return vm_id.length === 36 && /[A-F]/.test(vm_id) && /[a-f]/.test(vm_id) && UUID.test(vm_id);
 }

@@ -23,7 +23,7 @@ interface Opened {
  *
  *     fragmentation = 1 - largest free CIDR / largest CIDR that as many addresses could be
  *
- * @param blocks in the order of {@link ../../pool/network-order.ts}
+ * @param blocks in the order of {@link ../../pool/tree/network-order.ts}
  * @returns undefined for each step without a finding
  */
 export function* checkContainers(blocks: Iterable<Block>): Generator<Finding | undefined, void, void> {

@@ -34,7 +34,7 @@ export interface AllocationSpec {
   readonly count?: number | undefined;
   /** A prefix of this length instead of addresses; see {@link withoutOwnLength}. */
   readonly prefixLength?: number | undefined;
-  /** The pool that a new address comes from; undefined: see {@link ../network-pools.ts NetworkPools.usual}. */
+  /** The pool that a new address comes from; undefined: see {@link ../space/network-pools.ts NetworkPools.usual}. */
   readonly pool?: string | undefined;
   /** Where the VM runs; undefined: unchanged. */
   readonly report?: HostReport | undefined;

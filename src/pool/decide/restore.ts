@@ -69,7 +69,7 @@ export interface ReleasedToRestore extends Owner, Place {
   readonly superseded?: true | undefined;
 }
 
-/** The network as it was; whether it fits beside the others is for {@link ../invariants.ts}. */
+/** The network as it was; whether it fits beside the others is for {@link ../rules/invariants.ts}. */
 export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork, 'vrf'>, origin: Origin): NetworkAdded {
   const { id, cidr, gateway, created_at, updated_at } = spec;
   return {

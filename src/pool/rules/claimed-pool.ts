@@ -44,7 +44,7 @@ export class ClaimedPool implements ClaimedState {
   }
 }
 
-/** The owner of a key; see `ownerKey` in {@link ./allocation.ts}. */
+/** The owner of a key; see `ownerKey` in {@link ../allocation.ts}. */
 function ownerOfKey(text: string): Owner {
   const [vm_id = '', second = ''] = text.split('\0');
   return vm_id === '' ? { vm_id, nic: '', key: second } : { vm_id, nic: second };

@@ -25,7 +25,7 @@ import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
 import { foldCapitals } from '../normalize.ts';
 
-/** What a change of the pool requires of the state; see {@link ../claim.ts}. @param pool the state that it was decided on */
+/** What a change of the pool requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
   const [first] = events;
   if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf); // always alone

@@ -124,7 +124,7 @@ export class RecordCursor {
     return this.#records.read(this.#record);
   }
 
-  /** As {@link ../collections/bytes.ts} reads texts, but without a call for each byte. */
+  /** As {@link ../../collections/bytes.ts} reads texts, but without a call for each byte. */
   #parse(): number {
     const record = this.#record;
     const bytes = (this.#bytes = this.#slabs.bytesOf(record));

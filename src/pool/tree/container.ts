@@ -25,7 +25,7 @@ export class Container {
   settings: ContainerSettings;
   readonly created_at: number;
   updated_at: number;
-  /** See {@link ./creator.ts}. */
+  /** See {@link ../creator.ts}. */
   created_by: string | undefined;
   /** What no child has, once somebody has asked for them; see {@link ./tree.ts}. */
   free: FreeBlocks | undefined;

@@ -61,7 +61,7 @@ export class Tree {
     return this.#containers.labelled(label);
   }
 
-  /** Changes the containers. Cannot fail, because {@link ./container-invariants.ts} finds events that contradict the state before. */
+  /** Changes the containers. Cannot fail, because {@link ../rules/container-invariants.ts} finds events that contradict the state before. */
   apply(event: ContainerEvent): void {
     const { network: id, at, vrf } = event;
     const container = this.#containers.get(id);

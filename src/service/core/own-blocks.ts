@@ -10,7 +10,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';
 
-/** Where networks or containers are found; see {@link ../pool/pool.ts}. */
+/** Where networks or containers are found; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
   find(id: string): T | undefined;
   inVrf(vrf: string): readonly T[];

@@ -23,7 +23,7 @@ import type { Within } from '../../store/history.ts';
 import { orderedNetworks, ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
 import { isLimited, type Scope } from './scope.ts';
 
-/** Finds networks or containers; see {@link ../pool/pool.ts}. */
+/** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
   find(id: string): T | undefined;
   labelled(label: string): readonly T[];

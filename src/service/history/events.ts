@@ -43,7 +43,7 @@ export interface EventListener {
   receive(events: readonly Recorded[]): Promise<void> | undefined;
   /** Called when everything that has happened so far was received. */
   caughtUp?(): void;
-  /** As in {@link ../service/feed.ts}. */
+  /** As in {@link ../core/feed.ts}. */
   ended(error?: unknown): void;
 }
 

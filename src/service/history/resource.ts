@@ -13,7 +13,7 @@ export interface ResourceQuery {
 }
 
 /**
- * The query for a resource: the text that {@link ../pool/event-subject.ts} makes of an event, or the name of a network.
+ * The query for a resource: the text that {@link ../../pool/event-subject.ts} makes of an event, or the name of a network.
  *
  * @throws PoolError `ambiguous_vrf`
  */
