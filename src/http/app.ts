@@ -100,7 +100,8 @@ export function createApp(options: AppOptions): Koa {
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(loginRouter(options.login).routes());
   const addNames = dotmacNames(options.useCases.listing);
-  const router = { identify, limits, ignoredNames, revisions: options.revisions, addNames };
+  const { revisions, published } = options;
+  const router = { identify, limits, ignoredNames, revisions, published, addNames };
   app.use(routerOf(NODE_ENDPOINTS, nodeHandlers(options), router).routes());
   if (options.cluster) {
     app.use(routerOf(CLUSTER_ENDPOINTS, clusterHandlers(options.cluster, options.clusterLog), router).routes());
