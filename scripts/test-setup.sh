@@ -18,23 +18,26 @@ fi
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 short_form() {
-  install_packages chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps redis-tools \
-    shellcheck util-linux
+  install_packages busybox-static chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps \
+    redis-tools shellcheck util-linux
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
+  cached dnsmasq unpack dnsmasq-base isc-dhcp-client libdbus-1-3 libjansson4 libmnl0 libnetfilter-conntrack3 libnfnetlink0 \
+    libnftables1 libnftnl11 libxtables12
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
   cached node-24 from_conda_forge nodejs=24
 }
 
 full_form() {
-  install_packages bsdutils buildah busybox-static docker-compose fish golang-go man-db mandoc perl-base python3 slowhttptest \
+  install_packages bsdutils buildah docker-compose fish golang-go man-db mandoc perl-base python3 slowhttptest \
     strace systemd zsh
   cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
+  cached guest-kernel unpack_kernel
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
@@ -100,6 +103,12 @@ unpack() {
   mkdir -p "$1/debs"
   (cd "$1/debs" && apt-get download -qq -o Acquire::Retries=3 "${@:2}")
   extract "$1"
+}
+
+# Unpacks the kernel that Debian's metapackage for cloud guests depends on.
+unpack_kernel() {
+  update_package_lists
+  unpack "$1" "$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: //p')"
 }
 
 # Unpacks Debian packages with all their dependencies, so that the programs run under chroot. This takes seconds where
