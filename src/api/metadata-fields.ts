@@ -20,8 +20,12 @@ export const TIERS = ['dev', 'stg', 'sbx', 'prd'] as const;
 
 /** By name; also that of the flag and of the column. */
 export const METADATA_FIELDS = {
-  role: { kind: 'text', rule: 'what its addresses are for, such as vms', help: 'Role, such as vms or management' },
-  purpose: { kind: 'text', rule: 'why it exists, such as customer 4711', help: 'Why it exists' },
+  role: { kind: 'text', rule: 'the role of the addresses, such as vms', help: 'Role, such as vms or management' },
+  purpose: {
+    kind: 'text',
+    rule: 'the reason for the network or allocation, such as customer 4711',
+    help: 'Purpose, such as customer 4711',
+  },
   environment: { kind: 'text', rule: 'an environment such as production', help: 'Environment, such as production' },
   tier: { kind: 'text', rule: `one of ${TIERS.join(', ')}`, choices: TIERS, help: `Tier: ${TIERS.join(', ')}` },
   region: {
@@ -32,12 +36,12 @@ export const METADATA_FIELDS = {
   },
   site: { kind: 'text', rule: 'a site such as ams1', aliases: ['site_id'], help: 'Site, such as ams1' },
   platform: { kind: 'text', rule: 'a platform such as kvm or aws', help: 'Platform, such as kvm or aws' },
-  owner: { kind: 'text', rule: 'who is responsible for it', help: 'Who is responsible for it' },
+  owner: { kind: 'text', rule: 'the name of the responsible person or team', help: 'Responsible person or team' },
   account: {
     kind: 'text',
-    rule: 'the key of an account, such as aws:123456789012',
+    rule: 'an account key such as aws:123456789012',
     aliases: ['account_id', 'account_key'],
-    help: 'Account that it belongs to',
+    help: 'Account key, such as aws:123456789012',
   },
   vlan: {
     kind: 'whole',

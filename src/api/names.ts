@@ -121,7 +121,7 @@ function refuseUnless(
   const suggestion = suggestionFor(name, known, (one) => Object.hasOwn(present, one));
   if (isLenient && suggestion === undefined) return;
   const shown = field.slice(0, MAX_SHOWN);
-  const names = known.length === 0 ? 'leave it out' : `the known names are ${known.join(', ')}`;
+  const names = known.length === 0 ? 'remove it' : `the known names are ${known.join(', ')}`;
   const remedy = suggestion === undefined ? names : `did you mean ${suggestion}?`;
   throw new PoolError('invalid_request', `${shown} is unknown: ${remedy}`, {
     field: shown,

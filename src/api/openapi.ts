@@ -12,16 +12,16 @@ const DESCRIPTIONS: Readonly<Record<number, string>> = {
   202: 'begun',
   204: 'success, without a body',
   400: 'the request is invalid; details.field names the parameter or member',
-  401: 'the service requires a token, and the request has none that is valid',
-  403: 'the role of the token does not permit this, or the request comes from a web page of another site; see code',
+  401: 'a token is required, and the request has no valid token',
+  403: "the token's role does not permit this, or the request is cross-origin; see code",
   404: 'not found',
   405: 'the path does not support this method; see Allow',
   409: 'conflict with the current state; nothing was changed. See code and details',
-  410: 'the service no longer has the events behind this one: read the current state, and continue from there',
+  410: 'the events after this ID are no longer available; read the current state and continue from there',
   412: 'the object has changed since the client read it; nothing was changed. Read it again, and use its new ETag',
   413: 'the body is too large',
   415: 'the body is not JSON',
-  500: 'internal error; the log has it with the request id',
+  500: 'internal error; search the server log for the request ID',
   503: 'temporarily unavailable: the pool is exhausted, or the service is starting or stopping; see Retry-After',
   507: 'the disk is full; nothing was changed; see Retry-After',
 };
@@ -46,7 +46,9 @@ export function openApiDocument(version: string): object {
     paths: Object.fromEntries(paths) as object,
     components: {
       schemas: { Error: ErrorBody },
-      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'a token, once the service has one' } },
+      securitySchemes: {
+        token: { type: 'http', scheme: 'bearer', description: 'an API token; required once any token exists' },
+      },
     },
     security: [{}, { token: [] }],
   };
@@ -105,7 +107,7 @@ interface Own {
 function response(status: number, schema: object | null, own: Own = {}): object {
   const { contentType = 'application/json', texts = [], lines, isStream = false } = own;
   const headers = {
-    'X-Request-Id': { description: 'the id that the request sent, or a generated one', schema: { type: 'string' } },
+    'X-Request-Id': { description: 'the ID sent with the request, or a generated ID', schema: { type: 'string' } },
     ...HEADERS[status],
     ...own.headers,
   };
@@ -114,14 +116,16 @@ function response(status: number, schema: object | null, own: Own = {}): object 
   const streamed = lines && {
     'application/x-ndjson': { schema: { ...lines, description: 'one object per line' } },
   };
-  const live = isStream && { 'text/event-stream': { schema: { ...text, description: 'data: has one object each' } } };
+  const live = isStream && {
+    'text/event-stream': { schema: { ...text, description: 'one object in each data: field' } },
+  };
   const others = Object.fromEntries(texts.map((type) => [type, { schema: text }]));
   return { ...described, content: { [contentType]: { schema }, ...others, ...streamed, ...live } };
 }
 
 const text = { type: 'string' } as const;
 const ETAG: Readonly<Record<string, object>> = {
-  ETag: { description: 'the version of the object, for the header If-Match of a change', schema: text },
+  ETag: { description: 'the version of the object; send it in If-Match to make a change conditional', schema: text },
 };
 const HEADERS: Readonly<Record<number, object>> = {
   401: { 'WWW-Authenticate': { description: 'Bearer', schema: text } },

@@ -12,7 +12,7 @@ export function nullable<T extends TSchema>(schema: T, description?: string) {
   return Type.Union([schema, Type.Null()], rule === undefined ? {} : { description: rule });
 }
 
-export const NAME_RULE = 'a name of 1 to 64 letters, digits, and . _ -, with a letter or digit first and last';
+export const NAME_RULE = 'a name of 1 to 64 letters, digits, and . _ - that starts and ends with a letter or digit';
 export const Name = Type.String({
   pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$',
   description: NAME_RULE,
@@ -24,7 +24,9 @@ export const Strategy = Type.Union([Type.Literal('round-robin'), Type.Literal('l
 /** Path segments of other routes below /api/v1/ip/, and therefore not valid as ids of VMs. */
 export const ROUTE_WORDS = ['allocate', 'allocations', 'release', 'release-by-ip', 'stats'] as const;
 
-export const VM_ID_RULE = `1 to 128 of A-Z a-z 0-9 . _ : @ - + ~ { }, with none of . : @ - first or last, and none of the words ${ROUTE_WORDS.join(', ')}`;
+export const VM_ID_RULE =
+  '1 to 128 characters from A-Z a-z 0-9 . _ : @ - + ~ { }, ' +
+  `not starting or ending with . : @ -, and not one of the reserved words ${ROUTE_WORDS.join(', ')}`;
 
 export const VmId = Type.String({
   pattern: `^(?!(?:${ROUTE_WORDS.join('|')})$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$`,
@@ -32,7 +34,7 @@ export const VmId = Type.String({
   examples: ['vm-4711'],
 });
 
-export const HOSTNAME_RULE = 'a text of at most 255 printable characters, or null';
+export const HOSTNAME_RULE = 'a string of at most 255 printable characters, or null';
 
 /** Control characters, line separators, directional overrides, lone surrogates, and the replacement character. */
 export const UNPRINTABLE = '\\u0000-\\u001f\\u007f-\\u009f\\u2028-\\u202e\\u2066-\\u2069\\ud800-\\udfff\\ufeff\\ufffd';
@@ -44,7 +46,7 @@ export const Hostname = Type.String({
   examples: ['web-1.example.net'],
 });
 
-export const HOST_RULE = '1 to 255 printable ASCII characters without blanks';
+export const HOST_RULE = '1 to 255 printable ASCII characters without spaces';
 
 /** The report of a hypervisor. */
 export const HOST_REPORT = {
@@ -60,19 +62,19 @@ export const HOST_REPORT = {
   ),
   migrating: Type.Optional(
     nullable(
-      Type.Boolean({ description: 'true: a live migration to `host` begins; false: it has ended there' }),
+      Type.Boolean({ description: 'true when a live migration to `host` starts, or false when it has finished' }),
       'true or false',
     ),
   ),
 } as const;
 
 /** In an allocation: where in the network the address comes from. */
-export const PoolOfRequest = Type.Optional(nullable(Name, `the pool of the network to use: ${NAME_RULE}`));
+export const PoolOfRequest = Type.Optional(nullable(Name, `the name of a pool in the network: ${NAME_RULE}`));
 
 export const WaitOfRequest = Type.Optional(
   nullable(
     Type.Integer({ minimum: 0, maximum: WAIT_LIMIT }),
-    `whole seconds from 0 to ${WAIT_LIMIT}: how long to wait until an address is free`,
+    `the number of seconds to wait for a free address, from 0 to ${WAIT_LIMIT}`,
   ),
 );
 
@@ -102,7 +104,7 @@ export type AllocateRequest = Static<typeof AllocateRequest>;
 
 const Ip = Type.String({ description: 'an IPv4 or IPv6 address', examples: ['172.16.0.2'] });
 const Gateway = Type.Union([Ip, Type.Null()], { description: 'null if the network has none' });
-const Count = Type.Union([Type.Integer(), Type.String()], { description: 'a string of digits beyond 2^53' });
+const Count = Type.Union([Type.Integer(), Type.String()], { description: 'a string of digits if larger than 2^53' });
 
 export const Allocation = Type.Object({
   ip: Ip,
@@ -141,10 +143,12 @@ export type Released = Static<typeof Released>;
 export const Stats = Type.Object({
   network: Type.String(),
   gateway: Gateway,
-  total: Type.Union([Type.Integer(), Type.String()], { description: 'allocated, available, and cooling addresses' }),
+  total: Type.Union([Type.Integer(), Type.String()], {
+    description: 'the sum of allocated, available, and cooling addresses',
+  }),
   allocated: Count,
   available: Count,
-  usage: Type.Number({ description: 'allocated addresses in percent of total' }),
+  usage: Type.Number({ description: 'allocated addresses as a percentage of total' }),
 });
 export type Stats = Static<typeof Stats>;
 
@@ -153,14 +157,15 @@ export const HealthReport = Type.Object({
     [Type.Literal('healthy'), Type.Literal('loading'), Type.Literal('unavailable'), Type.Literal('draining')],
     { description: 'whether the service can allocate now' },
   ),
-  reason: Type.Optional(Type.String({ description: 'why it cannot' })),
+  reason: Type.Optional(Type.String({ description: 'why the service cannot allocate' })),
   service: Type.Literal('ipam'),
   cluster_mode: Type.Boolean(),
   version: Type.String(),
   uptime_seconds: Type.Integer(),
   ignored_names: Type.Optional(
     Type.Record(Type.String(), Type.Integer(), {
-      description: 'how many requests had a name that is unknown and was ignored, by endpoint and name; absent if none',
+      description:
+        'the number of requests with an unknown field or parameter that was ignored, by endpoint and name; absent if none',
     }),
   ),
 });
@@ -182,8 +187,8 @@ export const Readiness = Type.Object({
 export type Readiness = Static<typeof Readiness>;
 
 export const ErrorBody = Type.Object({
-  error: Type.String({ description: 'for people: the problem and its remedy' }),
-  code: Type.String({ description: 'for programs; stable' }),
+  error: Type.String({ description: 'a human-readable description of the problem and how to fix it' }),
+  code: Type.String({ description: 'a stable, machine-readable error code' }),
   status: Type.Integer(),
   details: Type.Record(Type.String(), Type.Unknown()),
   request_id: Type.String(),

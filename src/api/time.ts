@@ -9,7 +9,7 @@ const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|
 /** A `+` in a query is a blank. */
 const BLANK_OFFSET = /^\d{4}-\d\d-\d\d[T ][\d:.]+ \d\d:\d\d$/i;
 
-export const TIME_RULE = 'a time of RFC 3339 such as 2026-01-31T12:00:00Z, or a date such as 2026-01-31';
+export const TIME_RULE = 'an RFC 3339 time such as 2026-01-31T12:00:00Z, or a date such as 2026-01-31';
 
 /** Why a text is not a time, and what to write instead. */
 export interface TimeProblem {
@@ -29,16 +29,17 @@ export function parseTime(text: string): number | TimeProblem {
   const [, day = '', hours, minutes, seconds = '0', fraction = '', offset] = TIME.exec(text) ?? [];
   if (hours === undefined) {
     return BLANK_OFFSET.test(text)
-      ? { message: 'its offset has no sign: write + as %2B in a URL' }
+      ? { message: 'the offset has no sign; write + as %2B in a URL' }
       : { message: `it must be ${TIME_RULE}` };
   }
   const midnight = dayOf(day);
   if (midnight === undefined) return noSuchDay(day);
-  if (Number(hours) > 23) return { message: 'hours go from 00 to 23: midnight is 00:00 of the next day' };
-  if (Number(minutes) > 59 || Number(seconds) > 59) return { message: 'minutes and seconds go from 00 to 59' };
-  if (offset === undefined) return { message: 'it has no offset: add Z for UTC, or one such as +01:00' };
+  if (Number(hours) > 23) return { message: 'the hour must be from 00 to 23; midnight is 00:00 of the next day' };
+  if (Number(minutes) > 59 || Number(seconds) > 59) return { message: 'minutes and seconds must be from 00 to 59' };
+  if (offset === undefined) return { message: 'the offset is missing; add Z for UTC, or an offset such as +01:00' };
   const shift = minutesOf(offset);
-  if (shift === undefined) return { message: `there is no offset ${offset}: write Z for UTC, or one such as +01:00` };
+  if (shift === undefined)
+    return { message: `${offset} is not a valid offset; use Z for UTC, or an offset such as +01:00` };
   const local = (Number(hours) * 60 + Number(minutes)) * MINUTE_MS + Number(seconds) * 1000;
   const at = midnight + local + Number(fraction.padEnd(3, '0').slice(0, 3)) - shift * MINUTE_MS;
   return at < YEAR_10000 ? at : { message: 'it is after the year 9999' };
@@ -59,5 +60,5 @@ function minutesOf(offset: string): number | undefined {
 }
 
 function noSuchDay(day: string): TimeProblem {
-  return { message: `the calendar has no ${day}` };
+  return { message: `the date ${day} does not exist` };
 }

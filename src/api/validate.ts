@@ -58,7 +58,7 @@ function problemOf(schema: TSchema, error: SchemaError | undefined): Problem {
   const steps = (error?.instancePath ?? '').split('/').slice(1);
   if (missing !== undefined) steps.push(missing);
   const { field, rule } = locate(schema, steps);
-  if (missing !== undefined) return { field, message: `${field} is missing: ${rule}` };
+  if (missing !== undefined) return { field, message: `${field} is missing: it must be ${rule}` };
   if (field !== '') return { field, message: `${field} is invalid: it must be ${rule}` };
   return { field: 'body', message: `the body must be ${rule}` };
 }

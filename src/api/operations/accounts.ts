@@ -14,7 +14,7 @@ export const ACCOUNT_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Add an account, or replace what is known about it',
+      summary: 'Create or replace an account',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -33,7 +33,7 @@ export const ACCOUNT_OPERATIONS = {
       errors: [400, 404, 503],
     },
     delete: {
-      summary: 'Forget an account; networks keep its key',
+      summary: 'Delete an account; networks that refer to it keep its key',
       permission: 'admin',
       rateClass: 'network',
       parameters: [path('account', 'the key of the account', TEXT), ACTOR],

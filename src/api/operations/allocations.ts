@@ -57,18 +57,22 @@ export const ALLOCATION_OPERATIONS = {
         ...PAGE,
         ...PLACEMENT,
         query('network_id', 'the id, name, or CIDR of a network', NAME),
-        query('network', 'the same as network_id', NAME),
+        query('network', 'an alias of network_id', NAME),
         query('vrf', 'only allocations in this VRF', VRF),
         query('vm_id', 'only allocations of this VM', ID_TEXT),
         query('vm_id_prefix', 'only VMs whose id has this prefix', ID_TEXT),
         query('ip', 'only the allocation that contains this address', TEXT),
         query('cidr', 'only addresses in this CIDR', CIDR),
-        query('hostname', 'only with this host name', NAME),
-        query('mac', 'only with this MAC address', MAC),
-        query('tag', 'only with this tag', NAME),
-        query('q', 'only with this text in the VM, NIC, MAC, host name, description, a tag, or a label', SEARCH_TEXT),
-        query('expires_within', 'only leases that end within so many seconds', integer(1, 315_360_000)),
-        query('missing', 'true: only those of VMs that the last list of live VMs did not have', FLAG),
+        query('hostname', 'only allocations with this host name', NAME),
+        query('mac', 'only allocations with this MAC address', MAC),
+        query('tag', 'only allocations with this tag', NAME),
+        query(
+          'q',
+          'only allocations with this text in the VM ID, NIC, MAC, host name, description, a tag, or a label',
+          SEARCH_TEXT,
+        ),
+        query('expires_within', 'only leases that expire within this many seconds', integer(1, 315_360_000)),
+        query('missing', 'true: only allocations of VMs that were missing from the last list of live VMs', FLAG),
         ...METADATA_QUERY,
         ...NETWORK_METADATA_QUERY,
         query(
@@ -97,7 +101,7 @@ export const ALLOCATION_OPERATIONS = {
   '/api/v1/allocations/bulk': {
     post: {
       isFrozen: true,
-      summary: 'Allocate for up to 10,000 requests, each with its own result, or atomically',
+      summary: 'Process up to 10,000 allocation requests, independently or atomically',
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'bulk',
@@ -131,7 +135,7 @@ export const ALLOCATION_OPERATIONS = {
   },
   '/api/v1/allocations/{id}/release': {
     post: {
-      summary: 'Release an allocation; only a dry run has a response',
+      summary: 'Release an allocation; only a dry run has a response body',
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'read',

@@ -7,10 +7,10 @@ const Line = Type.Object({ crc: Type.String() }, { description: 'a line of the b
 export const BACKUP_OPERATIONS = {
   '/api/v1/backup': {
     get: {
-      summary: 'Everything, with tokens and the history, for ippool restore',
+      summary: 'Download a full backup, including tokens and history, for ippool restore',
       permission: 'backup',
       rateClass: 'bulk',
-      parameters: [query('history', 'false: leave out the history; default: true', FLAG)],
+      parameters: [query('history', 'false: omit the history; default: true', FLAG)],
       responses: { 200: Line },
       lines: Line,
       errors: [400, 503],

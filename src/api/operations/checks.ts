@@ -7,12 +7,12 @@ import { NAME, oneOf, path, query, TEXT } from './parameter.ts';
 export const CHECK_OPERATIONS = {
   '/api/v1/check': {
     get: {
-      summary: 'Find what is wrong with networks and allocations, and what helps',
+      summary: 'Check networks and allocations for problems, and suggest remedies',
       permission: 'read',
       rateClass: 'read',
       parameters: [
-        query('severity', 'the least; default: info', oneOf('error', 'warning', 'info')),
-        query('network', 'only this network, or this container and its content: its id, name, or CIDR', NAME),
+        query('severity', 'the minimum severity; default: info', oneOf('error', 'warning', 'info')),
+        query('network', 'only this network, or this container and its contents, by id, name, or CIDR', NAME),
         VRF_QUERY,
       ],
       responses: { 200: CheckReport },
@@ -21,7 +21,7 @@ export const CHECK_OPERATIONS = {
   },
   '/api/v1/recommendations': {
     get: {
-      summary: 'Recommend how to make better use of the addresses',
+      summary: 'List recommendations for making better use of the address space',
       permission: 'read',
       rateClass: 'read',
       responses: { 200: RecommendationList },
@@ -31,7 +31,7 @@ export const CHECK_OPERATIONS = {
   },
   '/api/v1/recommendations/{recommendation}/dismiss': {
     post: {
-      summary: 'Silence a recommendation until what it depends on changes',
+      summary: 'Dismiss a recommendation until the facts behind it change',
       permission: 'operate',
       rateClass: 'network',
       parameters: [path('recommendation', 'the id of the recommendation', TEXT), ACTOR],
@@ -42,8 +42,7 @@ export const CHECK_OPERATIONS = {
   },
   '/api/v1/verify': {
     get: {
-      summary:
-        'Compare what the service knows in several ways: indexes, free addresses, leases, history, and the other nodes',
+      summary: 'Verify that indexes, free addresses, leases, history, and the other nodes are consistent',
       permission: 'audit',
       rateClass: 'read',
       responses: { 200: Verified },

@@ -29,7 +29,7 @@ export const CLUSTER_OPERATIONS = {
   '/api/v1/cluster/nodes/{node}': {
     delete: {
       isFrozen: true,
-      summary: 'Remove a member and fence its node, whose later writes have no effect',
+      summary: 'Remove a member and fence its node, so that its later writes have no effect',
       permission: 'admin',
       rateClass: 'network',
       parameters: [path('node', 'the node_id, or the id or address of the member', TEXT), ACTOR],

@@ -4,13 +4,16 @@ import { NETWORK_PATH } from './networks.ts';
 import { ACTOR, CHANGE, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
 import { header, integer, oneOf, query } from './parameter.ts';
 
-const KEY = header('Idempotency-Key', 'a repeated request with the same key returns what the first one has carved');
+const KEY = header(
+  'Idempotency-Key',
+  'a repeated request with the same key returns the networks that the first request carved',
+);
 
 /** What lies in containers. */
 export const CONTAINER_OPERATIONS = {
   '/api/v1/networks/{network}/children': {
     get: {
-      summary: 'List what lies in a container and in no smaller one',
+      summary: 'List the direct children of a container',
       permission: 'read',
       rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY, ...PLACEMENT],
@@ -30,14 +33,14 @@ export const CONTAINER_OPERATIONS = {
   },
   '/api/v1/networks/{network}/blocks': {
     get: {
-      summary: 'List the blocks of a container: what is free, and who has the rest',
+      summary: 'List the free and used blocks of a container',
       permission: 'read',
       rateClass: 'read',
       parameters: [
         NETWORK_PATH,
         query(
           'prefix_length',
-          'blocks of this length, such as 24; otherwise, the free space as the fewest CIDRs, and what else there is',
+          'list blocks of this length, such as 24; default: the used blocks, and the free space as the fewest CIDRs',
           integer(0, 128),
         ),
         query('status', 'only blocks with this status', oneOf('free', 'partial', 'used')),

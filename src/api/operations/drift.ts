@@ -29,14 +29,18 @@ import {
 import { NAME, oneOf, path, query, someOf, TEXT, VRF } from './parameter.ts';
 
 const FILTERS = [
-  query('kind', `only these, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),
-  query('severity', `only these, separated by commas: ${DRIFT_SEVERITIES.join(', ')}`, someOf(DRIFT_SEVERITIES)),
-  query('provider', 'only of the provider with this name', NAME),
+  query('kind', `only these kinds, separated by commas: ${DRIFT_KINDS.join(', ')}`, someOf(DRIFT_KINDS)),
+  query(
+    'severity',
+    `only these severities, separated by commas: ${DRIFT_SEVERITIES.join(', ')}`,
+    someOf(DRIFT_SEVERITIES),
+  ),
+  query('provider', 'only drift at this provider', NAME),
   ...NETWORK_METADATA_QUERY,
   ...METADATA_QUERY,
   ...PLACEMENT,
   query('vrf', 'only in this VRF', VRF),
-  query('network', 'only of this network or container: its id, name, or CIDR', NAME),
+  query('network', 'only drift in this network or container, by id, name, or CIDR', NAME),
 ] as const;
 const DRIFT = path('drift', 'the id of the drift', TEXT);
 const WITH_BODY = [400, 404, 413, 415, ...CHANGE] as const;
@@ -45,7 +49,7 @@ const WITH_BODY = [400, 404, 413, 415, ...CHANGE] as const;
 export const DRIFT_OPERATIONS = {
   '/api/v1/drift': {
     get: {
-      summary: 'List how the real network differs from the plan, the most severe first',
+      summary: 'List drift between the real network and the plan, most severe first',
       permission: 'read',
       rateClass: 'read',
       parameters: [...FILTERS, query('status', 'default: open', oneOf(...DRIFT_STATUSES)), ...PAGE],
@@ -66,7 +70,7 @@ export const DRIFT_OPERATIONS = {
   },
   '/api/v1/drift/remedies': {
     post: {
-      summary: 'Change the plan so that drift ends; a dry run unless dry_run is false',
+      summary: 'Resolve drift by changing the plan; a dry run unless dry_run is false',
       permission: 'operate',
       rateClass: 'network',
       parameters: [...FILTERS, ACTOR],
@@ -77,7 +81,7 @@ export const DRIFT_OPERATIONS = {
   },
   '/api/v1/drift/proposals': {
     post: {
-      summary: 'Propose to change providers so that drift ends; a dry run unless dry_run is false',
+      summary: 'Propose provider changes that resolve drift; a dry run unless dry_run is false',
       permission: 'operate',
       rateClass: 'network',
       parameters: [...FILTERS, ACTOR],
@@ -88,7 +92,7 @@ export const DRIFT_OPERATIONS = {
   },
   '/api/v1/drift/links': {
     get: {
-      summary: 'List which observed resources the networks and containers are linked to',
+      summary: 'List the links from networks and containers to observed resources',
       permission: 'read',
       rateClass: 'read',
       responses: { 200: LinkList },
@@ -111,8 +115,8 @@ export const DRIFT_OPERATIONS = {
       permission: 'operate',
       rateClass: 'network',
       parameters: [
-        path('network', 'its id, name, or CIDR', TEXT),
-        query('vrf', 'its VRF; may be omitted if only one VRF has it', VRF),
+        path('network', 'the id, name, or CIDR of the network or container', TEXT),
+        query('vrf', 'the VRF of the network; may be omitted if unambiguous', VRF),
         query('observation', 'only the link to the resource with this key', NAME),
         ACTOR,
       ],
@@ -130,7 +134,7 @@ export const DRIFT_OPERATIONS = {
       errors: [400, 403, 503],
     },
     post: {
-      summary: 'Map an observed network to a VRF by hand, or stop that',
+      summary: 'Set or remove the manual VRF mapping of an observed network',
       permission: 'operate',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -149,7 +153,7 @@ export const DRIFT_OPERATIONS = {
       errors: [400, 403, 503],
     },
     post: {
-      summary: 'Add a rule, or replace the one with its name',
+      summary: 'Create or replace a drift rule',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -163,14 +167,14 @@ export const DRIFT_OPERATIONS = {
       summary: 'Remove a rule',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [path('rule', 'its name', TEXT), ACTOR],
+      parameters: [path('rule', 'the name of the rule', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
     },
   },
   '/api/v1/drift/items/{drift}': {
     get: {
-      summary: 'Show a drift with both of its sides',
+      summary: 'Get a drift with its observed and desired state',
       permission: 'read',
       rateClass: 'read',
       parameters: [DRIFT],
@@ -180,7 +184,7 @@ export const DRIFT_OPERATIONS = {
   },
   '/api/v1/drift/items/{drift}/ignore': {
     post: {
-      summary: 'Ignore a drift for a reason, until a date',
+      summary: 'Ignore a drift until a date, with a reason',
       permission: 'operate',
       rateClass: 'network',
       parameters: [DRIFT, ACTOR],

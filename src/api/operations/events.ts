@@ -7,17 +7,17 @@ import { NAME, query, TEXT, TIME, VRF } from './parameter.ts';
 export const EVENT_OPERATIONS = {
   '/api/v1/events': {
     get: {
-      summary: 'List events, oldest first; as text/event-stream, also those to come',
+      summary: 'List events, oldest first; with text/event-stream, also stream new events',
       permission: 'audit',
       rateClass: 'read',
       parameters: [
         ...PAGE,
-        query('after', 'only events behind the one with this id, as the header Last-Event-ID', TEXT),
-        query('since', 'only events at or after this time; of a stream, the default is now', TIME),
+        query('after', 'only events after this ID, like the Last-Event-ID header', TEXT),
+        query('since', 'only events at or after this time; for a stream, the default is now', TIME),
         query('type', 'only these types, separated by commas', EVENT_TYPE_LIST),
-        query('network', 'only of this network: its id, or its name or CIDR while it exists', NAME),
-        query('vrf', 'only of networks in this VRF', VRF),
-        query('tenant', 'only of networks that this tenant had at the time', NAME),
+        query('network', 'only events of this network: its id, or its name or CIDR while it exists', NAME),
+        query('vrf', 'only events of networks in this VRF', VRF),
+        query('tenant', 'only events of networks that belonged to this tenant at the time', NAME),
         ...PLACEMENT,
       ],
       responses: { 200: EventList },
@@ -28,11 +28,11 @@ export const EVENT_OPERATIONS = {
   },
   '/api/v1/activity': {
     get: {
-      summary: 'Watch what changes, summed up in at most two messages a second; send Accept: text/event-stream',
+      summary: 'Stream summaries of changes, at most two messages per second; send Accept: text/event-stream',
       permission: 'watch',
       allowsHostTokens: true,
       rateClass: 'read',
-      responses: { 200: { type: 'string', description: 'data: has one object each', contentSchema: Activity } },
+      responses: { 200: { type: 'string', description: 'one object in each data: field', contentSchema: Activity } },
       contentType: 'text/event-stream',
       errors: [400, 503],
     },

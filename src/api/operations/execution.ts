@@ -17,7 +17,7 @@ const PROVIDER = path('provider', 'the name of the provider', TEXT);
 export const EXECUTION_OPERATIONS = {
   '/api/v1/freezes': {
     get: {
-      summary: 'List the freezes of providers, the oldest first',
+      summary: 'List provider freezes, oldest first',
       permission: 'read',
       rateClass: 'read',
       responses: { 200: FreezeList },
@@ -25,7 +25,7 @@ export const EXECUTION_OPERATIONS = {
       errors: [400, 403, 503],
     },
     post: {
-      summary: 'Freeze a provider, or all: no further call that changes it begins',
+      summary: 'Freeze one provider or all of them, so that no new call that changes a provider starts',
       permission: 'operate',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -48,7 +48,7 @@ export const EXECUTION_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/limits': {
     get: {
-      summary: 'Get how often, and when, a provider may be changed',
+      summary: 'Get the change rate limit and quiet hours of a provider',
       permission: 'operate',
       rateClass: 'read',
       parameters: [PROVIDER],
@@ -56,7 +56,7 @@ export const EXECUTION_OPERATIONS = {
       errors: [400, 403, 404, 503],
     },
     post: {
-      summary: 'Replace the limits of a provider; what is left out has its default',
+      summary: 'Replace the limits of a provider; omitted fields are reset to their defaults',
       permission: 'admin',
       rateClass: 'network',
       parameters: [PROVIDER, ACTOR],
@@ -67,10 +67,10 @@ export const EXECUTION_OPERATIONS = {
   },
   '/api/v1/proposals/{proposal}/retry': {
     post: {
-      summary: 'Propose again what has failed or is half done; a dry run unless dry_run is false',
+      summary: 'Retry a failed or half-done proposal as a new proposal; a dry run unless dry_run is false',
       permission: 'operate',
       rateClass: 'network',
-      parameters: [path('proposal', 'its id', TEXT), ACTOR],
+      parameters: [path('proposal', 'the id of the proposal', TEXT), ACTOR],
       body: RetryRequest,
       isBodyOptional: true,
       responses: { 200: Proposed, 201: Proposed },

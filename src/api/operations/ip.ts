@@ -38,7 +38,11 @@ export const IP_OPERATIONS = {
         vmId,
         query('ip', 'release only if this is still the address of the VM', TEXT),
         HOST_QUERY,
-        query('network', 'the id, name, or CIDR of a network; default: default; *: all addresses of the VM', NAME),
+        query(
+          'network',
+          'the id, name, or CIDR of a network, or * for all addresses of the VM; default: the network named default',
+          NAME,
+        ),
         VRF_QUERY,
         ACTOR,
       ],
@@ -49,7 +53,7 @@ export const IP_OPERATIONS = {
   '/api/v1/ip/release-by-ip/{ip}': {
     delete: {
       isFrozen: true,
-      summary: 'Release an address, whoever its owner is',
+      summary: 'Release an address, regardless of its owner',
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'read',

@@ -8,7 +8,7 @@ const JOB = oneOf('expired_allocations', 'expired_reservations', 'utilization_re
 export const JOB_OPERATIONS = {
   '/api/v1/jobs': {
     get: {
-      summary: 'List background jobs, when they run, and what they came to last',
+      summary: 'List background jobs with their schedules and last results',
       permission: 'admin',
       rateClass: 'read',
       responses: { 200: JobList },
@@ -18,7 +18,7 @@ export const JOB_OPERATIONS = {
   },
   '/api/v1/jobs/{job}/run': {
     post: {
-      summary: 'Run a background job now, by default without changes',
+      summary: 'Run a background job now; a dry run unless dry_run is false',
       permission: 'admin',
       rateClass: 'bulk',
       parameters: [path('job', 'the name of the job', JOB), ACTOR],
@@ -30,7 +30,7 @@ export const JOB_OPERATIONS = {
   },
   '/api/v1/report': {
     get: {
-      summary: 'Report how each network is used',
+      summary: 'Report the utilization of each network',
       permission: 'read',
       rateClass: 'read',
       parameters: PLACEMENT,

@@ -62,29 +62,37 @@ export const PAGE = [
 
 /** Parameters of a list whose entries have addresses. */
 export const PLACEMENT = [
-  query('within', 'only what lies in this CIDR or range, with all of its addresses', RANGE),
-  query('containing', 'only what has this address, or all of this CIDR or range', RANGE),
+  query('within', 'only results that lie entirely within this CIDR or range', RANGE),
+  query('containing', 'only results that contain this address, or this entire CIDR or range', RANGE),
 ] as const;
-export const NETWORK_QUERY = query('network', 'the id, name, or CIDR of a network; default: default', NAME);
-export const HOST_QUERY = query('host', 'release nothing (409) if the VM runs on another host than this one', ID_TEXT);
-export const VRF_QUERY = query('vrf', 'the VRF of the network or address; may be omitted if only one VRF has it', VRF);
+export const NETWORK_QUERY = query(
+  'network',
+  'the id, name, or CIDR of a network; default: the network named default',
+  NAME,
+);
+export const HOST_QUERY = query(
+  'host',
+  'respond with 409 and release nothing if the VM runs on a different host',
+  ID_TEXT,
+);
+export const VRF_QUERY = query('vrf', 'the VRF of the network or address; may be omitted if unambiguous', VRF);
 /** Filters of lists by metadata. */
 export const METADATA_QUERY = [
-  query('label', 'only with this label: its key, or its key and value, such as team=web', NAME),
-  query('role', 'only with this role', NAME),
-  query('purpose', 'only with this purpose', NAME),
-  query('environment', 'only with this environment', NAME),
+  query('label', 'only results with this label: a key, or a key and value such as team=web', NAME),
+  query('role', 'only results with this role', NAME),
+  query('purpose', 'only results with this purpose', NAME),
+  query('environment', 'only results with this environment', NAME),
 ] as const;
 /** Metadata that networks have, and allocations do not. */
 export const NETWORK_METADATA_QUERY = [
-  query('account', 'only networks with the key of this account', NAME),
+  query('account', 'only networks with this account key', NAME),
   query('platform', 'only networks with this platform', NAME),
   query('tier', 'only networks with this tier', NAME),
   query('region', 'only networks in one of these regions, separated by commas', NAME),
 ] as const;
-export const NAMES_QUERY = query('names', "also DotMac's names of what the response has", oneOf('dotmac'));
+export const NAMES_QUERY = query('names', "dotmac: also include DotMac's field names in the response", oneOf('dotmac'));
 export const IF_MATCH = header(
   'If-Match',
-  'change nothing (412) unless the object still has one of these ETags; *: whatever it has. Default: *',
+  'respond with 412 and change nothing unless the object has one of these ETags; the default, *, matches any',
 );
 export const ACTOR = header('X-Actor', 'the actor that the history and the audit log record; default: anonymous');

@@ -32,7 +32,7 @@ export const TEXT: ParameterType<string> = { schema: { type: 'string' }, parse: 
 export const NAME: ParameterType<string> = {
   schema: { type: 'string', minLength: 1 },
   parse(name, text) {
-    if (text === '') throw invalid(name, 'it is empty: leave it out, or set the variable that it comes from');
+    if (text === '') throw invalid(name, 'it is empty; omit it, or set the variable that it comes from');
     return text;
   },
 };

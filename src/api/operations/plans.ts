@@ -6,7 +6,7 @@ import { FLAG, oneOf, path, query, TEXT } from './parameter.ts';
 
 const FORMAT = query(
   'format',
-  'json, text for a drawing, csv, or tfvars for the variables of Terraform; default: json',
+  'json, text (a tree diagram), csv, or tfvars (Terraform variables); default: json',
   oneOf('json', ...PLAN_FORMATS),
 );
 const PLAN_PATH = path('plan', 'the id of the plan', TEXT);
@@ -16,7 +16,7 @@ const TEXTS = ['text/plain', 'text/csv'] as const;
 export const PLAN_OPERATIONS = {
   '/api/v1/plans': {
     get: {
-      summary: 'List the plans that are kept; with filters, those that add such a network or container',
+      summary: 'List saved plans; filters select the plans that add a matching network or container',
       permission: 'read',
       rateClass: 'read',
       parameters: [...PLACEMENT, ...METADATA_QUERY, ...NETWORK_METADATA_QUERY],
@@ -25,10 +25,10 @@ export const PLAN_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Find room for networks of certain sizes, without adding them',
+      summary: 'Plan where networks of the given sizes fit, without creating them',
       permission: 'operate',
       rateClass: 'network',
-      parameters: [query('save', 'true keeps the plan, so that it can be applied', FLAG), FORMAT, ACTOR],
+      parameters: [query('save', 'true saves the plan, so that it can be applied', FLAG), FORMAT, ACTOR],
       body: PlanRequest,
       bodyLimit: BULK_BODY_LIMIT,
       responses: { 200: Plan, 201: SavedPlan },
@@ -47,7 +47,7 @@ export const PLAN_OPERATIONS = {
       errors: [400, 404, 503],
     },
     delete: {
-      summary: 'Discard a plan; what it has added stays',
+      summary: 'Discard a plan; networks that it has added are kept',
       permission: 'operate',
       rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],
@@ -57,7 +57,7 @@ export const PLAN_OPERATIONS = {
   },
   '/api/v1/plans/{plan}/apply': {
     post: {
-      summary: 'Add the networks of a plan, all or none, and propose the subnets of those that are to be realized',
+      summary: 'Add the networks of a plan atomically, and propose subnets for those that are to be realized',
       permission: 'operate',
       rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],
@@ -69,7 +69,7 @@ export const PLAN_OPERATIONS = {
   },
   '/api/v1/plans/{plan}/rebase': {
     post: {
-      summary: 'Make a plan again, for what is free now',
+      summary: 'Recompute a plan for the current free space',
       permission: 'operate',
       rateClass: 'network',
       parameters: [PLAN_PATH, ACTOR],

@@ -20,7 +20,7 @@ import {
 } from './operation.ts';
 import { NAME, path, query, someOf, TEXT } from './parameter.ts';
 
-const PROPOSAL = path('proposal', 'its id', TEXT);
+const PROPOSAL = path('proposal', 'the id of the proposal', TEXT);
 const DROP = {
   parameters: [PROPOSAL, ACTOR],
   body: ReasonRequest,
@@ -33,18 +33,22 @@ const DROP = {
 export const PROPOSAL_OPERATIONS = {
   '/api/v1/proposals': {
     get: {
-      summary: 'List proposals, the newest first',
+      summary: 'List proposals, newest first',
       permission: 'read',
       rateClass: 'read',
       parameters: [
-        query('status', `only these, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`, someOf(PROPOSAL_STATUSES)),
-        query('kind', `only these, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
-        query('provider', 'only for the provider with this name', NAME),
+        query(
+          'status',
+          `only these statuses, separated by commas: ${PROPOSAL_STATUSES.join(', ')}`,
+          someOf(PROPOSAL_STATUSES),
+        ),
+        query('kind', `only these kinds, separated by commas: ${ACTION_KINDS.join(', ')}`, someOf(ACTION_KINDS)),
+        query('provider', 'only proposals for this provider', NAME),
         ...NETWORK_METADATA_QUERY,
         ...METADATA_QUERY,
         ...PLACEMENT,
-        query('drift', 'only from the drift with this id', NAME),
-        query('plan', 'only from this plan', NAME),
+        query('drift', 'only proposals that result from this drift, by id', NAME),
+        query('plan', 'only proposals that result from this plan', NAME),
         ...PAGE,
       ],
       responses: { 200: ProposalList },
@@ -63,7 +67,7 @@ export const PROPOSAL_OPERATIONS = {
   },
   '/api/v1/proposals/{proposal}': {
     get: {
-      summary: 'Show a proposal: what it does, with which calls, and what has happened to it',
+      summary: 'Get a proposal with its change, its provider calls, and its progress',
       permission: 'read',
       rateClass: 'read',
       parameters: [PROPOSAL],
@@ -73,7 +77,7 @@ export const PROPOSAL_OPERATIONS = {
   },
   '/api/v1/proposals/{proposal}/approve': {
     post: {
-      summary: 'Approve a proposal of somebody else; only a person can',
+      summary: "Approve another user's proposal; requires a signed-in user",
       permission: 'approve',
       rateClass: 'network',
       parameters: [PROPOSAL, ACTOR],
@@ -83,7 +87,7 @@ export const PROPOSAL_OPERATIONS = {
   },
   '/api/v1/proposals/{proposal}/reject': {
     post: {
-      summary: 'Reject a proposal that has changed nothing',
+      summary: 'Reject a proposal that has not changed anything yet',
       permission: 'approve',
       rateClass: 'network',
       ...DROP,
@@ -91,7 +95,7 @@ export const PROPOSAL_OPERATIONS = {
   },
   '/api/v1/proposals/{proposal}/withdraw': {
     post: {
-      summary: 'Withdraw a proposal that has changed nothing',
+      summary: 'Withdraw a proposal that has not changed anything yet',
       permission: 'operate',
       rateClass: 'network',
       ...DROP,
@@ -110,7 +114,7 @@ export const PROPOSAL_OPERATIONS = {
   },
   '/api/v1/policies': {
     get: {
-      summary: 'List the policies that say how many people must approve a proposal, by name',
+      summary: 'List approval policies by name',
       permission: 'read',
       rateClass: 'read',
       responses: { 200: PolicyList },
@@ -118,7 +122,7 @@ export const PROPOSAL_OPERATIONS = {
       errors: [400, 403, 503],
     },
     post: {
-      summary: 'Add a policy, or replace the one with its name',
+      summary: 'Create or replace an approval policy',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -132,7 +136,7 @@ export const PROPOSAL_OPERATIONS = {
       summary: 'Remove a policy',
       permission: 'admin',
       rateClass: 'network',
-      parameters: [path('policy', 'its name', TEXT), ACTOR],
+      parameters: [path('policy', 'the name of the policy', TEXT), ACTOR],
       responses: { 204: null },
       errors: [400, 404, ...CHANGE],
     },

@@ -22,7 +22,7 @@ const provider = path('provider', 'the name of the provider', TEXT);
 export const PROVIDER_OPERATIONS = {
   '/api/v1/provider-types': {
     get: {
-      summary: 'List the types of providers, with their settings',
+      summary: 'List provider types with their settings',
       permission: 'operate',
       rateClass: 'read',
       responses: { 200: ProviderTypeHelpList },
@@ -40,7 +40,7 @@ export const PROVIDER_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Add a provider, or replace how it is read',
+      summary: 'Add a provider, or replace its settings',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -59,7 +59,7 @@ export const PROVIDER_OPERATIONS = {
       errors: [400, 404, 503],
     },
     delete: {
-      summary: 'Remove a provider and all that it has reported',
+      summary: 'Remove a provider and all resources that it has reported',
       permission: 'admin',
       rateClass: 'network',
       parameters: [provider, ACTOR],
@@ -69,7 +69,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/test': {
     post: {
-      summary: 'Try the settings and the credentials of a provider',
+      summary: 'Test the settings and credentials of a provider',
       permission: 'operate',
       rateClass: 'network',
       parameters: [provider, ACTOR],
@@ -79,7 +79,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/sync': {
     post: {
-      summary: 'Begin a sync, unless one is running',
+      summary: 'Start a sync, unless one is running',
       permission: 'operate',
       rateClass: 'network',
       parameters: [provider, ACTOR],
@@ -89,7 +89,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/cancel': {
     post: {
-      summary: 'End the sync that is running, if there is one',
+      summary: 'Cancel the running sync, if there is one',
       permission: 'operate',
       rateClass: 'network',
       parameters: [provider, ACTOR],
@@ -99,7 +99,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/syncs': {
     get: {
-      summary: 'List the last syncs of a provider, newest first',
+      summary: 'List the recent syncs of a provider, newest first',
       permission: 'operate',
       rateClass: 'read',
       parameters: [provider],
@@ -110,7 +110,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/providers/{provider}/listings': {
     get: {
-      summary: 'List when each kind in each account and region was last read completely',
+      summary: 'List when each resource kind was last read completely, by account and region',
       permission: 'operate',
       rateClass: 'read',
       parameters: [provider],
@@ -121,19 +121,23 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/discovery/resources': {
     get: {
-      summary: 'List what providers have reported, by provider, account, region, kind, and id',
+      summary: 'List discovered resources, sorted by provider, account, region, kind, and id',
       permission: 'read',
       rateClass: 'read',
       parameters: [
-        query('provider', 'only of this provider', NAME),
-        query('account', 'only in the account with this key', NAME),
-        query('region', 'only in one of these regions, separated by commas', NAME),
-        query('label', 'only with this tag: its key, or its key and value, such as team=web', NAME),
+        query('provider', 'only resources of this provider', NAME),
+        query('account', 'only resources in the account with this key', NAME),
+        query('region', 'only resources in one of these regions, separated by commas', NAME),
+        query('label', 'only resources with this tag: a key, or a key and value such as team=web', NAME),
         ...PLACEMENT,
-        query('kind', 'only of this kind', oneOf(...RESOURCE_KINDS)),
-        query('status', 'only those that are there, or that a complete listing has missed', oneOf('active', 'stale')),
-        query('network', 'only the network with this id of its provider, and what is in it', NAME),
-        query('q', 'only with this text in the id, name, CIDR, address, MAC address, hostname, or a tag', SEARCH_TEXT),
+        query('kind', 'only resources of this kind', oneOf(...RESOURCE_KINDS)),
+        query('status', 'active (still reported) or stale (missing from a complete listing)', oneOf('active', 'stale')),
+        query('network', 'only the network with this provider-side ID, and its contents', NAME),
+        query(
+          'q',
+          'only resources with this text in the id, name, CIDR, address, MAC address, hostname, or a tag',
+          SEARCH_TEXT,
+        ),
         ...PAGE,
       ],
       responses: { 200: DiscoveredResourceList },
@@ -153,7 +157,7 @@ export const PROVIDER_OPERATIONS = {
   },
   '/api/v1/discovery/observations': {
     post: {
-      summary: 'Report resources that the server cannot reach',
+      summary: 'Push resources from a provider that the server cannot reach',
       permission: 'operate',
       rateClass: 'bulk',
       parameters: [ACTOR],

@@ -35,7 +35,7 @@ export const RENUMBERING_OPERATIONS = {
       responses: { 200: Renumbering },
     },
     post: {
-      summary: 'Start to move the VMs of a network into another one',
+      summary: 'Start moving the VMs of a network to another network',
       permission: 'operate',
       rateClass: 'network',
       ...WITH_BODY,
@@ -51,7 +51,7 @@ export const RENUMBERING_OPERATIONS = {
       responses: { 200: Renumbering },
     },
     delete: {
-      summary: 'Forget a renumbering that has ended, and stop forwarding requests',
+      summary: 'Delete a renumbering that has ended, and stop forwarding requests',
       permission: 'operate',
       rateClass: 'network',
       ...CHANGES,
@@ -60,7 +60,7 @@ export const RENUMBERING_OPERATIONS = {
   },
   '/api/v1/networks/{network}/renumbering/addresses': {
     get: {
-      summary: 'List the old addresses that are left, each with its new one',
+      summary: 'List the remaining old addresses, each with its new address',
       permission: 'read',
       rateClass: 'read',
       ...READS,
@@ -70,7 +70,7 @@ export const RENUMBERING_OPERATIONS = {
   },
   '/api/v1/networks/{network}/renumbering/confirm': {
     post: {
-      summary: 'Release the old addresses of VMs that use their new ones',
+      summary: 'Confirm that VMs use their new addresses, and release their old ones',
       permission: 'operate',
       rateClass: 'allocate',
       ...WITH_BODY,
@@ -80,7 +80,7 @@ export const RENUMBERING_OPERATIONS = {
   },
   '/api/v1/networks/{network}/renumbering/abort': {
     post: {
-      summary: 'Release the new addresses of VMs that still have their old ones',
+      summary: 'Abort a renumbering, and release the new addresses of VMs that still have their old ones',
       permission: 'operate',
       rateClass: 'network',
       ...CHANGES,

@@ -19,19 +19,19 @@ const reshape = <Body extends TSchema>(summary: string, body: Body) =>
 /** What changes which addresses networks have, while these are in use. */
 export const RESHAPING_OPERATIONS = {
   '/api/v1/networks/{network}/split': reshape(
-    'Split a network into smaller ones; refused if something would lie in two of them, or lose its place',
+    'Split a network into smaller ones; refused if anything in it would span two parts or become invalid',
     SplitRequest,
   ),
   '/api/v1/networks/{network}/merge': reshape(
-    'Merge a network with its neighbors; refused if they differ, or if an owner has an address in two of them',
+    'Merge a network with its neighbors; refused if their settings differ, or if an owner has addresses in two of them',
     MergeRequest,
   ),
   '/api/v1/networks/{network}/resize': reshape(
-    'Let a network grow or shrink; refused if something would be outside, or is in the way',
+    'Enlarge or shrink a network; refused if it would exclude anything in use or overlap another network',
     ResizeRequest,
   ),
   '/api/v1/networks/{network}/move': reshape(
-    'Move a network to another VRF, with what lies in it; refused if that has its addresses or its name',
+    'Move a network and its contents to another VRF; refused if its addresses or name are already used there',
     MoveRequest,
   ),
 } as const satisfies Operations;

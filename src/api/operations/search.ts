@@ -7,8 +7,8 @@ import { CIDR, integer, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 /** Which network, and how its map is drawn. */
 export const MAP_PARAMETERS = [
   NETWORK_PATH,
-  query('prefix', 'only this part; default: the network, or the part of a large one that is in use', CIDR),
-  query('cells', 'how many at most (default 4096)', integer(1, MAX_CELLS)),
+  query('prefix', 'the prefix to show; default: the whole network, or the used part of a large network', CIDR),
+  query('cells', 'the maximum number of cells (default 4096)', integer(1, MAX_CELLS)),
   query('by', 'what the letters stand for: age, role, purpose, environment, or label:KEY; default: use', SUBJECT),
   VRF_QUERY,
 ] as const;
@@ -17,7 +17,7 @@ export const MAP_PARAMETERS = [
 export const SEARCH_OPERATIONS = {
   '/api/v1/search': {
     get: {
-      summary: 'Find networks and allocations by an address, a MAC, or a part of any text',
+      summary: 'Search networks and allocations by address, MAC, or substring',
       permission: 'read',
       rateClass: 'read',
       parameters: [
@@ -26,7 +26,7 @@ export const SEARCH_OPERATIONS = {
           'an address, a CIDR, a MAC, or a part of an id, name, host name, description, tag, or label',
           SEARCH_TEXT,
         ),
-        query('limit', 'the most networks, and the most allocations (default 20)', integer(1, 100)),
+        query('limit', 'the maximum number of networks, and of allocations (default 20)', integer(1, 100)),
       ],
       responses: { 200: SearchResult },
       errors: [400, 503],
@@ -34,7 +34,7 @@ export const SEARCH_OPERATIONS = {
   },
   '/api/v1/networks/{network}/addresses/{ip}': {
     get: {
-      summary: 'Tell the state of an address, who has it, and why it is not available',
+      summary: 'Get the state of an address, its owner, and why it is unavailable',
       permission: 'read',
       rateClass: 'read',
       parameters: [NETWORK_PATH, path('ip', 'an address of the network', TEXT), VRF_QUERY, NAMES_QUERY],
@@ -44,7 +44,7 @@ export const SEARCH_OPERATIONS = {
   },
   '/api/v1/networks/{network}/map': {
     get: {
-      summary: 'Draw a network as cells that say how much of each is in use',
+      summary: 'Get a map of a network as cells, each showing how much of it is in use',
       permission: 'read',
       rateClass: 'read',
       parameters: MAP_PARAMETERS,

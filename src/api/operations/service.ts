@@ -10,7 +10,7 @@ export const METRICS_OPERATIONS = {
   '/metrics': {
     get: {
       isFrozen: true,
-      summary: 'Get the metrics in the text format of Prometheus; a scope that is limited to networks sees only theirs',
+      summary: 'Get metrics in the Prometheus text format; a token that is limited to networks sees only their metrics',
       permission: 'read',
       rateClass: 'read',
       contentType: 'text/plain',
@@ -25,7 +25,7 @@ export const SERVICE_OPERATIONS = {
   ...METRICS_OPERATIONS,
   '/api/v1/export': {
     get: {
-      summary: 'The complete state, from which an import restores it',
+      summary: 'Export the state in a form that an import can restore',
       permission: 'read',
       rateClass: 'bulk',
       parameters: [query('network', 'only this network, by its id, name, or CIDR', NAME), VRF_QUERY],

@@ -15,10 +15,10 @@ const SELECTION = [
 export const SUMMARY_OPERATIONS = {
   '/api/v1/summary': {
     get: {
-      summary: 'Show how all networks are used, which are the fullest, and what needs attention',
+      summary: 'Get the utilization of all networks, the fullest networks, and what needs attention',
       permission: 'read',
       rateClass: 'read',
-      parameters: [...SELECTION, query('include', 'also the status of the cluster', oneOf('cluster'))],
+      parameters: [...SELECTION, query('include', 'cluster: include the status of the cluster', oneOf('cluster'))],
       responses: { 200: Summary },
       errors: [400, 503],
     },

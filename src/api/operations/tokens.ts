@@ -25,7 +25,7 @@ export const TOKEN_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Create a token; from the first one on, every request needs a token',
+      summary: 'Create a token; once a token exists, every request needs one',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -44,7 +44,7 @@ export const TOKEN_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Say which VRFs and networks a tenant has: these, and no others',
+      summary: 'Create a tenant, or replace its VRFs, networks, and quotas',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -55,7 +55,7 @@ export const TOKEN_OPERATIONS = {
   },
   '/api/v1/tenants/{tenant}': {
     delete: {
-      summary: 'Delete a tenant without tokens; its networks stay',
+      summary: 'Delete a tenant that has no tokens; its networks are kept',
       permission: 'admin',
       rateClass: 'network',
       parameters: [path('tenant', 'the name of the tenant', TEXT), ACTOR],
@@ -65,7 +65,7 @@ export const TOKEN_OPERATIONS = {
   },
   '/api/v1/tokens/{token}': {
     delete: {
-      summary: 'Revoke a token, at once and on every node',
+      summary: 'Revoke a token immediately on every node',
       permission: 'admin',
       rateClass: 'network',
       parameters: [token, ACTOR],

@@ -19,9 +19,13 @@ const GROUPING: ParameterType<(typeof GROUPINGS)[number] | `label:${string}`> = 
 };
 
 const PERIOD = [
-  query('from', 'the time at which it begins; default: 30 days before to', TIME),
-  query('to', 'the time at which it ends; default: now', TIME),
-  query('step', 'UTC; weeks begin on Monday; default: hour up to 7 days, otherwise day', oneOf('hour', 'day', 'week')),
+  query('from', 'the start of the period; default: 30 days before to', TIME),
+  query('to', 'the end of the period; default: now', TIME),
+  query(
+    'step',
+    'the step size, in UTC with weeks starting on Monday; default: hour for periods of up to 7 days, otherwise day',
+    oneOf('hour', 'day', 'week'),
+  ),
 ] as const;
 
 /** How the addresses of networks were used over time. */
@@ -31,14 +35,19 @@ export const USAGE_OPERATIONS = {
       summary: 'Show how many addresses of a network were allocated over time',
       permission: 'read',
       rateClass: 'read',
-      parameters: [NETWORK_PATH, ...PERIOD, query('include', 'also its forecast', oneOf('forecast')), VRF_QUERY],
+      parameters: [
+        NETWORK_PATH,
+        ...PERIOD,
+        query('include', 'forecast: include the forecast', oneOf('forecast')),
+        VRF_QUERY,
+      ],
       responses: { 200: NetworkUse },
       errors: [400, 404, 409, 503],
     },
   },
   '/api/v1/networks/{network}/forecast': {
     get: {
-      summary: 'Forecast how many addresses of a network will be allocated, and when it is full',
+      summary: 'Forecast how many addresses of a network will be allocated, and when it will be full',
       permission: 'read',
       rateClass: 'read',
       parameters: [NETWORK_PATH, VRF_QUERY],
@@ -51,7 +60,7 @@ export const USAGE_OPERATIONS = {
       summary: 'Show how many addresses were allocated over time by tenant, account, or another property of networks',
       permission: 'read',
       rateClass: 'read',
-      parameters: [query('by', 'what the networks of a group have in common; default: network', GROUPING), ...PERIOD],
+      parameters: [query('by', 'the property to group networks by; default: network', GROUPING), ...PERIOD],
       responses: { 200: UseOfGroups },
       lines: UseOfGroup,
       errors: [400, 503],

@@ -25,7 +25,7 @@ export const WEBHOOK_OPERATIONS = {
       errors: [400, 503],
     },
     post: {
-      summary: 'Send each event to a URL from now on',
+      summary: 'Create a webhook, which sends new events to a URL',
       permission: 'admin',
       rateClass: 'network',
       parameters: [ACTOR],
@@ -36,7 +36,7 @@ export const WEBHOOK_OPERATIONS = {
   },
   '/api/v1/webhooks/{webhook}': {
     delete: {
-      summary: 'Send nothing more to a URL',
+      summary: 'Delete a webhook',
       permission: 'admin',
       rateClass: 'network',
       parameters: [webhook, ACTOR],
@@ -46,7 +46,7 @@ export const WEBHOOK_OPERATIONS = {
   },
   '/api/v1/webhooks/{webhook}/test': {
     post: {
-      summary: 'Send a message of the type ping',
+      summary: 'Send a test message of type ping',
       permission: 'admin',
       rateClass: 'network',
       parameters: [webhook, ACTOR],
@@ -56,7 +56,7 @@ export const WEBHOOK_OPERATIONS = {
   },
   '/api/v1/webhooks/{webhook}/failed': {
     get: {
-      summary: 'List the events that a webhook did not get within a day, oldest first',
+      summary: 'List the events that could not be delivered to a webhook within a day, oldest first',
       permission: 'admin',
       rateClass: 'read',
       parameters: [webhook],
@@ -67,7 +67,7 @@ export const WEBHOOK_OPERATIONS = {
   },
   '/api/v1/webhooks/{webhook}/resend': {
     post: {
-      summary: 'Send these events again, up to the first one that fails',
+      summary: 'Resend the undelivered events, stopping at the first failure',
       permission: 'admin',
       rateClass: 'network',
       parameters: [webhook, ACTOR],

@@ -7,7 +7,7 @@ import { nullable } from '../schema.ts';
 // Accounts: cloud accounts, projects, and hypervisor clusters, which networks name in `account`.
 
 const KEY_RULE = 'a provider and an id, such as aws:123456789012, gcp:project, azure:uuid, or onprem:ams1';
-const ShortText = Text(255, 'a text');
+const ShortText = Text(255, 'a string');
 const Regions = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$' }), {
   maxItems: 64,
   description: 'a list of at most 64 regions, each of letters, digits, and . _ -',
@@ -20,7 +20,7 @@ export const AccountRequest = Type.Object(
       description: KEY_RULE,
     }),
     name: Type.Optional(nullable(ShortText)),
-    provider: Type.Optional(nullable(ShortText, 'a text; default: the part of the key before the colon')),
+    provider: Type.Optional(nullable(ShortText, 'a string; default: the part of the key before the colon')),
     external_id: Type.Optional(nullable(ShortText)),
     description: Type.Optional(nullable(Description)),
     platform: REQUESTED_METADATA.platform,

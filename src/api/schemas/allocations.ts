@@ -20,14 +20,22 @@ import {
 /** Any common notation; parsed by net/mac.ts. */
 const MacText = Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' });
 const NetworkRef = Type.String({ minLength: 1, maxLength: 64, description: 'the id, name, or CIDR of a network' });
-const Ttl = Type.Integer({ minimum: 1, maximum: 315_360_000, description: 'whole seconds from 1 to 315360000' });
+const Ttl = Type.Integer({
+  minimum: 1,
+  maximum: 315_360_000,
+  description: 'a whole number of seconds from 1 to 315360000',
+});
 /** go-ipam's struct has no `omitempty`, so its clients send "" and 0 for absent values of exactly these members. */
 const GoNetworkRef = Type.String({ maxLength: 64, description: 'the id, name, or CIDR of a network' });
-const GoTtlHours = Type.Number({ minimum: 0, maximum: 87_600, description: 'hours, more than 0 and at most 87600' });
+const GoTtlHours = Type.Number({
+  minimum: 0,
+  maximum: 87_600,
+  description: 'a number of hours greater than 0 and at most 87600',
+});
 export const TtlHours = Type.Number({
   exclusiveMinimum: 0,
   maximum: 87_600,
-  description: 'hours, more than 0 and at most 87600',
+  description: 'a number of hours greater than 0 and at most 87600',
 });
 
 /** At most {@link COUNT_LIMIT}, except for a prefix that a response describes: its count may be text. */
@@ -43,10 +51,10 @@ const ATTRIBUTES = {
 
 /** DotMac's names. */
 const ALIASES = {
-  assigned_to: Type.Optional(nullable(VmId, `the same as vm_id: ${VM_ID_RULE}`)),
-  mac_address: Type.Optional(nullable(MacText, 'the same as mac: a unicast MAC address such as 52:54:00:12:34:56')),
-  ip_address: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'the same as ip: an address of the network')),
-  lease_time: Type.Optional(nullable(Ttl, 'the same as ttl: whole seconds from 1 to 315360000')),
+  assigned_to: Type.Optional(nullable(VmId, `an alias of vm_id: ${VM_ID_RULE}`)),
+  mac_address: Type.Optional(nullable(MacText, 'an alias of mac: a unicast MAC address such as 52:54:00:12:34:56')),
+  ip_address: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'an alias of ip: an address in the network')),
+  lease_time: Type.Optional(nullable(Ttl, 'an alias of ttl: a whole number of seconds from 1 to 315360000')),
   allocation_type: Type.Optional(nullable(TagValue, 'a type such as static, which becomes the tag type:static')),
   tenant_id: Type.Optional(nullable(TagValue, 'a tenant such as acme, which becomes the tag tenant:acme')),
   assigned_resource_id: Type.Optional(nullable(TagValue, 'an id such as 42, which becomes the tag resource:42')),
@@ -63,25 +71,35 @@ const REQUESTED = {
   vm_id: Type.Optional(nullable(VmId)),
   nic: Type.Optional(nullable(Nic)),
   ...HOST_REPORT,
-  migrating_to: Type.Optional(nullable(Type.String({ maxLength: 255 }), 'as responses have it; ignored, and host too')),
+  migrating_to: Type.Optional(
+    nullable(
+      Type.String({ maxLength: 255 }),
+      'a string, as in responses; it is ignored, and causes host to be ignored too',
+    ),
+  ),
   ...ATTRIBUTES,
   pool: PoolOfRequest,
-  ip: Type.Optional(nullable(Type.String({ maxLength: 64, description: 'an address of the network' }))),
-  end_ip: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'with ip: the last address of a range')),
+  ip: Type.Optional(nullable(Type.String({ maxLength: 64, description: 'an address in the network' }))),
+  end_ip: Type.Optional(nullable(Type.String({ maxLength: 64 }), 'the last address of a range that starts at ip')),
   count: Type.Optional(nullable(RequestedCount, `a whole number from 1 to ${COUNT_LIMIT}`)),
   prefix: Type.Optional(
-    nullable(Type.String({ maxLength: 64 }), 'the prefix to delegate, such as fd00:1::/64; instead of prefix_length'),
+    nullable(Type.String({ maxLength: 64 }), 'the prefix to delegate, such as fd00:1::/64 (instead of prefix_length)'),
   ),
   prefix_length: Type.Optional(
     nullable(Type.Integer({ minimum: 0, maximum: 128 }), 'the length of the prefix to delegate, such as 64'),
   ),
-  ttl: Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: 315_360_000 }), 'whole seconds from 1 to 315360000')),
+  ttl: Type.Optional(
+    nullable(Type.Integer({ minimum: 0, maximum: 315_360_000 }), 'a whole number of seconds from 1 to 315360000'),
+  ),
   ttl_hours: Type.Optional(nullable(GoTtlHours)),
   expires_at: Type.Optional(
-    nullable(Type.String({ maxLength: 40 }), 'instead of ttl: a time of RFC 3339 with an offset, or a date'),
+    nullable(Type.String({ maxLength: 40 }), 'an RFC 3339 time with an offset, or a date (instead of ttl)'),
   ),
   floating: Type.Optional(
-    nullable(Type.Boolean(), 'true or false; true allocates ip for several VMs: another one takes it over for its nic'),
+    nullable(
+      Type.Boolean(),
+      'true or false; true makes ip a floating address, which another VM can take over for the same nic',
+    ),
   ),
   ...ALIASES,
 } as const;
@@ -93,19 +111,20 @@ const Select = Type.Object(
     role: METADATA.role,
     family: Type.Optional(Type.Union([Type.Literal(4), Type.Literal(6)], { description: '4 or 6' })),
   },
-  { description: 'instead of a network: what it must have, such as {"site":"ams1","labels":{"team":"web"}}' },
+  {
+    description:
+      'criteria for choosing a network, such as {"site":"ams1","labels":{"team":"web"}} (instead of network)',
+  },
 );
 export type Select = Static<typeof Select>;
 
 export const AllocationRequest = Type.Object(
   {
     ...REQUESTED,
-    id: Type.Optional(
-      nullable(Type.String({ maxLength: 128 }), 'as responses have it: the id of the allocation at ip'),
-    ),
+    id: Type.Optional(nullable(Type.String({ maxLength: 128 }), 'the ID of the allocation at ip, as in responses')),
     contiguous: Type.Optional(nullable(Type.Boolean(), 'true or false')),
     claim: Type.Optional(
-      nullable(Type.Boolean(), 'true or false; true takes over the allocation at ip if no VM has it'),
+      nullable(Type.Boolean(), 'true or false; true takes over the allocation at ip if it belongs to no VM'),
     ),
     select: Type.Optional(nullable(Select)),
     wait: WaitOfRequest,
@@ -143,7 +162,7 @@ export const AllocationChange = Type.Object(
     nic: Type.Optional(nullable(Nic)),
     force: Type.Optional(nullable(Type.Boolean(), 'true or false; true moves an allocation from another VM')),
   },
-  { description: 'a JSON object with what to change, such as {"hostname":"web-1"}, or {"vm_id":"vm-1"}' },
+  { description: 'a JSON object with the fields to change, such as {"hostname":"web-1"} or {"vm_id":"vm-1"}' },
 );
 export type AllocationChange = Static<typeof AllocationChange>;
 
@@ -160,11 +179,11 @@ export const NetworkAllocation = Type.Object({
   network_id: Type.String(),
   vrf: Type.String(),
   network: Type.String({ description: 'the CIDR of the network' }),
-  pool: Type.Optional(Type.String({ description: 'the pool of the network that the address is in, if any' })),
+  pool: Type.Optional(Type.String({ description: 'the pool that contains the address, if any' })),
   ip: Type.String(),
   end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
   count: Type.Union([Type.Integer(), Type.String()]),
-  prefix: Type.Optional(Type.String({ description: 'the delegated prefix, if this is one' })),
+  prefix: Type.Optional(Type.String({ description: 'the delegated prefix, if this allocation is a prefix' })),
   prefix_length: Type.Integer({ description: 'the length of the delegated prefix, or else of the network' }),
   gateway: Type.Union([Type.String(), Type.Null()]),
   ...GUEST_METADATA,
@@ -175,14 +194,14 @@ export const NetworkAllocation = Type.Object({
   description: Type.String(),
   tags: Type.Array(Type.String()),
   ...ALLOCATION_METADATA,
-  host: Type.Optional(Type.String({ description: 'the hypervisor that runs the VM, if it reports that' })),
-  migrating_to: Type.Optional(Type.String({ description: 'the target, during a live migration' })),
+  host: Type.Optional(Type.String({ description: 'the hypervisor that runs the VM, if reported' })),
+  migrating_to: Type.Optional(Type.String({ description: 'the target host during a live migration' })),
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over for the same nic' })),
   status: Type.Union([Type.Literal('allocated'), Type.Literal('released'), Type.Literal('expired')]),
   allocated_at: Time,
   expires_at: Type.Union([Time, Type.Null()]),
   limited_ttl: Type.Optional(
-    Type.Integer({ description: 'the lease in seconds, if the pool does not permit the requested one' }),
+    Type.Integer({ description: 'the granted lease in seconds, if the pool does not permit the requested duration' }),
   ),
   released_at: Type.Union([Time, Type.Null()]),
 });
@@ -192,7 +211,9 @@ export const NetworkAllocationList = Type.Array(NetworkAllocation);
 export const ReleasePreview = Type.Object({
   dry_run: Type.Literal(true),
   allocation: NetworkAllocation,
-  cooldown_seconds: Type.Integer({ description: 'for how long no other owner would get its addresses' }),
+  cooldown_seconds: Type.Integer({
+    description: 'how long the released addresses would be withheld from other owners',
+  }),
 });
 export type ReleasePreview = Static<typeof ReleasePreview>;
 

@@ -18,7 +18,8 @@ export const CarveStrategy = Type.Union(
   ],
   {
     description:
-      'best: from the smallest free block that has room; first: at the lowest address; largest: where most is free; sparse: with room to grow beside each; random',
+      'best (the smallest free block that fits), first (the lowest address), ' +
+      'largest (the largest free block), sparse (leaves room for each network to grow), or random',
   },
 );
 
@@ -30,27 +31,27 @@ export const CarveRequest = Type.Object(
     hosts: Type.Optional(
       nullable(
         Type.Integer({ minimum: 1, maximum: 2 ** 32 }),
-        'the least number of hosts in each network, from 1 to 2^32, instead of prefix_length; in IPv6, a /64 is the smallest',
+        'the minimum number of hosts in each network, from 1 to 2^32 (instead of prefix_length); an IPv6 network is at least a /64',
       ),
     ),
     cidr: Type.Optional(
-      nullable(CidrText, 'this block, such as 10.1.4.0/24, instead of one that the strategy chooses'),
+      nullable(CidrText, 'a specific block to carve, such as 10.1.4.0/24 (instead of letting the strategy choose)'),
     ),
     count: Type.Optional(
       nullable(
         Type.Integer({ minimum: 1, maximum: CARVE_LIMIT }),
-        `a number of networks from 1 to ${CARVE_LIMIT}; all of them are carved, or none`,
+        `a number of networks from 1 to ${CARVE_LIMIT}; either all are carved or none`,
       ),
     ),
     kind: Type.Optional(Kind),
-    name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, followed by -1, -2 …`)),
+    name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, -1, -2 … is appended`)),
     strategy: Type.Optional(CarveStrategy),
     description: Type.Optional(nullable(Description)),
     tags: Type.Optional(nullable(Tags)),
     gateway: Type.Optional(
       nullable(
         Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')]),
-        'first or last, for the first or last host address of each network, or none',
+        'first (the first host address of each network), last (the last), or none',
       ),
     ),
     ...NEW_NETWORK,
@@ -64,14 +65,14 @@ export type CarveRequest = Static<typeof CarveRequest>;
 export const CarvedList = Type.Array(Network);
 
 export const BlockStatus = Type.Union([Type.Literal('free'), Type.Literal('partial'), Type.Literal('used')], {
-  description: 'free; partial, if only smaller blocks in it are free; or used',
+  description: 'free, partial (only parts of the block are free), or used',
 });
 
 export const ContainerBlock = Type.Object({
   cidr: Type.String(),
   status: BlockStatus,
   used_by: Type.Array(Type.Object({ id: Type.String(), kind: Kind, cidr: Type.String(), name: Type.String() }), {
-    description: 'the first ten networks and containers that have addresses of it, as far as the caller may see them',
+    description: 'the first ten networks and containers that overlap the block and are visible to the caller',
   }),
 });
 export type ContainerBlock = Static<typeof ContainerBlock>;

@@ -19,29 +19,29 @@ export const Subject = Type.Object({
 });
 
 export const Finding = Type.Object({
-  id: Type.String({ description: 'the same as long as the problem lasts' }),
+  id: Type.String({ description: 'stable for as long as the problem exists' }),
   rule: Type.String({ description: 'such as duplicate_mac' }),
   severity: Severity,
   objects: Type.Array(Subject, { description: 'at most 10' }),
   problem: Type.String(),
   remedy: Type.String(),
-  command: Type.String({ description: 'the command that helps; words in capitals are for you to replace' }),
+  command: Type.String({ description: 'a command that helps to fix the problem; replace the uppercase placeholders' }),
 });
 export type Finding = Static<typeof Finding>;
 
 export const CheckReport = Type.Object({
-  findings: Type.Array(Finding, { description: 'the most severe first; at most 1000 of each rule' }),
+  findings: Type.Array(Finding, { description: 'most severe first; at most 1000 per rule' }),
   counts: Type.Object(
     { error: Type.Integer(), warning: Type.Integer(), info: Type.Integer() },
-    { description: 'all findings, also those that are not listed' },
+    { description: 'counts of all findings, including those not listed' },
   ),
-  networks: Type.Integer({ description: 'how many were checked' }),
-  allocations: Type.Integer({ description: 'how many were checked' }),
+  networks: Type.Integer({ description: 'the number checked' }),
+  allocations: Type.Integer({ description: 'the number checked' }),
 });
 export type CheckReport = Static<typeof CheckReport>;
 
 export const Recommendation = Type.Object({
-  id: Type.String({ description: 'the same as long as it is recommended' }),
+  id: Type.String({ description: 'stable for as long as the recommendation applies' }),
   kind: Type.Union(
     [
       Type.Literal('resize'),
@@ -52,10 +52,10 @@ export const Recommendation = Type.Object({
     ],
     { description: 'resize, allocate, reclaim, consolidate, or defragment' },
   ),
-  score: Type.Integer({ description: 'up to 100, which is urgent' }),
+  score: Type.Integer({ description: 'urgency, up to 100 (most urgent)' }),
   reasons: Type.Array(Type.String()),
   objects: Type.Array(Subject),
-  command: Type.String({ description: 'the command that does it, or shows what it would do' }),
+  command: Type.String({ description: 'a command that applies or previews the recommendation' }),
   plan: Type.Array(
     Type.Object({
       description: Type.String(),
@@ -63,13 +63,13 @@ export const Recommendation = Type.Object({
       path: Type.String(),
       body: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
     }),
-    { description: 'the requests that carry it out, in order; empty: it takes a decision first' },
+    { description: 'the requests that apply the recommendation, in order; empty if an operator must decide first' },
   ),
 });
 export type Recommendation = Static<typeof Recommendation>;
 export const RecommendationList = Type.Array(Recommendation);
 
 export const DismissRequest = Type.Object(
-  { reason: Type.String({ ...Text(1000, 'a non-empty text'), minLength: 1 }) },
+  { reason: Type.String({ ...Text(1000, 'a non-empty string'), minLength: 1 }) },
   { description: 'a JSON object such as {"reason":"kept for the next rack"}' },
 );

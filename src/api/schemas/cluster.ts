@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 
 // The members of a cluster. The fields are those of go-ipam, from its code and its documentation, and some more.
 
-const NODE_RULE = 'the id of a node: a positive integer, or 1 to 64 letters, digits, _, -, and .';
+const NODE_RULE = 'a node ID: a positive integer, or 1 to 64 letters, digits, and _ - .';
 export const NodeId = Type.Union(
   [Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), Type.String({ pattern: '^[\\w.-]{1,64}$' })],
   { description: NODE_RULE, examples: [4] },
@@ -33,19 +33,19 @@ const ClusterMember = Type.Object({
   raft_addr: Type.String(),
   role: Type.Union([Type.Literal('leader'), Type.Literal('follower'), Type.Literal('learner')]),
   is_leader: Type.Boolean(),
-  responds: Type.Boolean({ description: 'false within 3 s after its process was killed' }),
+  responds: Type.Boolean({ description: 'whether the member responds; false within 3 s after its process is killed' }),
   healthy: Type.Boolean({ description: 'whether the member responds, has a leader, and has no alarm' }),
   version: Type.Union([Type.String(), Type.Null()], Unknown),
   raft_index: Count,
   applied_index: Count,
   lag: Type.Union([Type.Integer(), Type.Null()], {
-    description: 'entries that are committed and not yet applied here; null if unknown',
+    description: 'the number of committed entries that this member has not yet applied; null if unknown',
   }),
   db_size_bytes: Count,
   db_in_use_bytes: Count,
   db_quota_bytes: Count,
   db_nearly_full: Type.Boolean({
-    description: 'whether the database has 80 % of its quota: at 100 %, changes are refused',
+    description: 'whether the database has reached 80% of its quota; at 100%, changes are rejected',
   }),
   alarms: Type.Array(Type.String(), { description: 'such as NOSPACE' }),
 });
@@ -54,7 +54,7 @@ const ClusterClient = Type.Object({
   node_id: NodeName,
   api_url: Type.String(),
   version: Type.String(),
-  time: Type.String({ format: 'date-time', description: 'its clock at its last report, a few seconds ago' }),
+  time: Type.String({ format: 'date-time', description: "the node's clock at its last report, a few seconds ago" }),
 });
 
 export const ClusterStatus = Type.Object({
@@ -73,6 +73,6 @@ export const ClusterStatus = Type.Object({
   config_change_id: Type.Integer({ description: 'changes whenever the members change' }),
   nodes: Type.Array(Type.Object({ node_id: NodeName, raft_addr: Type.String(), is_leader: Type.Boolean() })),
   members: Type.Array(ClusterMember),
-  clients: Type.Array(ClusterClient, { description: 'the nodes of the API that respond' }),
+  clients: Type.Array(ClusterClient, { description: 'the API nodes that respond' }),
 });
 export type ClusterStatus = Static<typeof ClusterStatus>;

@@ -11,7 +11,7 @@ const Id = Type.String({
   pattern: '^[^\\u0000-\\u001f\\u007f]{1,512}$',
   description: "the provider's id: 1 to 512 characters, without control characters",
 });
-const ShortText = Text(255, 'a text');
+const ShortText = Text(255, 'a string');
 const Address = Type.String({ maxLength: 64, description: 'an address such as 10.1.0.1 or fd00:1::1' });
 const { Optional } = Type;
 
@@ -21,17 +21,21 @@ export const Resource = Type.Object({
   id: Id,
   name: Optional(ShortText),
   tags: Optional(
-    Type.Record(Type.String(), Text(1024, 'a text'), {
+    Type.Record(Type.String(), Text(1024, 'a string'), {
       maxProperties: 100,
       // The value of a name with a line break would not be checked: a record's pattern for names is `^.*$`.
       propertyNames: { maxLength: 255, pattern: '^[^\\u0000-\\u001f\\u007f\\u2028\\u2029]*$' },
       description:
-        'an object with at most 100 names of up to 255 characters, each with a text of up to 1024, all without control characters',
+        'an object with at most 100 entries, with keys of up to 255 and string values of up to 1024 characters, without control characters',
     }),
   ),
   cidrs: Optional(Type.Array(CidrText, { maxItems: 256, description: 'a list of at most 256 CIDRs' })),
-  is_default: Optional(Type.Boolean({ description: 'true or false: whether the provider made it by itself' })),
-  is_pool: Optional(Type.Boolean({ description: 'true or false: whether it only plans addresses' })),
+  is_default: Optional(
+    Type.Boolean({ description: 'true or false: whether the provider created the resource automatically' }),
+  ),
+  is_pool: Optional(
+    Type.Boolean({ description: 'true or false: whether the resource is only used to plan addresses' }),
+  ),
   network: Optional(Id),
   gateway: Optional(Address),
   reserved: Optional(Type.Array(Address, { maxItems: 256, description: 'a list of at most 256 addresses' })),
@@ -51,14 +55,16 @@ export const Resource = Type.Object({
 export type Resource = Static<typeof Resource>;
 
 export const DiscoveredResource = Type.Object({
-  key: Type.String({ description: 'names it in this API' }),
+  key: Type.String({ description: 'identifies the resource in this API' }),
   provider: Type.String(),
   account: Type.String(),
-  region: Type.String({ description: 'empty: none, or all' }),
+  region: Type.String({ description: 'empty if the resource has no region or spans all regions' }),
   status: Type.Enum(['active', 'stale']),
   first_seen: Time,
   last_seen: Time,
-  stale_since: Type.Union([Time, Type.Null()], { description: 'when a complete listing first missed it' }),
+  stale_since: Type.Union([Time, Type.Null()], {
+    description: 'when the resource was first missing from a complete listing',
+  }),
   // What a provider reports need not be within the bounds of a push.
   resource: Type.Unsafe<Resource>({
     type: 'object',
@@ -78,7 +84,9 @@ const Listing = Type.Object({
   account: Optional(AccountRequest.properties.key),
   region: Optional(Type.String({ pattern: '^[\\w.-]{0,64}$', description: 'at most 64 letters, digits, and . _ -' })),
   kind: ResourceKind,
-  complete: Type.Boolean({ description: 'true or false: whether these are all, so that the others become stale' }),
+  complete: Type.Boolean({
+    description: 'true or false: whether the listing is complete, in which case unlisted resources become stale',
+  }),
   resources: Type.Array(Resource, { maxItems: 50_000, description: 'a list of at most 50,000 resources of that kind' }),
 });
 

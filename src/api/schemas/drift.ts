@@ -1,6 +1,13 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { DRIFT_ACTIONS, DRIFT_KINDS, DRIFT_SEVERITIES, PROPOSAL_LIMIT, REMEDIES, REMEDY_LIMIT } from '../drift-words.ts';
+import {
+  DRIFT_ACTIONS,
+  DRIFT_KINDS,
+  DRIFT_SEVERITIES,
+  PROPOSAL_LIMIT,
+  REMEDIES,
+  REMEDY_LIMIT,
+} from '../drift-words.ts';
 import { Time, Vrf } from './networks.ts';
 import { Confirmation, REASON } from './realization.ts';
 import { Name, nullable } from '../schema.ts';
@@ -18,7 +25,7 @@ function countsOf<const Value extends string>(values: readonly Value[]) {
 }
 
 function text(what: string, maxLength = 255) {
-  return Type.String({ minLength: 1, maxLength, description: `${what}, of 1 to ${maxLength} characters` });
+  return Type.String({ minLength: 1, maxLength, description: `${what} (1 to ${maxLength} characters)` });
 }
 
 const Kind = oneOf(DRIFT_KINDS);
@@ -34,14 +41,14 @@ const ObservedSide = Type.Object({
   key: Type.String(),
   ...PLACE,
   kind: Type.String({ description: 'network, subnet, or address' }),
-  id: Type.String({ description: "the provider's own" }),
+  id: Type.String({ description: "the provider's ID of the resource" }),
   name: OrNone,
   addresses: Type.Array(Type.String(), { description: 'its CIDRs, or its address' }),
   tags: Texts,
   mac: OrNone,
   vm_id: OrNone,
   last_seen: Time,
-  stale: Type.Boolean({ description: 'true: it is gone' }),
+  stale: Type.Boolean({ description: 'true if the provider no longer reports the resource' }),
 });
 export type ObservedSide = Static<typeof ObservedSide>;
 
@@ -57,17 +64,17 @@ const DesiredSide = Type.Object({
 });
 
 export const Drift = Type.Object({
-  id: Type.String({ description: 'the same as long as the drift lasts' }),
+  id: Type.String({ description: 'stable for as long as the drift exists' }),
   kind: Kind,
   severity: Severity,
   vrf: Type.String(),
   subject: Type.String({ description: 'the CIDR or the address' }),
   problem: Type.String(),
-  observed: nullable(ObservedSide, 'null: no provider reports it'),
-  desired: nullable(DesiredSide, 'null: the plan has nothing there'),
-  overlaps: nullable(ObservedSide, 'the other one of two observed resources that overlap'),
-  remedies: Type.Array(Remedy, { description: 'those that apply, the usual first' }),
-  action: nullable(Action, 'what can be proposed, so that the provider follows the plan'),
+  observed: nullable(ObservedSide, 'what the provider reports; null if no provider reports anything there'),
+  desired: nullable(DesiredSide, 'what ippool expects; null if it has nothing there'),
+  overlaps: nullable(ObservedSide, 'the other resource, if two observed resources overlap'),
+  remedies: Type.Array(Remedy, { description: 'the applicable remedies, the usual choice first' }),
+  action: nullable(Action, 'the change that can be proposed to make the provider match ippool'),
   proposal: nullable(Type.String(), 'the id of its open proposal'),
   ignored: nullable(Type.Object({ reason: Type.String(), until: Time, by: Type.String() })),
 });
@@ -75,7 +82,7 @@ export type Drift = Static<typeof Drift>;
 export const DriftList = Type.Array(Drift);
 
 export const DriftSummary = Type.Object({
-  total: Type.Integer({ description: 'as all counts by severity and kind, without what is ignored' }),
+  total: Type.Integer({ description: 'excludes ignored drift, as do by_severity and by_kind' }),
   ignored: Type.Integer(),
   by_severity: countsOf(DRIFT_SEVERITIES),
   by_kind: countsOf(DRIFT_KINDS),
@@ -84,10 +91,10 @@ export type DriftSummary = Static<typeof DriftSummary>;
 
 export const IgnoreRequest = Type.Object(
   {
-    reason: text('a text', 1000),
+    reason: text('a string', 1000),
     until: Type.String({ description: 'a date or a time in the future, such as 2030-01-31' }),
   },
-  { description: 'a JSON object such as {"reason":"the lab moves","until":"2030-01-31"}' },
+  { description: 'a JSON object such as {"reason":"lab migration","until":"2030-01-31"}' },
 );
 export type IgnoreRequest = Static<typeof IgnoreRequest>;
 
@@ -101,7 +108,7 @@ export const RemedyRequest = Type.Object(
         description: `a list of 1 to ${REMEDY_LIMIT} ids; default: every open drift that the query selects`,
       }),
     ),
-    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which changes nothing' })),
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true (nothing is changed)' })),
   },
   { description: 'a JSON object such as {"remedy":"import","dry_run":false}' },
 );
@@ -111,8 +118,8 @@ const RemedyResult = Type.Object({
   id: Type.String(),
   subject: OrNone,
   outcome: oneOf(['applied', 'unchanged', 'failed']),
-  description: Type.String({ description: 'what is done, or would be; or why not' }),
-  code: nullable(Type.String(), 'of the error, if it has failed'),
+  description: Type.String({ description: 'what was done or would be done, or why it could not be done' }),
+  code: nullable(Type.String(), 'the error code, if it failed'),
 });
 export type RemedyResult = Static<typeof RemedyResult>;
 
@@ -121,9 +128,9 @@ export const RemedyReport = Type.Object({
   applied: Type.Integer(),
   unchanged: Type.Integer({ description: 'drifts that no longer exist' }),
   failed: Type.Integer(),
-  remaining: Type.Integer({ description: 'more than 0: send the request again' }),
+  remaining: Type.Integer({ description: 'if greater than 0, repeat the request to process the rest' }),
   further_addresses: Type.Integer({
-    description: 'of a dry run of import: addresses in use in the networks that it adds',
+    description: 'in a dry run of import: the number of addresses in use in the networks that would be added',
   }),
   results: Type.Array(RemedyResult, { description: `at most ${REMEDY_LIMIT} of each outcome` }),
 });
@@ -138,7 +145,7 @@ export type DriftProposalRequest = Static<typeof DriftProposalRequest>;
 const DriftProposalResult = Type.Object({
   ...RemedyResult.properties,
   outcome: oneOf(['proposed', 'unchanged', 'failed']),
-  proposal: nullable(Type.String(), 'its id; null in a dry run, unless it is open already'),
+  proposal: nullable(Type.String(), "the proposal's ID; null in a dry run, unless the proposal is already open"),
   confirmation: nullable(Confirmation),
 });
 export type DriftProposalResult = Static<typeof DriftProposalResult>;
@@ -148,7 +155,7 @@ export const DriftProposalReport = Type.Object({
   proposed: Type.Integer(),
   unchanged: Type.Integer({ description: 'drifts that have an open proposal, or no longer exist' }),
   failed: Type.Integer(),
-  remaining: Type.Integer({ description: 'more than 0: send the request again' }),
+  remaining: Type.Integer({ description: 'if greater than 0, repeat the request to process the rest' }),
   results: Type.Array(DriftProposalResult, { description: `at most ${PROPOSAL_LIMIT} of each outcome` }),
 });
 export type DriftProposalReport = Static<typeof DriftProposalReport>;
@@ -184,7 +191,7 @@ export type MappingRequest = Static<typeof MappingRequest>;
 export const Mapping = Type.Object({
   observation: Type.String(),
   ...PLACE,
-  id: Type.String({ description: "the provider's own" }),
+  id: Type.String({ description: "the provider's ID of the resource" }),
   name: OrNone,
   vrf: Type.String(),
   mapped_by: oneOf(['link', 'hand', 'rule', 'default']),
@@ -207,7 +214,9 @@ export const DriftRule = Type.Object(
       }),
     ),
     severity: Type.Optional(Severity),
-    unseen_days: Type.Optional(Type.Integer({ minimum: 1, maximum: 30, description: 'whole days from 1 to 30' })),
+    unseen_days: Type.Optional(
+      Type.Integer({ minimum: 1, maximum: 30, description: 'a whole number of days from 1 to 30' }),
+    ),
   },
   { description: 'a JSON object such as {"name":"labs","tag":"env=lab","severity":"info"}' },
 );

@@ -82,19 +82,18 @@ export function isEventType(text: string): text is EventType {
 }
 
 export const Event = Type.Object({
-  id: Type.String({ description: 'that of its entry in the audit log; for Last-Event-ID and after' }),
+  id: Type.String({ description: "the ID of the event's audit log entry; use it for Last-Event-ID and after" }),
   type: Type.String({ description: EVENT_TYPES.join(', ') }),
   timestamp: Time,
   resource: Type.String({
-    description:
-      'the address, range, network, token, tenant, person, webhook, plan, provider, proposal, policy, or node',
+    description: 'the address, range, network, token, tenant, user, webhook, plan, provider, proposal, policy, or node',
   }),
-  network_id: nullable(Type.String(), 'null: it belongs to no network'),
-  vrf: nullable(Type.String(), 'of that network'),
+  network_id: nullable(Type.String(), 'null if the event belongs to no network'),
+  vrf: nullable(Type.String(), 'the VRF of that network'),
   user: Type.String({ description: 'who made the change' }),
   request_id: Type.String(),
   data: Type.Record(Type.String(), Type.Unknown(), {
-    description: 'what the type of the event has, named as in the objects of this API',
+    description: 'fields that depend on the event type, named as elsewhere in this API',
   }),
 });
 export type Event = Static<typeof Event>;
@@ -106,7 +105,10 @@ export const EVENT_TYPE_LIST: ParameterType<readonly EventType[]> = {
   parse(name, text) {
     return text.split(',').map((type) => {
       if (isEventType(type)) return type;
-      throw invalid(name, `${type.slice(0, 64) || 'an empty text'} is none of ${EVENT_TYPES.join(', ')}`);
+      throw invalid(
+        name,
+        `${type.slice(0, 64) || 'an empty string'} is not an event type; use one of ${EVENT_TYPES.join(', ')}`,
+      );
     });
   },
 };

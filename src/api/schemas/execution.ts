@@ -16,7 +16,7 @@ export const Freeze = Type.Object({
   by: Type.String(),
   at: Time,
   running: Type.Array(Type.String(), {
-    description: 'the proposals that it has stopped half way; a call of each may still be under way',
+    description: 'the proposals that the freeze interrupted; each may still have a call in progress',
   }),
 });
 export type Freeze = Static<typeof Freeze>;
@@ -26,7 +26,7 @@ export const FreezeRequest = Type.Object(
   {
     provider: Type.Optional(ProviderName),
     reason: Type.Optional(
-      Type.String({ pattern: `^[^${UNPRINTABLE}]{1,200}$`, description: 'a text, of 1 to 200 printable characters' }),
+      Type.String({ pattern: `^[^${UNPRINTABLE}]{1,200}$`, description: 'a string of 1 to 200 printable characters' }),
     ),
   },
   { description: 'a JSON object such as {"provider":"aws","reason":"incident 4711"}' },
@@ -68,13 +68,13 @@ export type LimitsRequest = Static<typeof LimitsRequest>;
 
 export const ProviderLimits = Type.Object({
   provider: Type.String(),
-  changes_per_hour: Type.Integer({ description: 'how many proposals may begin within any hour' }),
-  changes_last_hour: Type.Integer({ description: 'how many have begun a call within the last hour' }),
-  quiet_hours: nullable(QuietHours, 'no proposal begins in them; null: none'),
+  changes_per_hour: Type.Integer({ description: 'the maximum number of proposals that may start in any hour' }),
+  changes_last_hour: Type.Integer({ description: 'the number of proposals that started a call in the last hour' }),
+  quiet_hours: nullable(QuietHours, 'the hours in which no proposal starts; null if not set'),
 });
 export type ProviderLimits = Static<typeof ProviderLimits>;
 
 export const RetryRequest = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which proposes nothing' })) },
+  { dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true (nothing is proposed)' })) },
   { description: 'a JSON object such as {"dry_run":false}' },
 );

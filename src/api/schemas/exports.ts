@@ -15,9 +15,9 @@ const Id = Type.String({
   pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$',
   description: 'an id of 1 to 64 letters, digits and . _ -',
 });
-const Text = Type.String({ pattern: '^[^\\u0000]*$', maxLength: 4096, description: 'a text without NUL' });
-const Texts = Type.Array(Text, { description: 'a list of texts' });
-const Time = Type.String({ maxLength: 40, description: 'a time of RFC 3339 with an offset, or a date' });
+const Text = Type.String({ pattern: '^[^\\u0000]*$', maxLength: 4096, description: 'a string without NUL characters' });
+const Texts = Type.Array(Text, { description: 'a list of strings' });
+const Time = Type.String({ maxLength: 40, description: 'an RFC 3339 time with an offset, or a date' });
 const Seconds = Type.Integer({
   minimum: 0,
   maximum: 315_360_000,
@@ -46,7 +46,7 @@ export const ReservationRecord = record(
     created_at: Time,
     expires_at: Type.Optional(Time),
   },
-  'a reservation as an export writes it',
+  'a reservation in the export format',
 );
 export type ReservationRecord = Static<typeof ReservationRecord>;
 
@@ -78,10 +78,10 @@ export const NetworkRecord = record(
     deleted_at: Type.Optional(Time),
     kept_until: Type.Optional(Time),
     reservations: Type.Optional(
-      Type.Array(ReservationRecord, { description: 'those of a deleted network, or absent' }),
+      Type.Array(ReservationRecord, { description: 'the reservations of a deleted network, or absent' }),
     ),
   },
-  'a network as an export writes it',
+  'a network in the export format',
 );
 export type NetworkRecord = Static<typeof NetworkRecord>;
 
@@ -108,7 +108,7 @@ export const AllocationRecord = record(
     migrating_to: Type.Optional(Text),
     floating: Type.Optional(Type.Literal(true, { description: 'true, or absent' })),
   },
-  'an allocation as an export writes it',
+  'an allocation in the export format',
 );
 export type AllocationRecord = Static<typeof AllocationRecord>;
 
@@ -122,7 +122,7 @@ export const ReleasedRecord = record(
     sticky_until: Type.Optional(Time),
     superseded: Type.Optional(Type.Literal(true, { description: 'true, or absent' })),
   },
-  'a released address as an export writes it',
+  'a released address in the export format',
 );
 export type ReleasedRecord = Static<typeof ReleasedRecord>;
 
@@ -133,7 +133,7 @@ export const Export = Type.Object({
   reservations: Type.Array(ReservationRecord),
   allocations: Type.Array(AllocationRecord),
   released: Type.Array(ReleasedRecord, {
-    description: 'addresses that cool, or that are kept for their previous owner',
+    description: 'addresses that are in cool-down or kept for their previous owner',
   }),
-  accounts: Type.Optional(Type.Array(AccountRecord, { description: 'only if there are any' })),
+  accounts: Type.Optional(Type.Array(AccountRecord, { description: 'absent if there are none' })),
 });

@@ -15,8 +15,7 @@ const auditFields = {
     description: EVENT_TYPES.join(', '),
   }),
   resource: Type.String({
-    description:
-      'the address, range, network, token, tenant, person, webhook, plan, provider, proposal, policy, or node',
+    description: 'the address, range, network, token, tenant, user, webhook, plan, provider, proposal, policy, or node',
   }),
   user: Type.String(),
   request_id: Type.String(),
@@ -61,9 +60,9 @@ export const ReconcileRequest = Type.Object(
         [
           Type.Object({
             vm_id_prefix: Type.Optional(
-              Type.String({ minLength: 1, maxLength: 128, description: 'a text that is not empty' }),
+              Type.String({ minLength: 1, maxLength: 128, description: 'a non-empty string' }),
             ),
-            tag: Type.Optional(Type.String({ minLength: 1, maxLength: 64, description: 'a text that is not empty' })),
+            tag: Type.Optional(Type.String({ minLength: 1, maxLength: 64, description: 'a non-empty string' })),
           }),
           Type.Null(),
         ],
@@ -75,7 +74,7 @@ export const ReconcileRequest = Type.Object(
       description: 'a list of the vm_id of every existing VM',
     }),
     grace_seconds: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: 31_536_000, description: 'whole seconds; default 600' }),
+      Type.Integer({ minimum: 0, maximum: 31_536_000, description: 'a whole number of seconds; default 600' }),
     ),
     dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default true' })),
     force: Type.Optional(Type.Boolean({ description: 'true or false; default false' })),
@@ -99,7 +98,8 @@ export const ReconcileResponse = Type.Object({
       nic: Type.String(),
       missing_since: Time,
       due: Type.Boolean({
-        description: 'whether it may be released: first reported as missing at least grace_seconds ago',
+        description:
+          'whether the allocation can be released, because it was first reported missing at least grace_seconds ago',
       }),
       released: Type.Boolean(),
     }),
@@ -107,7 +107,7 @@ export const ReconcileResponse = Type.Object({
   released: Type.Integer(),
   unsafe: Type.Optional(
     Type.String({
-      description: 'only in a dry run: why this list needs force to be applied; the run has recorded nothing',
+      description: 'only in a dry run: why applying this list requires force; in that case, the run recorded nothing',
     }),
   ),
 });

@@ -22,11 +22,13 @@ export const ImportBody = Type.Object(
   {
     format: Type.Optional(
       Type.Literal('ippool', {
-        description: 'ippool: the body is an export, or a part of one, and is restored as it is',
+        description: 'ippool, which marks the body as a full or partial export to be restored unchanged',
       }),
     ),
     version: Type.Optional(
-      Type.Literal(EXPORT_VERSION, { description: `${EXPORT_VERSION}: import it with the newer ippool that wrote it` }),
+      Type.Literal(EXPORT_VERSION, {
+        description: `${EXPORT_VERSION}; import a later version with the newer ippool that wrote it`,
+      }),
     ),
     networks: Type.Optional(
       Type.Array(Type.Unknown(), {
@@ -67,10 +69,10 @@ export const ImportResponse = Type.Object({
   networks: Type.Integer({ description: 'number of new and changed networks' }),
   reservations: Type.Integer(),
   allocations: Type.Integer(),
-  released: Type.Integer({ description: 'addresses that cool, or that are kept for their previous owner' }),
+  released: Type.Integer({ description: 'addresses that are in cool-down or kept for their previous owner' }),
   accounts: Type.Integer({ description: 'number of new and changed accounts' }),
-  changed: Type.Integer({ description: 'how many of these existed already' }),
-  unchanged: Type.Integer({ description: 'number of rows that existed already and stay as they are' }),
+  changed: Type.Integer({ description: 'how many of these already existed' }),
+  unchanged: Type.Integer({ description: 'number of rows that already existed and were left unchanged' }),
   left_out: Type.Array(Type.Object({ list: List, index: Type.Integer(), reason: Type.String() })),
   refused: Type.Array(
     Type.Object({
@@ -80,7 +82,7 @@ export const ImportResponse = Type.Object({
       code: Type.String(),
       error: Type.String(),
     }),
-    { description: 'the refused rows; if there are any, nothing is imported' },
+    { description: 'the rejected rows; if there are any, nothing is imported' },
   ),
 });
 export type ImportResponse = Static<typeof ImportResponse>;

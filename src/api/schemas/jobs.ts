@@ -9,8 +9,8 @@ const Time = (description: string) =>
 export const JobResult = Type.Object({
   job: Type.String(),
   ended_at: Type.String({ format: 'date-time' }),
-  actor: Type.String({ description: 'who has run it; ippool: by its schedule' }),
-  dry_run: Type.Boolean({ description: 'whether it has changed nothing' }),
+  actor: Type.String({ description: 'who ran the job; ippool for a scheduled run' }),
+  dry_run: Type.Boolean({ description: 'whether this was a dry run, which changes nothing' }),
   counts: Type.Record(Type.String(), Type.Number(), { description: 'such as {"expired_allocations":3}' }),
   error: Type.Union([Type.String(), Type.Null()], { description: 'why it failed' }),
 });
@@ -19,10 +19,10 @@ export type JobResult = Static<typeof JobResult>;
 export const Job = Type.Object({
   name: Type.String(),
   schedule: Type.Union([Type.String(), Type.Null()], {
-    description: 'a cron expression in UTC; null: it runs on request only',
+    description: 'a cron expression in UTC; null if the job runs only on request',
   }),
   next_run: Time('when it runs next'),
-  last: Type.Union([JobResult, Type.Null()], { description: 'what it came to last' }),
+  last: Type.Union([JobResult, Type.Null()], { description: 'the result of the last run' }),
 });
 export type Job = Static<typeof Job>;
 export const JobList = Type.Array(Job);
@@ -38,14 +38,14 @@ export const UseOfNetwork = Type.Object({
   cidr: Type.String(),
   name: Type.String(),
   tenant: Type.String(),
-  total: Type.Number({ description: 'all addresses of the CIDR; above 2^53, numbers are rounded' }),
+  total: Type.Number({ description: 'all addresses in the CIDR; numbers above 2^53 are rounded' }),
   allocated: Type.Number(),
   available: Type.Number(),
   cooling: Type.Number(),
   reserved: Type.Number(),
-  utilization_percent: Type.Number({ description: 'allocated of what can be allocated at once' }),
-  recent_allocations: Type.Integer({ description: 'in the last 24 hours' }),
-  expiring_soon: Type.Integer({ description: 'leases that end within 7 days' }),
+  utilization_percent: Type.Number({ description: 'allocated addresses as a percentage of the capacity' }),
+  recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
+  expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),
 });
 export type UseOfNetwork = Static<typeof UseOfNetwork>;
 export const UtilizationReport = Type.Array(UseOfNetwork);

@@ -24,11 +24,12 @@ export const SUBJECT: ParameterType<(typeof SUBJECTS)[number] | `label:${string}
 export const NetworkMap = Type.Object({
   network_id: Type.String(),
   cidr: Type.String(),
-  prefix: Type.String({ description: 'the part that the map shows' }),
-  cell_prefix_length: Type.Integer({ description: 'a cell is a block with this prefix length' }),
+  prefix: Type.String({ description: 'the prefix that the map shows' }),
+  cell_prefix_length: Type.Integer({ description: 'the prefix length of each cell' }),
   marks: Type.String({
     description:
-      'a character for each cell, by address: . free, x reserved or excluded, c cooling, and 1 (a little) to 9 (all) in use; with by, a letter instead of the number, * for any other value, and - for none',
+      'one character per cell, in address order: . free, x reserved or excluded, c cooling, ' +
+      'and 1 (barely used) to 9 (full); with by, a letter replaces the digit, * means any other value, and - means no value',
   }),
   values: Type.Array(Type.String(), { description: 'what the letters A, B, … stand for' }),
 });

@@ -85,7 +85,7 @@ export const ALLOCATION_METADATA = {
 export const REQUESTED_METADATA = Object.fromEntries(
   FIELDS.flatMap(([name, field]) => [
     [name, requested(field, field.rule)],
-    ...(field.aliases ?? []).map((alias) => [alias, requested(field, `the same as ${name}: ${field.rule}`)]),
+    ...(field.aliases ?? []).map((alias) => [alias, requested(field, `an alias of ${name}: ${field.rule}`)]),
   ]),
 ) as unknown as Schemas<{ readonly [Name in MetadataName]: Values[Name] | null }>;
 

@@ -16,11 +16,13 @@ export const NetworkSummary = Type.Object({
       {
         stats: NetworkStats,
         map: NetworkMap,
-        label_keys: Type.Array(Type.String(), { description: 'of its first 100 allocations, for by=label:KEY' }),
+        label_keys: Type.Array(Type.String(), {
+          description: 'the label keys of the first 100 allocations, for by=label:KEY',
+        }),
         reservations: Type.Array(Reservation, { description: `the first ${MAX_RESERVATIONS}` }),
         reservation_count: Type.Integer(),
       },
-      { description: 'a container has none' },
+      { description: 'absent for a container' },
     ),
   ),
 });

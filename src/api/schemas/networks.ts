@@ -18,7 +18,7 @@ export const Text = (max: number, rule: string) =>
   });
 
 export const Vrf = Type.String({ pattern: VRF_PATTERN, description: `the name of a VRF: ${VRF_RULE}` });
-export const Description = Text(1024, 'a text');
+export const Description = Text(1024, 'a string');
 const TAGS_RULE = 'a list of at most 32 tags, each of 1 to 64 letters, digits, and . _ : / = @ -';
 export const Tags = Type.Array(Type.String({ pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:/=@-]{0,62}[A-Za-z0-9])?$' }), {
   maxItems: 32,
@@ -38,7 +38,7 @@ const Ranges = Type.Array(RangeText, {
 export const CidrText = Type.String({ maxLength: 64, description: 'a network such as 10.1.0.0/16 or fd00:1::/64' });
 export const GatewayText = Type.String({
   maxLength: 64,
-  description: 'a host address of the network, first or last for its first or last one, or none',
+  description: 'a host address in the network, first (its first host address), last (its last), or none',
 });
 export const CooldownPolicy = Type.Union([Type.Literal('refuse'), Type.Literal('oldest')], {
   description: 'one of refuse, oldest',
@@ -52,39 +52,39 @@ export const NetworkStatus = Type.Union(
     Type.Literal('blocked'),
     Type.Literal('deprecated'),
   ],
-  { description: 'one of planned, active, reserved, blocked, deprecated; only active gives anything new' },
+  { description: 'one of planned, active, reserved, blocked, deprecated; only active allows new allocations' },
 );
 
 /** A quota in a request. */
 export const Most = (description: string) =>
   Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }), description));
-export const PREFIXES_RULE = 'any number, or none if the number of addresses is limited';
+export const PREFIXES_RULE = 'unlimited, or 0 if the number of addresses is limited';
 
 const SETTINGS = {
   gateway: Type.Optional(nullable(GatewayText)),
   name: Type.Optional(nullable(Type.Union([Name, Type.Literal('')]), `${NAME_RULE}, or "" for none`)),
-  network_name: Type.Optional(nullable(Name, `the same as name: ${NAME_RULE}`)),
+  network_name: Type.Optional(nullable(Name, `an alias of name: ${NAME_RULE}`)),
   description: Type.Optional(nullable(Description)),
   tags: RequestedTags,
   strategy: Type.Optional(Strategy),
   cooldown_seconds: Type.Optional(
-    Seconds('whole seconds from 0 to 31536000 during which a released address is not allocated again'),
+    Seconds('the number of seconds, from 0 to 31536000, before a released address can be allocated again'),
   ),
   sticky_seconds: Type.Optional(
-    Seconds('whole seconds from 0 to 31536000 during which a released address is kept for its previous owner'),
+    Seconds('the number of seconds, from 0 to 31536000, for which a released address is kept for its previous owner'),
   ),
   cooldown_policy: Type.Optional(CooldownPolicy),
   status: Type.Optional(NetworkStatus),
-  drain: Type.Optional(Type.Boolean({ description: 'true, for status deprecated, or false, for active' })),
+  drain: Type.Optional(Type.Boolean({ description: 'true (sets status to deprecated) or false (sets it to active)' })),
   is_active: Type.Optional(nullable(Type.Boolean(), 'true or false, the opposite of drain')),
   unique_mac: Type.Optional(
-    Type.Boolean({ description: 'true or false; true refuses a MAC that another VM of the network has' }),
+    Type.Boolean({ description: 'true or false; true rejects a MAC address that another VM in the network uses' }),
   ),
-  max_addresses: Most('how many addresses are allocated at most; null: any number'),
-  max_prefixes: Most(`how many prefixes are delegated at most; null: ${PREFIXES_RULE}`),
+  max_addresses: Most('the maximum number of allocated addresses, or null for unlimited'),
+  max_prefixes: Most(`the maximum number of delegated prefixes; null: ${PREFIXES_RULE}`),
   special: Type.Optional(
     Type.Boolean({
-      description: 'true or false; true accepts a CIDR whose addresses no VM can use, such as 127.0.0.0/8',
+      description: 'true or false; true accepts a special-use CIDR that VMs cannot use, such as 127.0.0.0/8',
     }),
   ),
   ranges: Type.Optional(nullable(Ranges)),
@@ -97,7 +97,7 @@ const Ends = (which: string) =>
   Type.Optional(
     nullable(
       Type.Integer({ minimum: 0, maximum: 65_536 }),
-      `how many of the ${which} host addresses are excluded: a whole number from 0 to 65536`,
+      `the number of ${which} host addresses to exclude, from 0 to 65536`,
     ),
   );
 
@@ -105,7 +105,9 @@ const Ends = (which: string) =>
 export const NEW_NETWORK = {
   reserve_first: Ends('first'),
   reserve_last: Ends('last'),
-  template: Type.Optional(nullable(Name, 'a template of the service, for what the request leaves out')),
+  template: Type.Optional(
+    nullable(Name, 'the name of a template configured on the server, which provides defaults for omitted fields'),
+  ),
 } as const;
 
 /** What a template says about networks. */
@@ -122,18 +124,18 @@ export type Template = Static<typeof Template>;
 /** The part of a tag after the colon, such as `acme` in `tenant:acme`. */
 export const TagValue = Type.String({
   pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:/=@-]{0,54}[A-Za-z0-9])?$',
-  description: '1 to 56 letters, digits, and . _ : / = @ -, with a letter or digit first and last',
+  description: '1 to 56 letters, digits, and . _ : / = @ -, starting and ending with a letter or digit',
 });
 
 export const Kind = Type.Union([Type.Literal('network'), Type.Literal('container')], {
-  description: 'network, which gives addresses, or container, which gives networks',
+  description: 'network (provides addresses) or container (provides networks)',
 });
 
 /** The names of DotMac and CloudPAM that become tags. */
 const ALIASES = {
   network_type: Type.Optional(nullable(TagValue, 'a type such as customer, which becomes the tag type:customer')),
   type: Type.Optional(
-    nullable(TagValue, 'the same as network_type; with supernet, region, environment, or vpc, it is a container'),
+    nullable(TagValue, 'an alias of network_type; supernet, region, environment, and vpc create a container'),
   ),
   source: Type.Optional(nullable(TagValue, 'a source such as imported, which becomes the tag source:imported')),
   dhcp_enabled: Type.Optional(nullable(Type.Boolean(), 'true or false; true becomes the tag dhcp')),
@@ -172,17 +174,21 @@ const NETWORK = {
   sticky_seconds: Type.Integer(),
   cooldown_policy: Type.String(),
   status: NetworkStatus,
-  drain: Type.Boolean({ description: 'whether it gives nothing new: false only if status is active' }),
+  drain: Type.Boolean({ description: 'whether new allocations are disabled; false only if status is active' }),
   unique_mac: Type.Boolean(),
-  max_addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'null: any number' }),
+  max_addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'null: unlimited' }),
   max_prefixes: Type.Union([Type.Integer(), Type.Null()], { description: `null: ${PREFIXES_RULE}` }),
-  special: Type.Optional(Type.Literal(true, { description: 'only if a request for this CIDR needs it' })),
+  special: Type.Optional(
+    Type.Literal(true, { description: 'present only for a special-use CIDR, which requires this field in a request' }),
+  ),
   ranges: Type.Array(Type.String(), { description: 'empty if the whole network is used' }),
   excluded: Type.Array(Type.String()),
   ...METADATA,
-  pools: Type.Optional(Type.Array(Pool, { description: 'only if there are any' })),
+  pools: Type.Optional(Type.Array(Pool, { description: 'absent if there are none' })),
   created_at: Time,
-  created_by: Type.Optional(Type.String({ description: 'only for callers that see all networks, and for itself' })),
+  created_by: Type.Optional(
+    Type.String({ description: 'shown only to the creator and to callers that can see all networks' }),
+  ),
   updated_at: Time,
   ...REALIZATION,
 } as const;
@@ -205,7 +211,7 @@ export const NetworkStats = Type.Object({
   reserved_ips_float: Type.Optional(Type.Number()),
   cooling_ips_float: Type.Optional(Type.Number()),
   utilization_percent: Type.Number({
-    description: 'allocated addresses in percent of allocated, available, and cooling addresses',
+    description: 'allocated addresses as a percentage of allocated, available, and cooling addresses',
   }),
   first_available: Type.Union([Type.String(), Type.Null()]),
   last_allocated: Type.Union([Type.String(), Type.Null()]),
@@ -218,13 +224,15 @@ export const NetworkStats = Type.Object({
         available_ips: Count,
         cooling_ips: Count,
       }),
-      { description: 'only if there are any' },
+      { description: 'absent if there are none' },
     ),
   ),
   free_ranges: Type.Optional(
     Type.Array(Type.String(), { description: 'the first 10,000 free ranges; only with ?free_ranges=true' }),
   ),
-  cooling_ranges: Type.Optional(Type.Array(Type.String(), { description: 'the same of what is cooling' })),
+  cooling_ranges: Type.Optional(
+    Type.Array(Type.String(), { description: 'like free_ranges, for addresses in cool-down' }),
+  ),
 });
 export type NetworkStats = Static<typeof NetworkStats>;
 
@@ -232,13 +240,19 @@ export type NetworkStats = Static<typeof NetworkStats>;
 export const ListedNetwork = Type.Object({
   ...NETWORK,
   parent: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], { description: 'in a tree: the id of the smallest container around it' }),
+    Type.Union([Type.String(), Type.Null()], { description: 'in a tree: the ID of the smallest enclosing container' }),
   ),
-  depth: Type.Optional(Type.Integer({ description: 'in a tree: the number of containers around it' })),
+  depth: Type.Optional(Type.Integer({ description: 'in a tree: the number of enclosing containers' })),
   stats: Type.Optional(NetworkStats),
-  free_ranges: Type.Optional(Type.Array(Type.String(), { description: 'of a container: what no child has' })),
-  deleted_at: Type.Optional(Type.String({ format: 'date-time', description: 'of a deleted one' })),
-  kept_until: Type.Optional(Type.String({ format: 'date-time', description: 'until then, it can be restored' })),
+  free_ranges: Type.Optional(
+    Type.Array(Type.String(), { description: 'for a container: the ranges that no child uses' }),
+  ),
+  deleted_at: Type.Optional(
+    Type.String({ format: 'date-time', description: 'for a deleted network: when it was deleted' }),
+  ),
+  kept_until: Type.Optional(
+    Type.String({ format: 'date-time', description: 'for a deleted network: until when it can be restored' }),
+  ),
 });
 export type ListedNetwork = Static<typeof ListedNetwork>;
 export const NetworkList = Type.Array(ListedNetwork);
@@ -246,5 +260,6 @@ export const NetworkList = Type.Array(ListedNetwork);
 export const Nic = Type.String({
   pattern: '^(?:[A-Za-z0-9](?:[A-Za-z0-9._:@-]{0,30}[A-Za-z0-9])?)?(?:#[1-9]\\d{0,4})?$',
   description:
-    'at most 32 of A-Z a-z 0-9 . _ : @ -, with a letter or digit first and last; "" for the first NIC; followed by #1, #2 … for the further addresses of a list',
+    'at most 32 characters from A-Z a-z 0-9 . _ : @ -, starting and ending with a letter or digit, ' +
+    'or "" for the first NIC; the suffixes #1, #2 … identify the additional addresses of a list',
 });

@@ -21,42 +21,48 @@ import { nullable } from '../schema.ts';
 
 export const PlanStrategy = Type.Union([Type.Literal('priority'), Type.Literal('size'), Type.Literal('balanced')], {
   description:
-    'what has a place if there is no room for all: priority, the most important; size, the largest; balanced, as many as possible',
+    'priority (most important first), size (largest first), or balanced (as many as possible); it decides what is placed if not everything fits',
 });
 
 const Length = Type.Integer({ minimum: 0, maximum: 128 });
 const Hosts = Type.Integer({ minimum: 1, maximum: 2 ** 31 });
-const REF_RULE = '1 to 64 letters, digits, and . _ -, which no other requirement of the plan has';
+const REF_RULE = '1 to 64 letters, digits, and . _ -, unique within the plan';
 
 const Requirement = Type.Object({
   ref: Type.Optional(nullable(Name, `${REF_RULE}; default: the name, or the purpose`)),
-  parent_ref: Type.Optional(nullable(Name, 'the ref of the container in this plan that it lies in')),
-  name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, followed by -1, -2 …`)),
+  parent_ref: Type.Optional(nullable(Name, 'the ref of the parent container in this plan')),
+  name: Type.Optional(nullable(Name, `${NAME_RULE}; with count, -1, -2 … is appended`)),
   kind: Type.Optional(Kind),
   type: Type.Optional(
-    nullable(TagValue, 'of CloudPAM: supernet, region, environment, and vpc are containers; it becomes a tag'),
+    nullable(
+      TagValue,
+      'a CloudPAM type, which becomes a tag; supernet, region, environment, and vpc create a container',
+    ),
   ),
-  min_hosts: Type.Optional(nullable(Hosts, 'how many addresses for hosts it has at least; in IPv6, a /64 is usual')),
-  max_hosts: Type.Optional(nullable(Hosts, 'for how many hosts there is room at most, whatever the growth')),
+  min_hosts: Type.Optional(nullable(Hosts, 'the minimum number of host addresses; IPv6 networks are usually a /64')),
+  max_hosts: Type.Optional(nullable(Hosts, 'the maximum number of hosts to plan for, regardless of growth_factor')),
   growth_factor: Type.Optional(
-    nullable(Type.Number({ minimum: 1, maximum: 100 }), 'for how much growth there is room: 1.5 for 50 % more'),
+    nullable(
+      Type.Number({ minimum: 1, maximum: 100 }),
+      'a factor that leaves room for growth, such as 1.5 for 50% more hosts',
+    ),
   ),
-  prefix_length: Type.Optional(nullable(Length, 'instead of a number of hosts: the prefix length, such as 24')),
-  preferred_size: Type.Optional(nullable(Length, 'the same as prefix_length')),
-  cidr: Type.Optional(nullable(CidrText, 'this block and no other')),
+  prefix_length: Type.Optional(nullable(Length, 'a prefix length such as 24 (instead of a number of hosts)')),
+  preferred_size: Type.Optional(nullable(Length, 'an alias of prefix_length')),
+  cidr: Type.Optional(nullable(CidrText, 'a specific block to use, such as 10.1.4.0/24')),
   count: Type.Optional(
-    nullable(Type.Integer({ minimum: 1, maximum: PLAN_LIMIT }), `how many of them: from 1 to ${PLAN_LIMIT}`),
+    nullable(Type.Integer({ minimum: 1, maximum: PLAN_LIMIT }), `a number of networks from 1 to ${PLAN_LIMIT}`),
   ),
   priority: Type.Optional(
     nullable(
       Type.Integer({ minimum: 0, maximum: 1000 }),
-      'from 0 to 1000; the highest is the most important; default: 1',
+      'a whole number from 0 to 1000, where higher is more important; default: 1',
     ),
   ),
   gateway: Type.Optional(
     nullable(
       Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')]),
-      'first or last, for the first or last host address, or none',
+      'first (the first host address), last (the last), or none',
     ),
   ),
   description: Type.Optional(nullable(Description)),
@@ -93,7 +99,8 @@ const Blueprint = Type.Array(
   {
     maxItems: 3,
     description:
-      'a list such as [{"region":["eu","us"]},{"environment":["prd","stg"]}]: containers that each have all requirements',
+      'a list of container levels such as [{"region":["eu","us"]},{"environment":["prd","stg"]}]; ' +
+      'the requirements are repeated in each innermost container',
   },
 );
 
@@ -104,15 +111,15 @@ export const PlanRequest = Type.Object(
     container: Type.Optional(
       nullable(
         Type.String({ minLength: 1, maxLength: 64 }),
-        'the id, name, or CIDR of a container; a CIDR that no container has yet is planned, too',
+        'the id, name, or CIDR of a container; if no container has this CIDR, the plan adds one',
       ),
     ),
-    supernet: Type.Optional(nullable(CidrText, 'the same as container')),
+    supernet: Type.Optional(nullable(CidrText, 'an alias of container')),
     vrf: Type.Optional(nullable(Vrf)),
     strategy: Type.Optional(PlanStrategy),
     blueprint: Type.Optional(nullable(Blueprint)),
     requirements: Type.Optional(nullable(Requirements)),
-    pools: Type.Optional(nullable(Requirements, 'the same as requirements')),
+    pools: Type.Optional(nullable(Requirements, 'an alias of requirements')),
   },
   {
     description:
@@ -123,17 +130,20 @@ export type PlanRequest = Static<typeof PlanRequest>;
 
 export const PlanApplication = Type.Object(
   { ...PLACEMENT, account: REQUESTED_METADATA.account, region: REQUESTED_METADATA.region, ...TERMS },
-  { description: 'a JSON object for all networks, such as {"realize":true,"provider":"aws","dry_run":false}' },
+  {
+    description:
+      'a JSON object that applies to all networks, such as {"realize":true,"provider":"aws","dry_run":false}',
+  },
 );
 export type PlanApplication = Static<typeof PlanApplication>;
 
-const Ref = Type.String({ description: 'that of the requirement' });
+const Ref = Type.String({ description: 'the ref of the requirement' });
 const OptionalRef = (description: string) => Type.Union([Type.String(), Type.Null()], { description });
 
 export const PlannedBlock = Type.Object({
-  id: Type.String({ description: 'that of the network or container, once it exists' }),
+  id: Type.String({ description: 'the ID that the network or container has once it is created' }),
   ref: Ref,
-  parent_ref: OptionalRef('that of the container in this plan that it lies in'),
+  parent_ref: OptionalRef('the ref of the parent container in this plan'),
   kind: Kind,
   cidr: Type.String(),
   name: Type.String(),
@@ -145,36 +155,38 @@ export type PlannedBlock = Static<typeof PlannedBlock>;
 
 const PLAN = {
   name: Type.String(),
-  container: Type.Union([Type.String(), Type.Null()], { description: 'the CIDR that the plan lies in' }),
+  container: Type.Union([Type.String(), Type.Null()], { description: 'the CIDR that contains the plan' }),
   vrf: Type.String(),
   strategy: PlanStrategy,
-  complete: Type.Boolean({ description: 'whether everything has a place' }),
+  complete: Type.Boolean({ description: 'whether all requirements were placed' }),
 } as const;
 
 export const Plan = Type.Object({
   ...PLAN,
-  blocks: Type.Array(PlannedBlock, { description: 'what the plan adds, each container before what lies in it' }),
+  blocks: Type.Array(PlannedBlock, {
+    description: 'the blocks that the plan adds, each container before its children',
+  }),
   unsatisfied: Type.Array(
     Type.Object({
       ref: Ref,
-      prefix_length: Type.Integer({ description: 'that of the block that it needs' }),
+      prefix_length: Type.Integer({ description: 'the prefix length that the requirement needs' }),
       reason: Type.Union([Type.Literal('no_room'), Type.Literal('not_free'), Type.Literal('no_parent')], {
         description:
-          'no_room: no free block is large enough; not_free: its cidr is in use, or outside; no_parent: its container has no place',
+          'no_room: no free block is large enough; not_free: its cidr is in use or outside the container; no_parent: its container was not placed',
       }),
       fits: Type.Union([Type.Integer(), Type.Null()], {
-        description: 'the prefix length of the largest block for which there is still room',
+        description: 'the prefix length of the largest block that still fits',
       }),
     }),
   ),
   missing: Type.Array(
     Type.Object({
-      parent_ref: OptionalRef('the container in this plan; null: the one that the plan lies in'),
+      parent_ref: OptionalRef('the ref of a container in this plan; null for the container of the whole plan'),
       prefix_length: Type.Integer(),
     }),
     {
       description:
-        'the smallest change with which there is room for all: one more free block of this size in a container',
+        'the smallest change that would make everything fit: one more free block of this size in a container',
     },
   ),
 });
@@ -183,12 +195,12 @@ export type Plan = Static<typeof Plan>;
 const SAVED = {
   id: Type.String(),
   status: Type.Union([Type.Literal('open'), Type.Literal('applied')], {
-    description: 'open; or applied, if its networks are added',
+    description: 'open, or applied once its networks have been added',
   }),
   description: Type.String(),
   created_at: Time,
   updated_at: Time,
-  user: Type.String({ description: 'who has made it, or applied it' }),
+  user: Type.String({ description: 'who created or applied the plan' }),
 } as const;
 
 /** A plan that is kept. */

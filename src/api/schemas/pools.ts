@@ -14,21 +14,23 @@ const PoolRequest = Type.Object({
   share: Type.Optional(
     nullable(
       Type.Number({ minimum: 0.01, maximum: 100 }),
-      'instead of range: percent of the host addresses, from 0.01 to 100',
+      'a percentage of the host addresses, from 0.01 to 100 (instead of range)',
     ),
   ),
-  purpose: Type.Optional(nullable(Purpose, 'a text of at most 64 characters, such as dhcp, static, vip, or nat')),
-  strategy: Type.Optional(nullable(Strategy, 'one of round-robin, lowest, random; null: as in the network')),
-  ttl: Type.Optional(nullable(Ttl, 'the lease of an allocation that names none: whole seconds from 1 to 315360000')),
-  min_ttl: Type.Optional(nullable(Ttl, 'the shortest lease: whole seconds from 1 to 315360000')),
-  max_ttl: Type.Optional(nullable(Ttl, 'the longest lease: whole seconds from 1 to 315360000')),
+  purpose: Type.Optional(nullable(Purpose, 'a string of at most 64 characters, such as dhcp, static, vip, or nat')),
+  strategy: Type.Optional(
+    nullable(Strategy, 'one of round-robin, lowest, random, or null to inherit from the network'),
+  ),
+  ttl: Type.Optional(nullable(Ttl, 'the default lease in seconds, from 1 to 315360000')),
+  min_ttl: Type.Optional(nullable(Ttl, 'the minimum lease in seconds, from 1 to 315360000')),
+  max_ttl: Type.Optional(nullable(Ttl, 'the maximum lease in seconds, from 1 to 315360000')),
   cooldown_seconds: Type.Optional(
-    nullable(Cooldown, 'as cooldown_seconds of a network: whole seconds from 0 to 31536000; null: as in the network'),
+    nullable(Cooldown, 'the cool-down in seconds, from 0 to 31536000, or null to inherit from the network'),
   ),
   max_addresses: Type.Optional(
     nullable(
       Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
-      'how many addresses are allocated at most; null: any number',
+      'the maximum number of allocated addresses, or null for unlimited',
     ),
   ),
 });

@@ -13,21 +13,21 @@ function oneOf<const Value extends string>(values: readonly Value[]) {
 
 /** Approvers read these texts: none can move the cursor of a terminal, or reverse what stands beside it. */
 function line(what: string, least: number, most: number) {
-  const description = `${what}, of ${least} to ${most} printable characters`;
+  const description = `${what} (${least} to ${most} printable characters)`;
   return Type.String({ pattern: `^[^${UNPRINTABLE}]{${least},${most}}$`, description });
 }
 
 const OrNone = nullable(Type.String());
-const Reason = line('a text', 1, 1000);
+const Reason = line('a string', 1, 1000);
 const TagName = line('the name of a tag', 1, 128);
 const SIGNATURE = { by: Type.String(), at: Time } as const;
 
 const SentCall = Type.Object({
-  call: Type.Integer({ description: 'counts from 1' }),
+  call: Type.Integer({ description: 'the number of the call, starting at 1' }),
   operation: Type.String(),
   at: Time,
-  outcome: nullable(Type.String(), 'ok, throttled, refused, unsent, or unknown; null: none is recorded'),
-  provider_request_id: nullable(Type.String(), "by which the provider's logs find it"),
+  outcome: nullable(Type.String(), 'ok, throttled, refused, unsent, or unknown; null if no outcome is recorded'),
+  provider_request_id: nullable(Type.String(), "identifies the call in the provider's logs"),
   reason: OrNone,
 });
 
@@ -35,28 +35,29 @@ export const Proposal = Type.Object({
   id: Type.String({ description: 'empty in a dry run' }),
   status: oneOf(PROPOSAL_STATUSES),
   kind: oneOf(ACTION_KINDS),
-  description: Type.String({ description: 'what it does, in words' }),
+  description: Type.String({ description: 'a human-readable description of the change' }),
   action: Type.Record(Type.String(), Type.Unknown(), {
-    description: 'what it does, for programs: provider, account, region, cidr, and what else its kind has',
+    description:
+      'the change in machine-readable form: provider, account, region, cidr, and fields that depend on its kind',
   }),
   calls: Type.Array(Type.Object({ operation: Type.String(), detail: Type.String() }), {
-    description: "the calls of the provider's API that it takes",
+    description: 'the provider API calls that the change requires',
   }),
   reason: OrNone,
-  drift: nullable(Type.String(), 'the id of the drift that it comes from'),
-  severity: nullable(oneOf(DRIFT_SEVERITIES), 'of that drift'),
-  plan: nullable(Type.String(), 'the plan that it comes from'),
+  drift: nullable(Type.String(), 'the ID of the drift that led to this proposal'),
+  severity: nullable(oneOf(DRIFT_SEVERITIES), 'the severity of that drift'),
+  plan: nullable(Type.String(), 'the plan that led to this proposal'),
   proposed_by: Type.String(),
   proposed_at: Time,
   expires_at: Time,
-  required: Type.Integer({ description: 'how many different people must approve it: 0, 1, or 2' }),
-  policy: nullable(Type.String(), 'the policy that says so; null: none matches'),
+  required: Type.Integer({ description: 'the number of different users who must approve: 0, 1, or 2' }),
+  policy: nullable(Type.String(), 'the policy that sets required; null if no policy matches'),
   approvals: Type.Array(Type.Object(SIGNATURE)),
-  cannot_approve: nullable(Type.String(), 'why the caller cannot approve it; null: it can'),
-  waiting: nullable(Type.String(), 'why it does not advance although it is approved; null: it does, or is not'),
+  cannot_approve: nullable(Type.String(), 'why the caller cannot approve the proposal; null if the caller can'),
+  waiting: nullable(Type.String(), 'why an approved proposal is not progressing; otherwise null'),
   comments: Type.Array(Type.Object({ ...SIGNATURE, text: Type.String() })),
-  sent: Type.Array(SentCall, { description: 'the calls so far' }),
-  ended: nullable(Type.Object({ ...SIGNATURE, reason: OrNone, subnet: OrNone }), 'null: no end is recorded'),
+  sent: Type.Array(SentCall, { description: 'the calls sent so far' }),
+  ended: nullable(Type.Object({ ...SIGNATURE, reason: OrNone, subnet: OrNone }), 'null if no end is recorded'),
 });
 export type Proposal = Static<typeof Proposal>;
 export const ProposalList = Type.Array(Proposal);
@@ -74,7 +75,7 @@ export const ProposalRequest = Type.Object(
     ),
     untags: Type.Optional(Type.Array(TagName, { maxItems: 50, description: 'a list of at most 50 tags to remove' })),
     reason: Type.Optional(Reason),
-    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which proposes nothing' })),
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true (nothing is proposed)' })),
   },
   { description: 'a JSON object such as {"kind":"tag_subnet","observation":"res-…","tags":{"team":"web"}}' },
 );
@@ -82,7 +83,7 @@ export type ProposalRequest = Static<typeof ProposalRequest>;
 
 export const Proposed = Type.Object({
   dry_run: Type.Boolean(),
-  is_new: Type.Boolean({ description: 'false: an equal proposal is open, and this is that one' }),
+  is_new: Type.Boolean({ description: 'false if an identical proposal was already open; that proposal is returned' }),
   proposal: Proposal,
 });
 export type Proposed = Static<typeof Proposed>;
@@ -110,13 +111,18 @@ export const Policy = Type.Object(
     max_size: Type.Optional(Size),
     approvals: Type.Optional(oneOf(APPROVALS)),
     expires_seconds: Type.Optional(
-      Type.Integer({ minimum: 60, maximum: 90 * 86_400, description: 'whole seconds from 60 to 7776000 (90 days)' }),
+      Type.Integer({
+        minimum: 60,
+        maximum: 90 * 86_400,
+        description: 'a whole number of seconds from 60 to 7776000 (90 days)',
+      }),
     ),
     may_delete: Type.Optional(
       Type.Array(line("the provider's id of a subnet", 1, 255), {
         minItems: 1,
         maxItems: 100,
-        description: 'a list of 1 to 100 ids of subnets that may be deleted although they are not ours, or not empty',
+        description:
+          'a list of 1 to 100 IDs of subnets that may be deleted even if ippool did not create them or they are not empty',
       }),
     ),
   },

@@ -10,20 +10,24 @@ const text = (what: string, maxLength = 255) =>
       minLength: 1,
       maxLength,
       pattern: '^[^\\u0000-\\u001f\\u007f]*$',
-      description: `${what}, of 1 to ${maxLength} characters`,
+      description: `${what} (1 to ${maxLength} characters)`,
     }),
   );
 
-export const REASON = { reason: text('a text for those who approve', 1000) } as const;
+export const REASON = { reason: text('a note for the approvers', 1000) } as const;
 
 /** What a request says about the subnet of a network. The account and the region are those of its metadata. */
 export const PLACEMENT = {
   realize: Type.Optional(
-    Type.Boolean({ description: 'true, which proposes a subnet, or false, which lets go of it without deleting it' }),
+    Type.Boolean({
+      description: 'true (proposes to create a subnet) or false (stops managing the subnet without deleting it)',
+    }),
   ),
   provider: Type.Optional(Name),
-  provider_network: text('the id or name of the VPC or network around the subnet; default: the only one that fits'),
-  zone: text('the zone of the subnet; default: that of the others, if they have only one'),
+  provider_network: text(
+    'the ID or name of the VPC or network that contains the subnet; default: the only one that fits',
+  ),
+  zone: text('the zone of the subnet; default: the zone of the other subnets, if they are all in one zone'),
 } as const;
 
 /** Of a request that may propose something. */
@@ -36,14 +40,14 @@ export const TERMS = {
 
 export const REALIZATION_REQUEST = {
   ...PLACEMENT,
-  range_of: text('the id, name, or CIDR of the network whose subnet gets this one as another range', 64),
+  range_of: text('the id, name, or CIDR of the network whose subnet gets this network as an additional range', 64),
   ...TERMS,
 } as const;
 export type RealizationRequest = Static<Type.TObject<typeof REALIZATION_REQUEST>>;
 
 export const DecommissionRequest = Type.Object(
   {
-    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true, which changes nothing' })),
+    dry_run: Type.Optional(Type.Boolean({ description: 'true or false; default: true (nothing is changed)' })),
     ...REASON,
   },
   { description: 'a JSON object such as {"dry_run":false}' },
@@ -54,7 +58,7 @@ export type DecommissionRequest = Static<typeof DecommissionRequest>;
 export const Confirmation = Type.Object({
   description: Type.String(),
   calls: Type.Array(Type.Object({ operation: Type.String(), detail: Type.String() })),
-  required: Type.Integer({ description: 'how many different people must approve it' }),
+  required: Type.Integer({ description: 'the number of different users who must approve' }),
 });
 export type Confirmation = Static<typeof Confirmation>;
 
@@ -66,20 +70,24 @@ export const Realization = Type.Object(
     provider: Type.String(),
     account: Type.String(),
     region: Type.String(),
-    provider_network: nullable(Type.String(), "the provider's id of the network around the subnet"),
+    provider_network: nullable(Type.String(), "the provider's ID of the network that contains the subnet"),
     zone: nullable(Type.String()),
-    range_of: nullable(Type.String(), 'the id of the network whose subnet has this one as another range'),
-    subnet: nullable(Type.String(), "the provider's id of it, once that is known"),
-    proposal: nullable(Type.String(), 'the id of the one that is open, or has failed; null in a dry run'),
-    problem: nullable(Type.String(), 'why it has failed'),
+    range_of: nullable(Type.String(), 'the ID of the network whose subnet has this network as an additional range'),
+    subnet: nullable(Type.String(), "the provider's ID of the subnet, once known"),
+    proposal: nullable(Type.String(), 'the ID of the open or failed proposal; null in a dry run'),
+    problem: nullable(Type.String(), 'why the proposal failed'),
     confirmation: Type.Optional(Confirmation),
   },
-  { description: 'only if it is realized, and only for callers that see all networks' },
+  { description: 'present only for a realized network, and only for callers that can see all networks' },
 );
 export type Realization = Static<typeof Realization>;
 
 /** What a response has of it. */
 export const REALIZATION = {
   realization: Type.Optional(Realization),
-  dry_run: Type.Optional(Type.Literal(true, { description: 'only if nothing was changed: this is how it would be' })),
+  dry_run: Type.Optional(
+    Type.Literal(true, {
+      description: 'present only in a dry run: nothing was changed, and the response is a preview',
+    }),
+  ),
 } as const;

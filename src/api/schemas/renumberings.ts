@@ -26,7 +26,7 @@ export const RenumberingChange = Type.Object(
 export type RenumberingChange = Static<typeof RenumberingChange>;
 
 export const ConfirmRequest = Type.Object(
-  { vm_ids: Type.Array(VmId, { minItems: 1, maxItems: 100, description: 'a list of 1 to 100 ids of VMs' }) },
+  { vm_ids: Type.Array(VmId, { minItems: 1, maxItems: 100, description: 'a list of 1 to 100 VM IDs' }) },
   { description: 'a JSON object such as {"vm_ids":["vm-1"]}' },
 );
 
@@ -34,13 +34,13 @@ export const Renumbering = Type.Object({
   network_id: Type.String({ description: 'the old network' }),
   cidr: Type.String(),
   to_network_id: Type.String({ description: 'the new network' }),
-  to_cidr: nullable(Type.String(), 'null: the new network is deleted'),
+  to_cidr: nullable(Type.String(), 'null if the new network has been deleted'),
   vrf: Type.String(),
   status: Type.Union([...STEERED, Type.Literal('aborting'), Type.Literal('aborted'), Type.Literal('completed')]),
-  waiting: Type.Integer({ description: 'old addresses whose VM has no new one yet' }),
-  both: Type.Integer({ description: 'old addresses whose VM also has a new one' }),
-  manual: Type.Integer({ description: 'old addresses that float or have no VM: an operator has to release them' }),
-  moved: Type.Integer({ description: 'old addresses that were released after a confirmation or on the date' }),
+  waiting: Type.Integer({ description: 'old addresses whose VM has no new address yet' }),
+  both: Type.Integer({ description: 'old addresses whose VM also has a new address' }),
+  manual: Type.Integer({ description: 'old addresses that are floating or have no VM; an operator must release them' }),
+  moved: Type.Integer({ description: 'old addresses that were released after a confirmation or at release_at' }),
   problem: nullable(Type.String(), 'why a VM is still waiting'),
   release_at: nullable(Time, 'when old addresses are released without a confirmation; null: never'),
   created_at: Time,
@@ -55,7 +55,7 @@ export const RenumberedAddress = Type.Object({
   hostname: Type.String(),
   stage: Type.Union([Type.Literal('waiting'), Type.Literal('both'), Type.Literal('manual')]),
   old_ip: Type.String(),
-  new_ip: nullable(Type.String(), 'null: it has none'),
+  new_ip: nullable(Type.String(), 'null if the VM has no new address'),
 });
 export type RenumberedAddress = Static<typeof RenumberedAddress>;
 export const RenumberedAddressList = Type.Array(RenumberedAddress);

@@ -15,15 +15,15 @@ const Seconds = Type.Integer({
 
 /** DotMac's names. */
 const ALIASES = {
-  ip_address: Type.Optional(Type.String({ maxLength: 96, description: 'the same as range' })),
+  ip_address: Type.Optional(Type.String({ maxLength: 96, description: 'an alias of range' })),
   reserved_for: Type.Optional(nullable(VmId)),
-  description: Type.Optional(nullable(Text(256, 'the same as reason: a text'))),
+  description: Type.Optional(nullable(Text(256, 'an alias of reason: a string'))),
   reservation_time: Type.Optional(Seconds),
   priority: Type.Optional(
     Type.Integer({
       minimum: 0,
       maximum: 100,
-      description: 'a whole number from 0 to 100, which the reason then names',
+      description: 'a whole number from 0 to 100, which is recorded in the reason',
     }),
   ),
 } as const;

@@ -6,11 +6,11 @@ import { nullable } from '../schema.ts';
 // Networks that take the place of others.
 
 const DRY_RUN = Type.Optional(
-  Type.Boolean({ description: 'true or false; true changes nothing, and shows what the same request would change' }),
+  Type.Boolean({ description: 'true or false; true previews the result without changing anything' }),
 );
 
 const Gateway = Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')], {
-  description: 'first or last, for the first or last host address, or none',
+  description: 'first (the first host address), last (the last), or none',
 });
 
 export const SplitRequest = Type.Object(
@@ -20,11 +20,11 @@ export const SplitRequest = Type.Object(
       maximum: 128,
       description: 'the prefix length of each part, such as 25',
     }),
-    gateway: Type.Optional(nullable(Gateway, 'of the parts that have none: first, last, or none')),
+    gateway: Type.Optional(nullable(Gateway, 'first, last, or none; applies to the parts that have no gateway')),
     gateways: Type.Optional(
       nullable(
         Type.Array(Type.String({ maxLength: 64 }), { maxItems: 256 }),
-        'addresses, each for the part that has it',
+        'a list of addresses; each becomes the gateway of the part that contains it',
       ),
     ),
     dry_run: DRY_RUN,
@@ -35,7 +35,7 @@ export type SplitRequest = Static<typeof SplitRequest>;
 
 export const MergeRequest = Type.Object(
   {
-    prefix_length: Type.Integer({ minimum: 0, maximum: 128, description: 'that of the block which the networks are' }),
+    prefix_length: Type.Integer({ minimum: 0, maximum: 128, description: 'the prefix length of the merged network' }),
     gateway: Type.Optional(nullable(GatewayText)),
     dry_run: DRY_RUN,
   },
@@ -57,13 +57,13 @@ export type MoveRequest = Static<typeof MoveRequest>;
 
 const ReshapedNetwork = Type.Object({
   ...Network.properties,
-  allocations: Type.Integer({ description: 'how many lie in it; a range is one' }),
+  allocations: Type.Integer({ description: 'the number of allocations in the network; a range counts as one' }),
   reservations: Type.Integer(),
 });
 export type ReshapedNetwork = Static<typeof ReshapedNetwork>;
 
 export const Reshaped = Type.Object({
-  dry_run: Type.Boolean({ description: 'whether nothing was changed' }),
+  dry_run: Type.Boolean({ description: 'whether this was a dry run, which changes nothing' }),
   before: Type.Array(ReshapedNetwork, { description: 'empty if there is nothing to change' }),
   after: Type.Array(ReshapedNetwork),
 });

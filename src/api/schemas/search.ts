@@ -10,7 +10,7 @@ import { Reservation } from './reservations.ts';
 export const SearchResult = Type.Object({
   networks: Type.Array(Network),
   allocations: Type.Array(NetworkAllocation),
-  has_more: Type.Boolean({ description: 'whether there are more than the limit permits' }),
+  has_more: Type.Boolean({ description: 'whether more results exist beyond the limit' }),
 });
 export type SearchResult = Static<typeof SearchResult>;
 
@@ -28,7 +28,7 @@ export const AddressReport = Type.Object({
     ],
     { description: 'free, allocated, cooling, reserved, or excluded' },
   ),
-  available: Type.Boolean({ description: 'whether any VM can get it now' }),
+  available: Type.Boolean({ description: 'whether the address can be allocated to any VM now' }),
   reason: Type.Union([Type.String(), Type.Null()], { description: 'why it is not available' }),
   allocation: Type.Union([NetworkAllocation, Type.Null()]),
   reservation: Type.Union([Reservation, Type.Null()]),

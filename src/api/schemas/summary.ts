@@ -6,10 +6,10 @@ import { HealthReport } from '../schema.ts';
 
 // Everything at a glance.
 
-const Addresses = (description: string) => Type.Number({ description: `${description}; above 2^53, it is rounded` });
+const Addresses = (description: string) => Type.Number({ description: `${description}; rounded above 2^53` });
 
 const Group = Type.Object({
-  name: Type.Union([Type.String(), Type.Null()], { description: 'null: the networks that have none' }),
+  name: Type.Union([Type.String(), Type.Null()], { description: 'null for the networks without a value' }),
   networks: Type.Integer(),
   allocated: Addresses('addresses'),
 });
@@ -25,16 +25,16 @@ export const Summary = Type.Object({
     Type.Object({
       family: Type.Union([Type.Literal(4), Type.Literal(6)]),
       networks: Type.Integer(),
-      total: Addresses('all addresses of the networks; the four others add up to it'),
+      total: Addresses('all addresses in the networks; the sum of allocated, available, cooling, and reserved'),
       allocated: Addresses('addresses'),
       available: Addresses('addresses'),
       cooling: Addresses('addresses'),
-      reserved: Addresses('addresses that are reserved, excluded, or of no use'),
+      reserved: Addresses('addresses that are reserved, excluded, or unusable'),
     }),
-    { description: 'by family, if it has networks' },
+    { description: 'one entry for each address family that has networks' },
   ),
   levels: Type.Array(Type.Object({ percent: Type.Integer(), networks: Type.Integer() }), {
-    description: 'how many networks have at least so much of their addresses allocated',
+    description: 'the number of networks at or above each utilization percentage',
   }),
   fullest: Type.Array(
     Type.Object({ id: Type.String(), name: Type.String(), vrf: Type.String(), stats: NetworkStats }),
@@ -47,21 +47,23 @@ export const Summary = Type.Object({
       vrf: Type.String(),
       cidr: Type.String(),
       total: Addresses('addresses'),
-      networks: Type.Integer({ description: 'in it, and in no smaller container' }),
-      used: Addresses('how many addresses these have'),
-      allocated: Addresses('how many of those are allocated'),
+      networks: Type.Integer({ description: 'the number of networks directly in the container' }),
+      used: Addresses('the number of addresses in these networks'),
+      allocated: Addresses('the number of allocated addresses in these networks'),
     }),
     { description: 'the ten containers whose networks have the most allocated addresses' },
   ),
-  expiring: Type.Integer({ description: 'allocations that expire within 24 hours; 1000: at least so many' }),
-  missing: Addresses('addresses of VMs that the last list of live VMs did not have'),
+  expiring: Type.Integer({ description: 'allocations that expire within 24 hours; capped at 1000' }),
+  missing: Addresses('addresses of VMs that were missing from the last list of live VMs'),
   critical_drift: Type.Integer({
-    description: 'that is not ignored, as of the last comparison; by VRF and account only',
+    description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),
-  pending_proposals: Type.Integer({ description: 'that wait for approval, whatever the request selects' }),
+  pending_proposals: Type.Integer({
+    description: "proposals that await approval, regardless of the request's filters",
+  }),
   groups: Type.Object(
     { vrf: Groups('by VRF'), tenant: Groups('by tenant'), account: Groups('by account'), label: Groups('by label') },
-    { description: 'of all networks, whatever the request selects' },
+    { description: "covers all networks, regardless of the request's filters" },
   ),
 });
 export type Summary = Static<typeof Summary>;
@@ -75,9 +77,9 @@ const FillingNetwork = Type.Object({
   growth_per_day: Type.Number(),
 });
 export const SummaryForecast = Type.Object({
-  networks: Type.Array(FillingNetwork, { description: 'the ten that fill up first, if that is within two years' }),
+  networks: Type.Array(FillingNetwork, { description: 'the ten networks that will be full first, within two years' }),
   days: Type.Array(
-    Type.Object({ day: Type.String({ format: 'date' }), added: Addresses('addresses allocated on it') }),
+    Type.Object({ day: Type.String({ format: 'date' }), added: Addresses('addresses allocated on that day') }),
     { description: 'the last 30 days in UTC, today last' },
   ),
 });

@@ -10,37 +10,44 @@ export const SECRET_RULE = '32 to 256 letters, digits, and _ ~ + / = -';
 /** Without dots, which tell an access token of OpenID Connect from ours. */
 const Secret = Type.String({ pattern: '^[\\w~+/=-]{32,256}$', description: SECRET_RULE });
 
-const REQUESTS_RULE = 'how many requests within a minute, except releases; null: no limit of its own';
+const REQUESTS_RULE =
+  'the maximum number of requests per minute, not counting releases, or null for no individual limit';
 
 export const TokenRequest = Type.Object(
   {
     name: Type.String({
       pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$',
-      description: '1 to 64 letters, digits, and . _ @ -, such as hv-7; the audit log names it',
+      description: '1 to 64 letters, digits, and . _ @ -, such as hv-7; shown in the audit log',
     }),
     role: Type.String({
       maxLength: 16,
-      description: 'viewer, auditor, allocator, operator, admin, or backup; read is a viewer, and write an operator',
+      description:
+        'viewer, auditor, allocator, operator, admin, or backup; read is an alias of viewer, and write of operator',
     }),
     networks: Type.Optional(
       nullable(
         Type.Array(Type.String({ minLength: 1, maxLength: 64 }), { minItems: 1, maxItems: 1000 }),
-        'a list of the networks that it is limited to, each by id, name, or CIDR',
+        'a list of the networks that the token is limited to, each by id, name, or CIDR',
       ),
     ),
     tenant: Type.Optional(
-      nullable(Type.String({ minLength: 1, maxLength: 64, description: 'the tenant whose networks it may see' })),
+      nullable(
+        Type.String({ minLength: 1, maxLength: 64, description: 'the tenant whose networks the token can see' }),
+      ),
     ),
     own: Type.Optional(
-      Type.Boolean({ description: 'true: it sees and changes only allocations whose host is its name; default false' }),
+      Type.Boolean({
+        description:
+          "true or false; true limits the token to allocations whose host is the token's name; default false",
+      }),
     ),
-    addresses: Most('how many addresses it holds at most, in all networks together; default: any number'),
-    prefixes: Most(`the same for delegated prefixes; ${PREFIXES_RULE}`),
+    addresses: Most('the maximum number of addresses that the token can hold across all networks; default: unlimited'),
+    prefixes: Most(`the maximum number of delegated prefixes; default: ${PREFIXES_RULE}`),
     requests: Most(REQUESTS_RULE),
     expires_at: Type.Optional(
       nullable(Type.String({ maxLength: 40, description: 'a future RFC 3339 time with an offset, or a future date' })),
     ),
-    secret: Type.Optional(nullable(Secret, `a secret that was made elsewhere: ${SECRET_RULE}`)),
+    secret: Type.Optional(nullable(Secret, `a secret that you generated: ${SECRET_RULE}`)),
   },
   { description: 'a JSON object such as {"name":"hv-7","role":"allocator"}' },
 );
@@ -52,7 +59,7 @@ export const RotateRequest = Type.Object(
       Type.Integer({
         minimum: 0,
         maximum: 2_592_000,
-        description: 'whole seconds for which the old secret is still accepted, at most 30 days; default 0',
+        description: 'the number of seconds for which the old secret remains valid, at most 30 days; default 0',
       }),
     ),
   },
@@ -61,8 +68,12 @@ export const RotateRequest = Type.Object(
 export type RotateRequest = Static<typeof RotateRequest>;
 
 const QUOTA = {
-  addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'at most; null: any number' }),
-  prefixes: Type.Union([Type.Integer(), Type.Null()], { description: `at most; null: ${PREFIXES_RULE}` }),
+  addresses: Type.Union([Type.Integer(), Type.Null()], {
+    description: 'the maximum number of addresses; null: unlimited',
+  }),
+  prefixes: Type.Union([Type.Integer(), Type.Null()], {
+    description: `the maximum number of delegated prefixes; null: ${PREFIXES_RULE}`,
+  }),
   requests: Type.Union([Type.Integer(), Type.Null()], { description: REQUESTS_RULE }),
 } as const;
 
@@ -70,9 +81,11 @@ const fields = {
   id: Type.String(),
   name: Type.String(),
   role: Type.String(),
-  networks: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'ids; null: all networks' }),
-  tenant: Type.Union([Type.String(), Type.Null()], { description: 'null: it may see the networks of all tenants' }),
-  own: Type.Boolean({ description: 'whether it sees only allocations whose host is its name' }),
+  networks: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'network IDs; null for all networks' }),
+  tenant: Type.Union([Type.String(), Type.Null()], {
+    description: 'null if the token can see the networks of all tenants',
+  }),
+  own: Type.Boolean({ description: "whether the token is limited to allocations whose host is the token's name" }),
   ...QUOTA,
   created_at: Time,
   created_by: Type.String(),
@@ -85,7 +98,7 @@ export const TokenList = Type.Array(Token);
 
 export const NewToken = Type.Object({
   ...fields,
-  secret: Type.String({ description: 'for the header Authorization: Bearer; it is not stored, and never shown again' }),
+  secret: Type.String({ description: 'send it as Authorization: Bearer; it is not stored and is never shown again' }),
 });
 export type NewToken = Static<typeof NewToken>;
 
@@ -95,12 +108,15 @@ const Names = Type.Array(Type.String({ minLength: 1, maxLength: 64 }), { maxItem
 export const TenantRequest = Type.Object(
   {
     name: Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$', description: TENANT_RULE }),
-    vrfs: Type.Optional(nullable(Names, 'a list of the VRFs that belong to it')),
+    vrfs: Type.Optional(nullable(Names, 'a list of the VRFs that belong to the tenant')),
     networks: Type.Optional(
-      nullable(Names, 'a list of the networks in shared VRFs that are delegated to it, each by id, name, or CIDR'),
+      nullable(
+        Names,
+        'a list of the networks in shared VRFs that are delegated to the tenant, each by id, name, or CIDR',
+      ),
     ),
-    addresses: Most('how many addresses it has at most, in all of its networks together; default: any number'),
-    prefixes: Most(`the same for delegated prefixes; ${PREFIXES_RULE}`),
+    addresses: Most("the maximum number of addresses across all of the tenant's networks; default: unlimited"),
+    prefixes: Most(`the maximum number of delegated prefixes; default: ${PREFIXES_RULE}`),
     requests: Most(REQUESTS_RULE),
   },
   { description: 'a JSON object such as {"name":"acme","vrfs":["blue"]}' },

@@ -4,14 +4,14 @@ import { NetworkForecast } from './forecast.ts';
 
 // The use of networks over time.
 
-const Addresses = Type.Number({ description: 'a number of addresses; above 2^53, it is rounded' });
+const Addresses = Type.Number({ description: 'a number of addresses; rounded above 2^53' });
 
 export const StepOfUse = Type.Object({
   time: Type.String({ format: 'date-time', description: 'when the step begins; RFC 3339, UTC' }),
-  allocated: Type.Number({ description: 'addresses that are allocated at its end, or now' }),
-  cooling: Type.Number({ description: 'addresses that are cooling at its end, or now' }),
-  added: Type.Number({ description: 'addresses that were allocated in it' }),
-  released: Type.Number({ description: 'addresses that were released in it' }),
+  allocated: Type.Number({ description: 'allocated addresses at the end of the step, or now for the current step' }),
+  cooling: Type.Number({ description: 'cooling addresses at the end of the step, or now for the current step' }),
+  added: Type.Number({ description: 'addresses allocated during the step' }),
+  released: Type.Number({ description: 'addresses released during the step' }),
 });
 export type StepOfUse = Static<typeof StepOfUse>;
 
@@ -30,13 +30,13 @@ export const NetworkUse = Type.Object({
 export type NetworkUse = Static<typeof NetworkUse>;
 
 export const UseOfGroup = Type.Object({
-  name: Type.Union([Type.String(), Type.Null()], { description: 'null: the networks that have none' }),
+  name: Type.Union([Type.String(), Type.Null()], { description: 'null for the networks without a value' }),
   networks: Type.Integer(),
   ...use,
   steps: Type.Array(
     Type.Object({
       ...StepOfUse.properties,
-      created: Type.Integer({ description: 'networks that were created in it' }),
+      created: Type.Integer({ description: 'networks created during the step' }),
     }),
     { description: 'oldest first, as far as the history goes back' },
   ),

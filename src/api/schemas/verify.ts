@@ -18,19 +18,22 @@ export const Conflict = Type.Object({
     { description: 'such as duplicate_allocation' },
   ),
   severity: Type.Union([Type.Literal('high'), Type.Literal('medium'), Type.Literal('low')]),
-  object: Type.Union([Subject, Type.Null()], { description: 'null: the whole service' }),
+  object: Type.Union([Subject, Type.Null()], { description: 'null if the conflict concerns the whole service' }),
   problem: Type.String(),
 });
 export type Conflict = Static<typeof Conflict>;
 
 export const Verified = Type.Object({
   conflicts: Type.Array(Conflict, { description: 'at most 100 of each kind' }),
-  count: Type.Integer({ description: 'how many there are' }),
-  networks: Type.Integer({ description: 'how many were checked' }),
-  allocations: Type.Integer({ description: 'how many were checked' }),
-  compared: Type.Integer({ description: 'allocations that were compared with the history: some of each network' }),
+  count: Type.Integer({ description: 'the total number of conflicts' }),
+  networks: Type.Integer({ description: 'the number checked' }),
+  allocations: Type.Integer({ description: 'the number checked' }),
+  compared: Type.Integer({
+    description: 'the number of allocations compared with the history, a sample from each network',
+  }),
   replicas: Type.Union([Type.Object({ same: Type.Integer(), different: Type.Integer() }), Type.Null()], {
-    description: 'other nodes, and whether they have the same checksum; null: a single node, or a limited token',
+    description:
+      'the number of other nodes with the same and with a different checksum; null for a single node or a limited token',
   }),
 });
 export type Verified = Static<typeof Verified>;

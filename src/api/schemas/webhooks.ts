@@ -6,7 +6,7 @@ import { nullable } from '../schema.ts';
 
 // Webhooks: programs outside that get each event as a signed message.
 
-const SECRET_RULE = 'whsec_ and the base64 of 24 to 64 bytes; default: a new one';
+const SECRET_RULE = 'whsec_ followed by 24 to 64 bytes in base64; default: a generated secret';
 
 export const WebhookRequest = Type.Object(
   {
@@ -18,7 +18,7 @@ export const WebhookRequest = Type.Object(
     types: Type.Optional(
       nullable(
         Type.Array(Type.Enum([...EVENT_TYPES]), { minItems: 1, maxItems: 100 }),
-        `a list of types of events; default: all of ${EVENT_TYPES.join(', ')}`,
+        `a list of event types; default: all of ${EVENT_TYPES.join(', ')}`,
       ),
     ),
   },
@@ -29,12 +29,13 @@ export type WebhookRequest = Static<typeof WebhookRequest>;
 const fields = {
   id: Type.String(),
   url: Type.String(),
-  types: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'null: all' }),
+  types: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'null for all types' }),
   created_at: Time,
   created_by: Type.String(),
-  failed: Type.Integer({ description: 'how many events it did not get within a day' }),
+  failed: Type.Integer({ description: 'the number of events that could not be delivered within a day' }),
   problem: Type.Union([Type.String(), Type.Null()], {
-    description: 'why the last message failed; null: it did not, or another node of the cluster sends them',
+    description:
+      'why the last delivery failed; null if it succeeded, or if another node of the cluster sends the events',
   }),
 } as const;
 export const Webhook = Type.Object(fields);
@@ -43,7 +44,7 @@ export const WebhookList = Type.Array(Webhook);
 
 export const NewWebhook = Type.Object({
   ...fields,
-  secret: Type.String({ description: 'with which the receiver checks the signatures; it is never shown again' }),
+  secret: Type.String({ description: 'the key with which the receiver verifies signatures; it is never shown again' }),
 });
 export type NewWebhook = Static<typeof NewWebhook>;
 
@@ -54,7 +55,7 @@ export const WebhookTest = Type.Object({
 export type WebhookTest = Static<typeof WebhookTest>;
 
 export const FailedEvent = Type.Object({
-  id: Type.String({ description: 'of the event' }),
+  id: Type.String({ description: 'the event ID' }),
   failed_at: Time,
   reason: Type.String(),
 });
@@ -63,7 +64,9 @@ export const FailedEventList = Type.Array(FailedEvent);
 
 export const Resent = Type.Object({
   sent: Type.Integer(),
-  left: Type.Integer({ description: 'those from the first one on that failed again' }),
+  left: Type.Integer({
+    description: 'the number of events still undelivered, counting from the first that failed again',
+  }),
   problem: Type.Union([Type.String(), Type.Null()]),
 });
 export type Resent = Static<typeof Resent>;
