@@ -31,8 +31,8 @@ export function clusterBackend({
 }: SharedSettings): ClusterBackend | undefined {
   if (etcd) return { place: `etcd at ${etcdPrefix}`, setting: '--etcd-prefix' };
   if (postgres === undefined) return undefined;
-  const from = postgresFrom === undefined ? '' : ` that ${postgresFrom} names,`;
-  return { place: `the PostgreSQL${from} in schema ${postgresSchema}`, setting: '--postgres-schema' };
+  const from = postgresFrom === undefined ? '' : ` that ${postgresFrom} points to,`;
+  return { place: `the PostgreSQL database${from} in schema ${postgresSchema}`, setting: '--postgres-schema' };
 }
 
 /** Says where the data are, instead of `--data`. */
@@ -50,11 +50,11 @@ export function backendSetting(
   const first = Math.min(...places.map(([, rank]) => rank));
   const [setting, second] = places.flatMap(([name, rank]) => (rank === first ? [name] : []));
   if (second === undefined) return setting;
-  const rule = `--${setting} and --${second} each say where the data are: omit one of them`;
+  const rule = `--${setting} and --${second} both select where data is stored: omit one of them`;
   throw new PoolError('usage', rule, { field: setting });
 }
 
-export const SCHEMA_RULE = 'must be a name of up to 40 letters, digits, and _, which begins with a letter';
+export const SCHEMA_RULE = 'must be a name of up to 40 letters, digits, and _ that starts with a letter';
 
 export function parseSchema(text: string): string | undefined {
   return /^[a-z]\w{0,39}$/i.test(text) && !/^pg_/i.test(text) ? text : undefined;

@@ -61,7 +61,7 @@ export function readClusterFile(path: string): ClusterFile {
     const broken = cause instanceof SyntaxError ? `${message}: ${remedy}` : message;
     const why =
       code === 'ENOENT'
-        ? 'it does not exist. Create it with ippool cluster init, or name another with --config'
+        ? 'it does not exist. Create it with ippool cluster init, or specify another file with --config'
         : broken;
     throw new PoolError('usage', `Cannot read the cluster file ${path}: ${why}`, { field: '--config' }, cause);
   }
@@ -95,7 +95,7 @@ export function writeClusterFile(file: ClusterFile): string {
 /** Returns the path of a cluster file with these values. @throws PoolError `usage` when it has others */
 function sameFile(path: string, file: ClusterFile): string {
   if (isDeepStrictEqual(readClusterFile(path), file)) return path;
-  const taken = `${path} already exists, with other values: use another --data-dir, or delete it`;
+  const taken = `${path} already exists with different values: use another --data-dir, or delete the file`;
   throw new PoolError('usage', taken, { field: '--data-dir' });
 }
 
@@ -148,12 +148,13 @@ export function checked(values: Readonly<Record<string, unknown>>, nameOf: (fiel
   const members = membersOf(values.initial_members ?? {}, (rule) => refuse('initial_members', rule));
   const isAlone = Object.keys(members).length === 0;
   if (isAlone && !enable_single_node) {
-    const rule = `must name every member, such as 1:${raft_addr},2:host2:5002; or set ${nameOf('enable_single_node')}`;
+    const rule = `must list every member, such as 1:${raft_addr},2:host2:5002; or set ${nameOf('enable_single_node')}`;
     throw refuse('initial_members', rule);
   }
   const join = flag('join');
   const listed = members[String(node_id)];
-  if (!isAlone && listed === undefined && !join) throw refuse('initial_members', `lacks this node, ${node_id}`);
+  if (!isAlone && listed === undefined && !join)
+    throw refuse('initial_members', `does not include this node, ${node_id}`);
   if (listed !== undefined && listed !== raft_addr) {
     throw refuse(
       'initial_members',
@@ -206,12 +207,12 @@ function membersOf(value: unknown, refuse: (rule: string) => PoolError): Record<
   const members: Record<string, string> = {};
   for (const [id, address] of Object.entries(value)) {
     if (!/^[1-9]\d{0,14}$/.test(id))
-      throw refuse(`names the node ${JSON.stringify(id)}: it must be a whole number of at least 1`);
+      throw refuse(`contains the invalid node ID ${JSON.stringify(id)}: it must be a whole number of at least 1`);
     if (typeof address !== 'string' || !parseHostPort(address)) {
       throw refuse(`must have host:port for node ${id}, not ${JSON.stringify(address)}`);
     }
     const double = Object.entries(members).find(([, other]) => other === address);
-    if (double) throw refuse(`has ${address} twice, for node ${double[0]} and node ${id}`);
+    if (double) throw refuse(`lists ${address} twice, for node ${double[0]} and node ${id}`);
     members[id] = address;
   }
   return members;

@@ -34,13 +34,13 @@ export function hostsOf({ file }: MemberSettings): string[] {
  */
 export function memberOf(file: ClusterFile, textOf: (name: string) => string | undefined): MemberSettings {
   if (textOf('etcd') !== undefined) {
-    throw new PoolError('usage', '--cluster starts its own etcd, and --etcd names another: omit one of them', {
+    throw new PoolError('usage', '--cluster starts its own etcd and cannot be combined with --etcd: omit one of them', {
       field: 'etcd',
     });
   }
   const id = textOf('node-id');
   if (id !== String(file.node_id)) {
-    const rule = `differs from the cluster file, which has ${file.node_id}: omit it`;
+    const rule = `differs from the node ID in the cluster file, ${file.node_id}: omit the flag`;
     throw new PoolError('usage', `--node-id ${JSON.stringify(id)} ${rule}`, { field: 'node-id' });
   }
   const [ca, cert, key] = [textOf('etcd-ca'), textOf('etcd-cert'), textOf('etcd-key')];

@@ -1,6 +1,6 @@
 const UNITS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 
-export const DURATION_RULE = 'must be seconds, or a duration such as 90m, 12h, or 7d';
+export const DURATION_RULE = 'must be a number of seconds, or a duration such as 90m, 12h, or 7d';
 
 /** Seconds, written as a number or with a unit: 90m, 12h, 7d. Undefined for any other text. */
 export function parseDuration(text: string): number | undefined {

@@ -42,11 +42,11 @@ export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { reado
   ]);
   return Object.keys(env).flatMap((name) => {
     if (/^(?:IPPOOL|IPAM)_PORT$/.test(name) && isServiceLink(env, name)) {
-      return `${name}=${env[name]} is ignored: Kubernetes or a Docker link has set it for a service of that name`;
+      return `${name}=${env[name]} is ignored: it was set by Kubernetes or a Docker link for a service of the same name`;
     }
     const reason = Object.hasOwn(NEEDLESS, name) ? NEEDLESS[name] : undefined;
     if (reason !== undefined) return `${name} has no effect: ${reason}`;
     const isUnknown = /^IPPOOL_(?!SERVICE_|PORT_)/.test(name) && !known.has(name.slice('IPPOOL_'.length));
-    return isUnknown ? `${name} in the environment is not a setting of ippool: see ippool --help` : [];
+    return isUnknown ? `${name} in the environment is not an ippool setting: see ippool --help` : [];
   });
 }

@@ -79,11 +79,15 @@ export function loadConfig(
     values.text(name, parse, rule);
   const flag = (name: string) => values.flag(name);
   if (flag('memory') && flag('require-existing')) {
-    throw new PoolError('usage', '--require-existing needs a data folder, and --memory has none: omit one of them', {
-      field: 'memory',
-    });
+    throw new PoolError(
+      'usage',
+      '--require-existing needs a data folder and cannot be combined with --memory: omit one of them',
+      {
+        field: 'memory',
+      },
+    );
   }
-  const written = (name: string) => text(name, (value) => value, 'must be one text');
+  const written = (name: string) => text(name, (value) => value, 'must be a single string');
   const member = cluster && memberOf({ ...cluster, data_dir: nodeFolder(String(flags.cluster), cluster) }, written);
   const own = member ? [['etcd', 0] as const] : [];
   const place = backendSetting([...own, ...values.ranked(['memory', 'etcd', 'postgres', 'postgres-read'])]);

@@ -26,7 +26,7 @@ export interface BrowserSettings {
 /** Reads a setting; undefined: not set. @throws PoolError `usage` when `parse` returns undefined */
 type Read = <T>(name: string, parse: (text: string) => T | undefined, rule: string) => T | undefined;
 
-const SECURE_RULE = 'must be a URL with https, or with http on this machine';
+const SECURE_RULE = 'must be an https URL, or an http URL on this machine';
 
 /** @returns undefined without `oidc-issuer`. @throws PoolError `usage` */
 export function oidcSettings(read: Read): OidcSettings | undefined {
@@ -84,5 +84,5 @@ function parseRoles(text: string): ReadonlyMap<string, Role> | undefined {
 }
 
 function missing(setting: string, by: string): PoolError {
-  return new PoolError('usage', `--${setting} is missing: --${by} needs it`, { field: setting });
+  return new PoolError('usage', `--${setting} is missing: --${by} requires it`, { field: setting });
 }

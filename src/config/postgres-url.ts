@@ -3,7 +3,7 @@ import { setIn } from './environment.ts';
 import { readPem } from './setting-parsers.ts';
 
 export const POSTGRES_RULE =
-  'must be a URL such as postgresql://ippool@db.example.com/ippool, with several servers as in host1:5432,host2:5432';
+  'must be a URL such as postgresql://ippool@db.example.com/ippool; list several servers as host1:5432,host2:5432';
 
 export function parsePostgres(text: string): string | undefined {
   const [, hosts] = /^postgres(?:ql)?:\/\/(?:[^@/?\s]*@)?([^@/?\s]*)(?:[/?]\S*)?$/.exec(text) ?? [];
@@ -47,7 +47,7 @@ export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
   }
   const mode = given.get('sslmode');
   if (mode === 'verify-ca' && !given.has('sslrootcert')) {
-    const rule = 'needs sslrootcert, a file with the CA that signed the certificate of the server';
+    const rule = "requires sslrootcert, a file with the CA that signed the server's certificate";
     throw new PoolError('usage', `--postgres: sslmode verify-ca ${rule}`, { field: 'postgres' });
   }
   // Otherwise, the client takes the weaker modes for verify-full.

@@ -12,7 +12,7 @@ export interface Schedule {
 export type Schedules = ReadonlyMap<string, Schedule | undefined>;
 
 export const SCHEDULES_RULE =
-  "must be off, or jobs with their times, such as 'utilization_report=0 6 * * 1; ip_conflicts=off'";
+  "must be off, or jobs with cron schedules, such as 'utilization_report=0 6 * * 1; ip_conflicts=off'";
 
 /** The schedules of jobs, as cron expressions in UTC, separated by semicolons; or off, for all. Undefined: the text is invalid. */
 export function parseSchedules(text: string): Schedules | 'off' | undefined {

@@ -26,7 +26,8 @@ export function certificateFiles(
   if ((cert ?? key ?? clientCa) === undefined) return undefined;
   if (cert === undefined) throw refused(SETTINGS.cert, 'is missing: TLS needs --tls-cert and --tls-key');
   if (key === undefined) throw refused(SETTINGS.key, 'is missing: TLS needs --tls-cert and --tls-key');
-  if (socket !== undefined) throw refused(SETTINGS.cert, 'has no effect on a Unix socket: omit it, or --socket');
+  if (socket !== undefined)
+    throw refused(SETTINGS.cert, 'has no effect on a Unix socket: omit either this flag or --socket');
   return { cert, key, clientCa };
 }
 

@@ -124,7 +124,7 @@ export function parseNodeId(text: string): string | undefined {
 const KEYS = ['archive', 'filter', 'index', 'join', 'log', 'node', 'snapshot', 'state'] as const;
 const INSIDE_A_CLUSTER = new RegExp(`/(${KEYS.join('|')})(/|$)`);
 
-export const ETCD_PREFIX_RULE = `must be a path such as /ippool/v1/, without a part named ${KEYS.join(', ').replace(/, (\w+)$/, ' or $1')}`;
+export const ETCD_PREFIX_RULE = `must be a path such as /ippool/v1/, without a segment named ${KEYS.join(', ').replace(/, (\w+)$/, ' or $1')}`;
 
 export function parseEtcdPrefix(text: string): string | undefined {
   return /^\/[\w./-]*$/.test(text) && !INSIDE_A_CLUSTER.test(text) ? text : undefined;

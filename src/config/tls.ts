@@ -36,7 +36,7 @@ export function checkedTls(
   const own = checkedPair({ cert, key }, 'etcd-cert', 'etcd-key');
   const unnamed = hosts.find((host) => (isIP(host) ? own.checkIP(host) : own.checkHost(host)) === undefined);
   if (unnamed !== undefined) {
-    const rule = `does not name ${unnamed}, at which the etcd of this node is reached`;
+    const rule = `is not valid for ${unnamed}, the address of this node's etcd member`;
     throw refused('etcd-cert', `${rule}: create a certificate with this subject alternative name`);
   }
   return files;
