@@ -15,7 +15,7 @@ import type { PlanSet } from './events.ts';
 export function decideApply(pool: AddressSpace, plan: PlanSet, origin: Origin): PoolEvent[] {
   const { container: id, vrf, blocks } = plan;
   const container = id === undefined ? undefined : pool.tree.find(id);
-  if (id !== undefined && !container) throw outdatedError(plan, `the container ${id} does not exist any more`);
+  if (id !== undefined && !container) throw outdatedError(plan, `the container ${id} no longer exists`);
   if (container) refuseInactive(container);
   const isFree = (cidr: Cidr) =>
     container
@@ -25,16 +25,15 @@ export function decideApply(pool: AddressSpace, plan: PlanSet, origin: Origin): 
   return blocks.map(({ parent, added }) => {
     const cidr = parseCidr(added.cidr);
     // What lies in a container of the plan is free if that is.
-    if (parent === undefined && !(cidr && isFree(cidr)))
-      throw outdatedError(plan, `${added.cidr} is not free any more`);
+    if (parent === undefined && !(cidr && isFree(cidr))) throw outdatedError(plan, `${added.cidr} is no longer free`);
     const same = pool.find(added.network) ?? pool.tree.find(added.network); // from an import
-    if (same) throw outdatedError(plan, `${same.kind} ${same.id} exists already`);
+    if (same) throw outdatedError(plan, `${same.kind} ${same.id} already exists`);
     assertUniqueName(pool, undefined, vrf, added.name);
     return { ...added, ...origin };
   });
 }
 
 function outdatedError({ plan }: PlanSet, what: string): PoolError {
-  const remedy = `make it again for what is free now (POST /api/v1/plans/${plan}/rebase, or ippool plan rebase ${plan})`;
+  const remedy = `recompute it for the current free space (POST /api/v1/plans/${plan}/rebase, or ippool plan rebase ${plan})`;
   return new PoolError('plan_outdated', `Plan ${plan} cannot be applied, because ${what}: ${remedy}`, { plan });
 }

@@ -99,6 +99,6 @@ function byAddress(a: Cidr, b: Cidr): number {
 }
 
 function duplicateError(ref: string, name: string): PoolError {
-  const text = `name of the requirement ${ref} is invalid: another one has the name ${name}, too`;
+  const text = `name of the requirement ${ref} is invalid: the name ${name} is already used by another requirement`;
   return new PoolError('invalid_request', text, { field: 'name', ref });
 }

@@ -21,8 +21,9 @@ export function outline<R extends Requirement>(requirements: readonly R[], famil
   const inside = new Map<string | undefined, R[]>();
   for (const requirement of requirements) {
     const { ref, parent, cidr } = requirement;
-    if (byRef.has(ref)) throw invalid(requirement, 'ref', 'two requirements have it: choose another');
-    if (cidr && cidr.family !== family) throw invalid(requirement, 'cidr', 'it is of another family than the plan');
+    if (byRef.has(ref)) throw invalid(requirement, 'ref', 'another requirement has the same ref; choose a unique one');
+    if (cidr && cidr.family !== family)
+      throw invalid(requirement, 'cidr', 'its address family differs from that of the plan');
     byRef.set(ref, requirement);
     const siblings = inside.get(parent);
     if (siblings) siblings.push(requirement);
@@ -31,26 +32,26 @@ export function outline<R extends Requirement>(requirements: readonly R[], famil
   let placed = 0;
   const partOf = (requirement: R, depth: number): Part<R> => {
     placed++;
-    if (depth > BITS[family]) throw invalid(requirement, 'parent_ref', 'it lies in more containers than there can be');
+    if (depth > BITS[family]) throw invalid(requirement, 'parent_ref', 'the containers are nested too deeply');
     const parts = (inside.get(requirement.ref) ?? []).map((each) => partOf(each, depth + 1));
     const priority = requirement.priority ?? parts.reduce((most, part) => Math.max(most, part.priority), 1);
     const lengthOf = requirement.kind === 'network' ? lengthOfNetwork : lengthOfContainer;
     const prefixLength = lengthOf(requirement, family, parts);
     if (prefixLength > BITS[family])
-      throw invalid(requirement, 'prefix_length', `in IPv${family}, it is at most ${BITS[family]}`);
+      throw invalid(requirement, 'prefix_length', `it must be at most ${BITS[family]} for IPv${family}`);
     return { requirement, prefixLength, priority, parts };
   };
   for (const requirement of requirements) {
     const parent = requirement.parent === undefined ? undefined : byRef.get(requirement.parent);
     if (requirement.parent !== undefined && parent?.kind !== 'container')
-      throw invalid(requirement, 'parent_ref', `${requirement.parent} is no container of the plan`);
+      throw invalid(requirement, 'parent_ref', `${requirement.parent} is not a container in the plan`);
     if (requirement.cidr && parent && !parent.cidr)
-      throw invalid(parent, 'cidr', `it is missing, and ${requirement.ref} in it has one`);
+      throw invalid(parent, 'cidr', `it is required, because its child ${requirement.ref} has a cidr`);
   }
   const roots = (inside.get(undefined) ?? []).map((each) => partOf(each, 0));
   if (placed === requirements.length) return roots;
   const [lost] = requirements.filter((each) => leadsInCircle(each, byRef));
-  throw invalid(lost ?? { ref: '' }, 'parent_ref', 'it leads in a circle');
+  throw invalid(lost ?? { ref: '' }, 'parent_ref', 'the parent_ref chain forms a cycle');
 }
 
 function leadsInCircle<R extends Requirement>(requirement: R, byRef: ReadonlyMap<string, R>): boolean {
@@ -66,7 +67,11 @@ function lengthOfContainer(requirement: Requirement, family: Family, parts: read
   const known = requirement.cidr?.prefixLength ?? requirement.prefixLength;
   if (known !== undefined) return known;
   if (parts.length === 0)
-    throw invalid(requirement, 'prefix_length', 'it is missing, and nothing in the container says how large it is');
+    throw invalid(
+      requirement,
+      'prefix_length',
+      'it is required, because the container has no children that determine its size',
+    );
   const bits = BITS[family];
   const sum = parts.reduce((size, { prefixLength }) => size + (1n << BigInt(bits - prefixLength)), 0n);
   const thousandths = BigInt(Math.round((requirement.growth ?? 1) * 1000));

@@ -72,7 +72,11 @@ export function place<R extends Requirement>(
   const parts = outline(requirements, family);
   const unplaceable = cidr ? undefined : parts.find(({ requirement }) => !requirement.cidr);
   if (unplaceable)
-    throw invalid(unplaceable.requirement, 'cidr', 'it is missing, and the plan has no container to choose from');
+    throw invalid(
+      unplaceable.requirement,
+      'cidr',
+      'it is required, because the plan has no container to allocate from',
+    );
   const taken: Cidr[] = [];
   try {
     placeIn({ free, cidr, parts, parent: undefined, strategy, placement, taken });

@@ -54,7 +54,7 @@ export function lengthOfNetwork(requirement: Requirement, family: Family): numbe
   if (known !== undefined) return known;
   const usual = PURPOSES.get(purpose);
   if (minHosts === undefined && !usual)
-    throw invalid(requirement, 'min_hosts', 'it is missing: say how large the network is, with this or prefix_length');
+    throw invalid(requirement, 'min_hosts', 'the size of the network is missing; set min_hosts or prefix_length');
   const grown = (minHosts ?? 1) * Math.max(growth, usual?.growth ?? 1);
   const hosts = Math.min(Math.ceil(Number(grown.toFixed(6))), Math.max(maxHosts, minHosts ?? 1), MAX_HOSTS);
   const length = prefixLengthFor(hosts, { cidr: { family, base: 0n, prefixLength: 0 }, cidrText: 'the family' });

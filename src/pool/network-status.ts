@@ -30,7 +30,7 @@ export function lifecycleOf({ status, drain }: LifecycleSpec, before: Lifecycle)
   if (status === undefined)
     return drain === undefined || drain === (before.drain ?? false) ? only(before) : drained(drain);
   if (drain !== undefined && drain !== (status !== 'active')) {
-    const text = `drain ${drain} contradicts status ${status}: leave drain out`;
+    const text = `drain ${drain} contradicts status ${status}: omit drain`;
     throw new PoolError('invalid_request', text, { field: 'drain' });
   }
   return status === 'active' || status === 'deprecated' ? drained(status !== 'active') : { drain: true, status };
@@ -48,7 +48,7 @@ export function refuseInactive({
 }): void {
   if (!settings.drain) return;
   const status = statusOf(settings);
-  const what = kind === 'network' ? 'allocates no new addresses' : 'gives no networks';
+  const what = kind === 'network' ? 'allocates no new addresses' : 'provides no new networks';
   const remedy = `use another ${kind}, or make it active (PATCH {"status":"active"}, or ippool network update ${id} --status active)`;
   throw new PoolError('network_draining', `The ${kind} ${id} is ${status} and ${what}: ${remedy}`, {
     network: id,

@@ -36,7 +36,7 @@ export function decideRemoveAccount({ accounts }: SystemState, key: string, orig
 /** The error for a key that no account has. */
 export function accountNotFound(key: string): PoolError {
   const account = key.slice(0, 128);
-  return new PoolError('account_not_found', `There is no account ${account}: see ippool account list`, { account });
+  return new PoolError('account_not_found', `Account ${account} not found: see ippool account list`, { account });
 }
 
 function textOf({ at: _, actor: __, request_id: ___, created_at: ____, ...facts }: AccountSet): string {

@@ -29,9 +29,13 @@ export function decideAddWebhook(
   if (known && known.secret === secret && String(known.types) === String(types)) return [];
   const field = { field: 'url' };
   if (known)
-    throw new PoolError('webhook_exists', `${url} is a webhook already (${known.webhook}): remove it first`, field);
+    throw new PoolError(
+      'webhook_exists',
+      `A webhook for ${url} already exists (${known.webhook}): remove it first`,
+      field,
+    );
   if (webhooks.size >= MAX_WEBHOOKS) {
-    throw new PoolError('webhook_exists', `There are ${MAX_WEBHOOKS} webhooks already: remove one first`, field);
+    throw new PoolError('webhook_exists', `The limit of ${MAX_WEBHOOKS} webhooks is reached: remove one first`, field);
   }
   const more = { ...(types && { types }), ...(after !== undefined && { after }) };
   return [{ type: 'webhook_added', webhook: id, url, secret, ...more, ...origin }];
@@ -42,7 +46,7 @@ export function requireWebhook({ webhooks }: SystemState, text: string): Webhook
   const found = webhooks.get(text) ?? [...webhooks.values()].find(({ added }) => added.url === text);
   if (found) return found.added;
   const shown = text.slice(0, 64);
-  throw new PoolError('webhook_not_found', `There is no webhook ${shown}: see ippool webhook list`, { webhook: shown });
+  throw new PoolError('webhook_not_found', `Webhook ${shown} not found: see ippool webhook list`, { webhook: shown });
 }
 
 /** @throws PoolError `webhook_not_found` */

@@ -46,7 +46,7 @@ export function decideUnfreeze(
   if (provider === undefined) return freezes.size > 0 ? [{ type: 'freeze_lifted', ...origin }] : [];
   if (!freezes.has(provider)) resolveSource(observed, provider);
   if (freezes.has(undefined)) {
-    const text = `All providers are frozen, and not only ${provider}: use ippool provider unfreeze without a name`;
+    const text = `All providers are frozen, so ${provider} cannot be unfrozen alone: unfreeze all of them (ippool provider unfreeze without a name)`;
     throw new PoolError('provider_conflict', text, { provider });
   }
   return freezes.has(provider) ? [{ type: 'freeze_lifted', provider, ...origin }] : [];

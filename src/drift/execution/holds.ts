@@ -34,10 +34,10 @@ export class Holds {
     if (quiet !== undefined) return quiet;
     const limit = controls.limits.get(provider)?.changes_per_hour ?? DEFAULT_CHANGES_PER_HOUR;
     if (changes.size >= limit && !changes.has(proposal.made.proposal)) {
-      return `The provider ${provider} has reached its limit of changes per hour, ${limit}`;
+      return `The provider ${provider} has reached its limit of ${limit} changes per hour`;
     }
     const predecessor = findPredecessor(this.#table, proposal)?.made.proposal;
-    return predecessor === undefined ? undefined : `The proposal ${predecessor} changes the same subnet first`;
+    return predecessor === undefined ? undefined : `Waiting for proposal ${predecessor}, which changes the same subnet`;
   }
 
   /** The proposals that have begun a call to a provider within the last hour. */

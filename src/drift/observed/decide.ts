@@ -12,7 +12,7 @@ export function resolveSource({ sources }: Observed, name: string): Source {
   const source = sources.get(name);
   if (source) return source;
   const provider = name.slice(0, 64);
-  throw new PoolError('provider_not_found', `There is no provider ${provider}: see ippool provider list`, { provider });
+  throw new PoolError('provider_not_found', `Provider ${provider} not found: see ippool provider list`, { provider });
 }
 
 /**
@@ -25,7 +25,7 @@ export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, ori
   const source = sources.get(spec.provider);
   if (!source) {
     if (sources.size < MAX_PROVIDERS) return [event];
-    throw new PoolError('provider_conflict', `There are ${MAX_PROVIDERS} providers already: remove one first`);
+    throw new PoolError('provider_conflict', `The limit of ${MAX_PROVIDERS} providers is reached: remove one first`);
   }
   requireType(source, spec.provider_type);
   return isSame({ ...source.spec, ...origin }, event) ? [] : [...decideCancelSync(source, origin.at), event];
@@ -34,7 +34,7 @@ export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, ori
 /** @throws PoolError `provider_conflict` */
 export function requireType({ spec: { provider, provider_type } }: Source, type: string): void {
   if (provider_type === type) return;
-  const text = `The provider ${provider} has the type ${provider_type}, not ${type}: choose another name, or remove it first`;
+  const text = `Provider ${provider} already exists with type ${provider_type}, not ${type}: choose another name, or remove it first`;
   throw new PoolError('provider_conflict', text, { provider });
 }
 

@@ -17,7 +17,10 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Or
   if (known && textOf(toPolicy(known)) === textOf(policy)) return [];
   const others = table.policies.filter((each) => each !== known);
   if (others.length >= MAX_POLICIES)
-    throw new PoolError('quota_exceeded', `There are ${MAX_POLICIES} policies: remove one first (ippool policy list)`);
+    throw new PoolError(
+      'quota_exceeded',
+      `The limit of ${MAX_POLICIES} policies is reached: remove one first (ippool policy list)`,
+    );
   const all = [...others, policy].sort((a, b) => (a.name < b.name ? -1 : 1));
   return [{ type: 'policy_set', ...policy, ...origin }, ...tighten(table, all, origin)];
 }
@@ -28,7 +31,7 @@ export function decideRemovePolicy(table: ProposalTable, name: string, origin: O
   if (others.length < table.policies.length)
     return [{ type: 'policy_removed', name, ...origin }, ...tighten(table, others, origin)];
   const policy = name.slice(0, 64);
-  throw new PoolError('policy_not_found', `There is no policy ${policy}: see ippool policy list`, { policy });
+  throw new PoolError('policy_not_found', `Policy ${policy} not found: see ippool policy list`, { policy });
 }
 
 /** Without its origin. */
@@ -60,17 +63,23 @@ function refuseMistake(policy: Policy): void {
   if (min_size > max_size) throw refuse('max_size', `max_size is invalid: it must be at least min_size, ${min_size}`);
   const idle = (['provider', 'severity'] as const).find((field) => policy[field] !== undefined);
   if (idle && DESTRUCTIONS.some((kind) => kind === policy.kind))
-    throw refuse(idle, `${idle} is invalid: a ${policy.kind} has none; leave it out`);
+    throw refuse(idle, `${idle} is invalid: it does not apply to a policy of kind ${policy.kind}; omit it`);
   if (policy.kind === 'release_addresses' && policy.account !== undefined)
-    throw refuse('account', 'account is invalid: a release_addresses may span several; leave it out');
+    throw refuse('account', 'account is invalid: a release_addresses proposal can span several accounts; omit it');
   if (may_delete === undefined) return;
   if (policy.provider === undefined)
-    throw refuse('provider', 'provider is missing: may_delete needs it, because two providers may have the same ids');
+    throw refuse(
+      'provider',
+      'provider is missing: may_delete requires it, because two providers can use the same subnet IDs',
+    );
   if (policy.severity !== undefined)
     throw refuse(
       'severity',
-      'severity is invalid: may_delete does not depend on it; leave it out, or make two policies',
+      'severity is invalid: it cannot be combined with may_delete; omit it, or create two policies',
     );
   if ((policy.kind ?? 'delete_subnet') !== 'delete_subnet')
-    throw refuse('kind', 'kind is invalid: may_delete is about delete_subnet; leave it out, or make two policies');
+    throw refuse(
+      'kind',
+      'kind is invalid: may_delete applies only to delete_subnet; omit kind, or create two policies',
+    );
 }

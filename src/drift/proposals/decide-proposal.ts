@@ -36,7 +36,7 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
     const rival = find(isContradiction);
     if (rival) throw contradiction(rival.made);
     if (open.length >= MAX_OPEN) {
-      const text = `There are ${MAX_OPEN} open proposals: approve, reject, or withdraw some first (ippool proposal list)`;
+      const text = `The limit of ${MAX_OPEN} open proposals is reached: approve, reject, or withdraw some first (ippool proposal list)`;
       throw new PoolError('quota_exceeded', text);
     }
     const made = { type: 'proposal_made', ...draft, ...termsOf(table.policies, draft, origin.at), ...origin } as const;
@@ -56,6 +56,6 @@ function isOutdated(proposal: Proposal, draft: Draft): boolean {
 }
 
 function contradiction({ proposal, description }: ProposalMade): PoolError {
-  const text = `This contradicts the open proposal ${proposal} (${description}): withdraw that one, or wait until it has ended`;
+  const text = `This conflicts with the open proposal ${proposal} (${description}): withdraw that proposal, or wait until it has ended`;
   return new PoolError('proposal_conflict', text, { proposal });
 }

@@ -12,7 +12,7 @@ export function resolveProposal(table: ProposalTable, id: string): Proposal {
   const found = table.all.get(id);
   if (found) return found;
   const proposal = id.slice(0, 64);
-  const text = `There is no proposal ${proposal}, or no longer: see ippool proposal list`;
+  const text = `Proposal ${proposal} not found; it may have ended and been removed: see ippool proposal list`;
   throw new PoolError('proposal_not_found', text, { proposal });
 }
 
@@ -31,12 +31,12 @@ export function decideApprove(proposal: Proposal, person: string | undefined, or
         ? `set a policy (ippool policy set NAME --provider ${action.provider} --approvals none)`
         : `change the policy ${policy}`;
     const text =
-      `Only people approve, and ${origin.actor} is none: sign in with OpenID Connect (--oidc-issuer sets it up). ` +
-      `To do without approval, ${change}, withdraw ${id}, and propose it again`;
+      `Approval requires a signed-in user, which ${origin.actor} is not: sign in with OpenID Connect (see --oidc-issuer). ` +
+      `To proceed without approval, ${change}, withdraw ${id}, and propose it again`;
     throw new PoolError('forbidden', text, { proposal: id });
   }
   if (people.includes(person)) {
-    const text = `You have proposed ${id} yourself, as ${actor}: somebody else must approve it`;
+    const text = `You proposed ${id} yourself, as ${actor}: another user must approve it`;
     throw new PoolError('forbidden', text, { proposal: id });
   }
   const approvals = approvalsOf(proposal);
@@ -67,7 +67,7 @@ export function decideComment(proposal: Proposal, text: string, origin: Origin):
   const comments = eventsOf(proposal, 'proposal_commented');
   if (comments.findLast(({ actor }) => actor === origin.actor)?.text === text) return [];
   if (comments.length >= MAX_COMMENTS) {
-    throw new PoolError('quota_exceeded', `The proposal ${id} has ${MAX_COMMENTS} comments, and takes no more`);
+    throw new PoolError('quota_exceeded', `Proposal ${id} has reached the limit of ${MAX_COMMENTS} comments`);
   }
   return [{ type: 'proposal_commented', proposal: id, text, ...origin }];
 }

@@ -32,7 +32,7 @@ interface Start {
 export function decideStart(pool: AddressSpace, table: RenumberingTable, start: Start, origin: Origin): Step {
   const { source, target, release_at } = start;
   if (source === target || source.cidr.family !== target.cidr.family) {
-    const text = `to is invalid: it must be another IPv${source.cidr.family} network than ${source.cidrText}`;
+    const text = `to is invalid: it must be an IPv${source.cidr.family} network other than ${source.cidrText}`;
     throw new PoolError('invalid_request', text, { field: 'to' });
   }
   const known = table.all.get(source.id);
@@ -40,7 +40,7 @@ export function decideStart(pool: AddressSpace, table: RenumberingTable, start: 
   refusePast(release_at, origin);
   refuseRenumbering(table, [source.id, target.id]);
   if (known && known.target !== target.id) {
-    const remedy = `delete that first (ippool renumber delete ${source.id})`;
+    const remedy = `delete that renumbering first (ippool renumber delete ${source.id})`;
     throw conflict(source.id, `An earlier renumbering forwards requests for ${source.cidrText} elsewhere: ${remedy}`);
   }
   refuseInactive(target);
@@ -111,14 +111,14 @@ export function decideAborted(pool: AddressSpace, renumbering: Renumbering, orig
 export function requireRunningOrPaused(renumbering: Renumbering): void {
   if (canChange(renumbering)) return;
   const { source, status } = renumbering;
-  throw conflict(source, `The renumbering of network ${source} is ${status}: start another one instead`);
+  throw conflict(source, `The renumbering of network ${source} is ${status}: start a new one instead`);
 }
 
 /** @throws PoolError `renumbering_conflict` when one of some networks is part of a renumbering that is under way */
 export function refuseRenumbering({ partners }: RenumberingTable, ids: readonly string[]): void {
   const id = ids.find((each) => partners.has(each));
   if (id === undefined) return;
-  throw conflict(id, `Network ${id} is part of a renumbering: complete or abort that first (ippool renumber list)`);
+  throw conflict(id, `Network ${id} is part of a renumbering: complete or abort it first (ippool renumber list)`);
 }
 
 /**
@@ -129,7 +129,7 @@ export function refuseRenumbering({ partners }: RenumberingTable, ids: readonly 
 export function refuseForwardedTo({ all }: RenumberingTable, ids: readonly string[]): void {
   const id = [...all.values()].find(({ target }) => ids.includes(target))?.target;
   if (id === undefined) return;
-  const remedy = 'point the hooks at it, and delete the renumbering (ippool renumber list)';
+  const remedy = 'point the hooks at this network, then delete the renumbering (ippool renumber list)';
   throw conflict(id, `A renumbering still forwards requests to network ${id}: ${remedy}`);
 }
 
@@ -144,7 +144,7 @@ function refuseTwins(source: Network, target: Network): void {
   const [smaller, larger] = source.count < target.count ? [source, target] : [target, source];
   for (const allocation of smaller.allocations()) {
     if (!findTwin(larger, allocation)) continue;
-    throw conflict(source.id, `${allocation.vm_id} has addresses in both networks already: release one of them first`);
+    throw conflict(source.id, `${allocation.vm_id} already has addresses in both networks: release one of them first`);
   }
 }
 

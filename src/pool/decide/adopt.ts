@@ -46,7 +46,7 @@ export function decideAdopt(
   const other = network.byOwner(owner);
   if (other) {
     const has = network.ipAt(other.offset);
-    const text = `${owner.vm_id} has ${has} in network ${network.id} already: release it first, or name another nic`;
+    const text = `${owner.vm_id} already has ${has} in network ${network.id}: release it first, or specify another nic`;
     throw new PoolError('address_mismatch', text, { field: 'vm_id', network: network.id, ip: has, vm_id: owner.vm_id });
   }
   const event: IpAdopted = {

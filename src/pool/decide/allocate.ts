@@ -124,7 +124,7 @@ export function leaseOf(
   if (ttl !== undefined) return { expires_at: now + ttl * 1000, ttl };
   if (expires_at === undefined) return NONE;
   if (expires_at > now) return { expires_at, ttl: current?.attributes.ttl ?? Math.ceil((expires_at - now) / 1000) };
-  const text = 'expires_at is invalid: it is not in the future; leave it out for an allocation without an end';
+  const text = 'expires_at is invalid: it must be in the future; omit it for an allocation that never expires';
   throw new PoolError('invalid_request', text, { field: 'expires_at' });
 }
 
@@ -132,7 +132,7 @@ export function leaseOf(
 export function refuseTooMany({ id, cidr, cidrText }: Network, count: number, field = 'count'): void {
   const most = lastHost(cidr) - firstHost(cidr) + 1n;
   if (BigInt(count) <= most) return;
-  const text = `${field} is invalid: network ${cidrText} has ${most} ${most === 1n ? 'address' : 'addresses'} at most, not ${count}`;
+  const text = `${field} is invalid: network ${cidrText} has at most ${most} ${most === 1n ? 'address' : 'addresses'}, but ${count} were requested`;
   throw new PoolError('invalid_request', text, { field, network: id });
 }
 
@@ -141,7 +141,7 @@ function resolvePool({ id, pools }: Network, name: string): NetworkPool {
   const pool = pools?.named(name);
   if (pool) return pool;
   const names = pools?.all.map(({ settings }) => settings.name).join(', ') ?? 'none';
-  const text = `pool is invalid: network ${id} has no pool ${name.slice(0, 64)}; its pools: ${names}`;
+  const text = `pool is invalid: network ${id} has no pool ${name.slice(0, 64)}; available pools: ${names}`;
   throw new PoolError('invalid_request', text, { field: 'pool', network: id });
 }
 
@@ -161,7 +161,7 @@ function sizeOf(network: Network, { count, prefixLength }: AllocationSpec): bigi
     return BigInt(count ?? 1);
   }
   if (count !== undefined) {
-    const text = `count cannot be combined with prefix_length, unless that is /${cidr.prefixLength} of the network: leave it out`;
+    const text = `count cannot be combined with prefix_length, unless prefix_length is the network's own (/${cidr.prefixLength}): omit one of them`;
     throw new PoolError('invalid_request', text, { field: 'count' });
   }
   if (cidr.family === 4) {
@@ -174,7 +174,7 @@ function sizeOf(network: Network, { count, prefixLength }: AllocationSpec): bigi
   }
   throw new PoolError(
     'invalid_request',
-    `prefix_length is invalid: network ${network.cidrText} has prefixes from /${cidr.prefixLength} to /${BITS[cidr.family]}`,
+    `prefix_length is invalid: it must be from /${cidr.prefixLength} to /${BITS[cidr.family]} in network ${network.cidrText}`,
     { field: 'prefix_length' },
   );
 }
@@ -192,7 +192,7 @@ function refuseOther(
   if (isSameIp && isSameSize) return;
   const who = owner.vm_id === '' ? 'The owner of this Idempotency-Key' : owner.vm_id;
   const what = current.size === 1n ? has : `${has} to ${network.ipAt(current.last)}`;
-  throw new PoolError('address_mismatch', `${who} has ${what} in network ${network.id} already: release it first`, {
+  throw new PoolError('address_mismatch', `${who} already has ${what} in network ${network.id}: release it first`, {
     field: !isSameIp ? 'ip' : count === undefined ? 'prefix_length' : 'count',
     network: network.id,
     ip: has,

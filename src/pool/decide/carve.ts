@@ -68,7 +68,7 @@ export function prefixLengthFor(hosts: number, { cidr, cidrText }: Pick<Containe
     const block = { family, base, prefixLength };
     if (lastHost(block) - firstHost(block) + 1n >= BigInt(hosts)) return prefixLength;
   }
-  throw invalid('hosts', `${cidrText} as a whole has fewer addresses for hosts than ${hosts}`);
+  throw invalid('hosts', `${cidrText} is too small for ${hosts} hosts`);
 }
 
 /**
@@ -120,7 +120,7 @@ export function refuseLength(
   const shortest = cidr.prefixLength + (kind === 'container' ? 1 : 0);
   const longest = BITS[cidr.family];
   if (prefixLength >= shortest && prefixLength <= longest) return;
-  throw invalid(field, `a ${kind} in ${cidrText} has a prefix length from ${shortest} to ${longest}`);
+  throw invalid(field, `a ${kind} in ${cidrText} must have a prefix length from ${shortest} to ${longest}`);
 }
 
 function takenError(pool: AddressSpace, container: Container, cidr: Cidr): PoolError {
@@ -144,7 +144,7 @@ function noRoom(
 ): PoolError {
   const blocks = free.largest(NAMED).map(formatCidr);
   const what = found === 0 ? `No /${prefixLength} is free` : `Only ${found} of ${count} blocks of /${prefixLength} fit`;
-  const rest = found > 0 ? 'what would be left' : 'the largest free blocks';
+  const rest = found > 0 ? 'the largest blocks that would remain' : 'the largest free blocks';
   const text = `${what} in ${cidrText}; ${blocks.length > 0 ? `${rest}: ${blocks.join(', ')}` : 'nothing is free'}`;
   return new PoolError('pool_exhausted', text, { network: id, vrf, cidr: cidrText, free: blocks });
 }

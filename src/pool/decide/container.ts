@@ -34,16 +34,16 @@ export function decideAddContainer(
   origin: Origin,
 ): ContainerEvent[] {
   if (pool.find(id) ?? pool.tree.find(id))
-    throw new PoolError('network_exists', `Network ${id} exists already`, { network: id });
+    throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
   if (!isVrfName(vrf))
     throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
   const text = formatCidr(cidr);
   const same = pool.tree.at(cidr, vrf);
-  if (same) throw overlapError(`cidr ${text} is that of container ${same.id} already`, same);
+  if (same) throw overlapError(`cidr ${text} is already used by container ${same.id}`, same);
   const network = pool.overlapping(cidr, vrf);
   if (network && network.cidr.prefixLength < cidr.prefixLength && contains(network.cidr, cidr))
     throw overlapError(
-      `cidr ${text} is inside network ${network.id} (${network.cidrText}), which has its addresses`,
+      `cidr ${text} is inside network ${network.id} (${network.cidrText}), and a network cannot contain a container`,
       network,
     );
   const settings = settingsOf(spec, {});
@@ -69,7 +69,7 @@ export function decideUpdateContainer(
     ['cidr', spec.cidr && formatCidr(spec.cidr), cidr],
   ] as const) {
     if (value === undefined || value === own) continue;
-    const text = `${field} cannot be changed: add another container, and delete ${id}. What is in it stays`;
+    const text = `${field} cannot be changed: add another container and delete ${id}; its contents are kept`;
     throw new PoolError('invalid_request', text, { field, network: id });
   }
   const settings = settingsOf(spec, before);
@@ -124,13 +124,13 @@ export function refuseContainers(
   const { tree } = pool;
   const inner = tree.within(cidr, vrf);
   if (inner) {
-    const text = `cidr ${formatCidr(cidr)} includes container ${inner.id} (${inner.cidrText}): delete that one first`;
+    const text = `cidr ${formatCidr(cidr)} includes container ${inner.id} (${inner.cidrText}): delete that container first`;
     throw new PoolError('network_overlap', text, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
   }
   const namesake =
     tree.find(id) ?? (name === undefined ? undefined : tree.labelled(name).find((each) => each.vrf === vrf));
   if (!namesake) return;
   const field = namesake.id === id ? 'id' : 'name';
-  const text = `${field} ${field === 'id' ? id : String(name)} is that of container ${namesake.id} already: rename or delete that one first`;
+  const text = `The ${field} ${field === 'id' ? id : String(name)} is already used by container ${namesake.id}: rename or delete that container first`;
   throw new PoolError('network_exists', text, { field, network: namesake.id });
 }

@@ -26,7 +26,12 @@ export function refuseOrphans(
     contains(before, { family: before.family, value: gateway })
   ) {
     const allocation = network.byOffset(gateway - origin);
-    if (allocation) throw inUseError(network, [allocation], 'has allocated the new gateway address');
+    if (allocation)
+      throw inUseError(
+        network,
+        [allocation],
+        'has an allocation at the new gateway address: release it, or choose another gateway',
+      );
   }
   const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
   const outside = [...network.reservations.values()].filter(
@@ -34,13 +39,18 @@ export function refuseOrphans(
   );
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
-    const text = `Network ${network.id} has reservations that would be outside: remove them first`;
+    const text = `Network ${network.id} has reservations that would be outside the new CIDR: remove them first`;
     throw new PoolError('network_in_use', text, { network: network.id, reservations });
   }
   const isSame = cidr.base === before.base && cidr.prefixLength === before.prefixLength;
   if (isSame && String(ranges ?? []) === String(settings.ranges ?? [])) return;
   const orphans = orphansOf(network, { cidr, gateway, settings: { ...settings, ranges: ranges ?? [] } }, NAMED);
-  if (orphans.length > 0) throw inUseError(network, orphans, 'has allocations that would be outside');
+  if (orphans.length > 0)
+    throw inUseError(
+      network,
+      orphans,
+      'has allocations that would be outside its new address range: release them first',
+    );
 }
 
 /** The refusal of a change of a network, because of allocations. */

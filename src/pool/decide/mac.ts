@@ -29,10 +29,14 @@ export function refuseSameMac(network: Network, owned: OwnedMac): void {
   const other = findSameMac(network, owned);
   if (other) {
     const ip = network.ipAt(other.offset);
-    const text = `mac ${mac} is that of ${other.vm_id} (${ip}), and network ${network.id} has unique MACs: send another one`;
+    const text = `mac ${mac} is already used by ${other.vm_id} (${ip}), and network ${network.id} requires unique MACs: use another MAC`;
     throw new PoolError('mac_taken', text, { field: 'mac', mac, network: network.id, ip, vm_id: other.vm_id });
   }
   const pending = network.pendingMacs.vmOf(mac);
   if (pending === undefined || isSameVm(pending, vm_id)) return;
-  throw new PoolError('conflict', `${pending} is getting mac ${mac}: try again`, { field: 'mac', mac, vm_id: pending });
+  throw new PoolError('conflict', `A request in progress is assigning mac ${mac} to ${pending}: try again`, {
+    field: 'mac',
+    mac,
+    vm_id: pending,
+  });
 }

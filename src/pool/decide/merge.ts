@@ -37,14 +37,14 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
   if (spec.prefixLength > cidr.prefixLength)
     throw invalid('prefix_length', `${cidrText} is larger than a /${spec.prefixLength}: split it instead`);
   const [largest] = PREFIX_LENGTHS[cidr.family];
-  if (spec.prefixLength < largest) throw invalid('prefix_length', `A network is a /${largest} at most`);
+  if (spec.prefixLength < largest) throw invalid('prefix_length', `A network cannot be larger than a /${largest}`);
   const block = blockAt(cidr, cidr.base, spec.prefixLength);
   const networks = neighborsIn(pool, block, vrf);
   const others = networks.filter((each) => each !== network);
   for (const other of others) refuseDifference(network, other);
   const shared = findSharedOwner(networks);
   if (shared) {
-    const what = `has an address for ${shared.allocation.vm_id}, which has another one in the block: release one of them`;
+    const what = `has an address for ${shared.allocation.vm_id}, which also has an address in another of the networks: release one of them`;
     throw inUseError(shared.network, [shared.allocation], what);
   }
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
@@ -52,7 +52,7 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
   const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined));
   for (const each of networks) {
     const misplaced = misplacedIn(each, [{ cidr: block, gateway }], NAMED);
-    const what = `has allocations that would have the network, broadcast, or gateway address of ${formatCidr(block)}`;
+    const what = `has allocations that would become the network, broadcast, or gateway address of ${formatCidr(block)}`;
     if (misplaced.length > 0) throw inUseError(each, misplaced, `${what}: release them, or choose another gateway`);
   }
   const part = {
@@ -72,7 +72,7 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
   const text = formatCidr(block);
   const inner = pool.tree.within(block, vrf);
   if (inner) {
-    const error = `${text} includes container ${inner.id} (${inner.cidrText}): delete it first; what is in it stays`;
+    const error = `${text} includes container ${inner.id} (${inner.cidrText}): delete the container first; its contents are kept`;
     throw new PoolError('network_overlap', error, { field: 'prefix_length', network: inner.id, cidr: inner.cidrText });
   }
   const networks: Network[] = [];
@@ -82,9 +82,12 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
     next += sizeOf(network.cidr);
   }
   if (next > lastAddress(block)) return networks;
-  if (networks.length > MAX_PARTS) throw invalid('prefix_length', `${text} has more than ${MAX_PARTS} networks`);
+  if (networks.length > MAX_PARTS) throw invalid('prefix_length', `${text} contains more than ${MAX_PARTS} networks`);
   const free = `${formatAddress(block.family, next)} in ${text} belongs to no network`;
-  throw invalid('prefix_length', `${free}: only networks side by side merge. To let one grow, resize it`);
+  throw invalid(
+    'prefix_length',
+    `${free}: only adjacent networks that fill the block can be merged. To enlarge one network, resize it`,
+  );
 }
 
 function refuseDifference({ settings: own }: Network, { id, cidrText, settings }: Network): void {
@@ -93,7 +96,7 @@ function refuseDifference({ settings: own }: Network, { id, cidrText, settings }
     (name) => !OWN.has(name) && JSON.stringify(a?.[name]) !== JSON.stringify(b?.[name]),
   );
   if (differing.length === 0) return;
-  const text = `Network ${id} (${cidrText}) has another ${differing.join(', ')}: make them equal first`;
+  const text = `Network ${id} (${cidrText}) differs in ${differing.join(', ')}: make the settings equal first`;
   throw new PoolError('network_in_use', text, { network: id, settings: differing });
 }
 
@@ -102,7 +105,7 @@ function placesIn(networks: readonly Network[], gateway: bigint | undefined): Pa
   const pools = networks.flatMap(({ settings }) => settings.pools ?? []);
   const conflict = findPoolConflict(pools);
   if (conflict !== undefined)
-    throw new PoolError('network_in_use', `The networks cannot merge, because ${conflict}: rename one first`, {});
+    throw new PoolError('network_in_use', `The networks cannot be merged, because ${conflict}: rename one first`, {});
   const joined = (texts: readonly string[]) =>
     normalizeRanges(texts.flatMap((text) => parseRange(text) ?? [])).map(formatRange);
   const gateways = networks.flatMap((each) => (each.gateway === gateway ? [] : (each.gatewayText ?? [])));

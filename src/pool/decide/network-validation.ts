@@ -40,7 +40,9 @@ export function assertValidNetwork(
   }
   const inner = pool.tree.within(cidr, vrf);
   if (inner) {
-    const error = `cidr ${text} includes container ${inner.id} (${inner.cidrText}), which gives networks: choose another, or add a container`;
+    const error =
+      `cidr ${text} includes container ${inner.id} (${inner.cidrText}), ` +
+      'and a network cannot contain a container: choose another CIDR, or add a container instead';
     throw new PoolError('network_overlap', error, { field: 'cidr', network: inner.id, cidr: inner.cidrText });
   }
   assertUniqueName(pool, network, vrf, name);
@@ -60,7 +62,7 @@ export function assertUniqueName(
 ): void {
   const other = name === undefined ? undefined : findNamesake(pool, own, vrf, name);
   if (!other) return;
-  throw new PoolError('network_exists', `name ${String(name)} is that of ${other.kind} ${other.id} already`, {
+  throw new PoolError('network_exists', `The name ${String(name)} is already used by ${other.kind} ${other.id}`, {
     field: 'name',
     network: other.id,
   });
@@ -77,7 +79,7 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
 export function refuseUnreachable(cidr: Cidr): void {
   const use = findSpecialUse(cidr);
   if (!use?.isUnreachable) return;
-  const what = `cidr ${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}), whose addresses no VM can use`;
+  const what = `cidr ${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}), which VMs cannot use`;
   const text = `${what}: choose another, or add it with "special": true (ippool network add --special)`;
   throw new PoolError('invalid_request', text, { field: 'cidr' });
 }

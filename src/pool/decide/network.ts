@@ -64,7 +64,7 @@ export function decideAddNetwork(
   origin: Origin,
 ): PoolEvent[] {
   if (pool.find(id) ?? pool.tree.find(id))
-    throw new PoolError('network_exists', `Network ${id} exists already`, { network: id });
+    throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
   const { vrf = DEFAULT_VRF } = spec;
   if (!isVrfName(vrf)) throw invalid('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
@@ -100,7 +100,7 @@ export function decideUpdateNetwork(
   const cidr = spec.cidr ?? network.cidr;
   const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined);
   if (cidr.family !== network.cidr.family) {
-    throw invalid('cidr', `cidr ${formatCidr(cidr)} is of another family than ${network.cidrText}`);
+    throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
   const settings = settingsOf(spec, cidr, network.settings);
   const before = { cidr: network.cidrText, gateway: network.gatewayText ?? null, ...network.settings };
@@ -191,7 +191,7 @@ function endsOf(cidr: Cidr, { reserve_first, reserve_last }: NetworkSpec): Range
   const [first, last] = [firstHost(cidr), lastHost(cidr)];
   const [atFirst, atLast] = [BigInt(reserve_first ?? 0), BigInt(reserve_last ?? 0)];
   if (atFirst + atLast > last - first) {
-    const text = `reserve_first and reserve_last leave no address of ${formatCidr(cidr)}: choose lower numbers`;
+    const text = `reserve_first and reserve_last would exclude every address of ${formatCidr(cidr)}: choose lower numbers`;
     throw invalid('reserve_first', text);
   }
   const ends = [
@@ -213,7 +213,9 @@ function rangeTexts(cidr: Cidr, ranges: readonly Range[], field: string): string
 }
 
 function otherVrfError({ id, vrf }: Network): PoolError {
-  const text = `vrf is invalid: network ${id} belongs to ${vrf}. Move it there instead (ippool network move ${id} --to, or POST /api/v1/networks/${id}/move)`;
+  const text =
+    `vrf is invalid: network ${id} belongs to VRF ${vrf}. ` +
+    `To change its VRF, move it (ippool network move ${id} --to, or POST /api/v1/networks/${id}/move)`;
   return new PoolError('invalid_request', text, { field: 'vrf', network: id });
 }
 

@@ -130,7 +130,9 @@ function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefine
   if (!network.pools || isIn(pool ?? network.pools.regionAt(span.first), span)) return;
   const ip = network.ipAt(span.first);
   const what = span.first === span.last ? `ip ${ip} is` : `ip ${ip} to ${network.ipAt(span.last)} is`;
-  const where = pool ? `in the pool ${pool.settings.name} (${pool.settings.range})` : 'in one pool, or outside all';
+  const where = pool
+    ? `in the pool ${pool.settings.name} (${pool.settings.range})`
+    : 'entirely inside one pool or entirely outside all pools';
   throw new PoolError('invalid_address', `${what} not ${where}`, { field: 'ip', ip, network: network.id });
 }
 

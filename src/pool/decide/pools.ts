@@ -39,7 +39,7 @@ export function poolsFor(
     taken.push({ name, ...range });
   };
   for (const [index, { name, range, share }] of specs.entries()) {
-    if (specs.findIndex((other) => other.name === name) !== index) throw invalid(`two have the name ${name}`);
+    if (specs.findIndex((other) => other.name === name) !== index) throw invalid(`two pools have the name ${name}`);
     if ((range === undefined) === (share === undefined)) throw invalid(`${name} needs either a range or a share`);
     if (range) take(name, range);
   }
@@ -64,7 +64,7 @@ function settingsOf({ name, range: _, share: __, ...spec }: PoolSpec, range: Ran
   const { min_ttl, ttl, max_ttl } = spec;
   const lengths = [min_ttl, ttl, max_ttl].filter((seconds) => typeof seconds === 'number');
   if (lengths.some((seconds, index) => seconds < (lengths[index - 1] ?? 0))) {
-    throw invalid(`${name} has leases that contradict each other: min_ttl, ttl, and max_ttl must not decrease`);
+    throw invalid(`${name} has inconsistent lease limits: min_ttl <= ttl <= max_ttl is required`);
   }
   const set: Record<string, unknown> = {};
   for (const key of SETTINGS)
@@ -97,7 +97,7 @@ function gapFor(cidr: Cidr, name: string, size: bigint, taken: readonly Range[])
     if (other.last >= first) first = other.last + 1n;
   }
   if (first + size - 1n <= end) return { family: cidr.family, first, last: first + size - 1n };
-  throw invalid(`${name} needs ${size} addresses in a row that no other pool has: choose a smaller share`);
+  throw invalid(`${name} needs ${size} consecutive addresses that no other pool uses: choose a smaller share`);
 }
 
 function refuseOutside(cidr: Cidr, name: string, range: Range | undefined): void {

@@ -152,7 +152,7 @@ export function restoreAllocation(
     prefix_length !== undefined &&
     1n << BigInt(BITS[network.cidr.family] - prefix_length) !== span.last - span.first + 1n
   ) {
-    const text = `prefix_length ${prefix_length} is not that of the addresses from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
+    const text = `prefix_length ${prefix_length} does not match the range from ${spec.ip} to ${spec.end_ip ?? spec.ip}`;
     throw new PoolError('invalid_request', text, { field: 'prefix_length' });
   }
   const at = { ...network.vrfField, ...placeOf(network, place) };
@@ -189,7 +189,8 @@ function storedIdOf(spec: AllocationToRestore, derived: DerivedId): { readonly i
  */
 function pastTime(field: string, at: number, now: number): number {
   if (at >= 0 && at <= now + MAX_SKEW_MS) return Math.min(at, now);
-  const problem = at < 0 ? 'is before 1970: correct it' : 'is in the future: correct it, or the clock of this machine';
+  const problem =
+    at < 0 ? 'is before 1970: correct it' : "is in the future: correct it, or correct this machine's clock";
   throw new PoolError('invalid_request', `${field} ${new Date(at).toISOString()} ${problem}`, { field });
 }
 
@@ -229,7 +230,7 @@ function spanOf(network: Network, ip: string, end_ip = ip) {
 }
 
 function nameOf({ vm_id }: Owner): string {
-  return vm_id === '' ? 'an owner without a name' : vm_id;
+  return vm_id === '' ? 'an unnamed owner' : vm_id;
 }
 
 function outsideError(field: string, text: string, network: Network): PoolError {

@@ -46,7 +46,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
   const parts = cidrs.map((part): Part => ({ cidr: part, gateway: gatewayOf(network, part, spec) }));
   const misplaced = misplacedIn(network, parts, NAMED);
   if (misplaced.length > 0) {
-    const what = `has allocations that would have the network, broadcast, or gateway address of a /${spec.prefixLength}, or lie in two`;
+    const what = `has allocations that would become the network, broadcast, or gateway address of a /${spec.prefixLength}, or would span two networks`;
     throw inUseError(network, misplaced, `${what}: release them, or choose another length or gateway`);
   }
   const { name: _, flags: __, ...shared } = settings;
@@ -77,12 +77,12 @@ function refuseDivided(network: Network, size: bigint): void {
   for (const { name, range } of settings.pools ?? []) {
     const span = parseRange(range);
     if (!span || !isDivided(span.first, span.last)) continue;
-    const text = `Pool ${name} (${range}) would lie in two networks: change or delete it first`;
+    const text = `Pool ${name} (${range}) would span two networks: change or delete it first`;
     throw new PoolError('network_in_use', text, { network: id, pool: name });
   }
   const divided = [...reservations.values()].filter(({ first, last }) => isDivided(origin + first, origin + last));
   if (divided.length === 0) return;
-  const text = `Network ${id} has reservations that would lie in two networks: delete them first`;
+  const text = `Network ${id} has reservations that would span two networks: delete them first`;
   throw new PoolError('network_in_use', text, {
     network: id,
     reservations: divided.slice(0, NAMED).map(({ id }) => id),
@@ -98,12 +98,12 @@ function gatewayOf({ gateway, gatewayText = '' }: Network, part: Cidr, spec: Spl
   if (value !== undefined) {
     if (value >= first && value <= last) return value;
     const text = `${formatAddress(part.family, value)} is the network or broadcast address of ${formatCidr(part)}`;
-    throw invalid('gateways', `${text}: name another gateway for it`);
+    throw invalid('gateways', `${text}: specify another gateway for that network`);
   }
   if (spec.gateway === undefined && gateway !== undefined) {
     const owner = formatCidr(blockAt(part, gateway, part.prefixLength));
     const text = `gateway ${gatewayText} stays in ${owner}, and ${formatCidr(part)} needs its own`;
-    throw invalid('gateway', `${text}: first, last, or none; or name addresses in gateways`);
+    throw invalid('gateway', `${text}: set gateway to first, last, or none, or list addresses in gateways`);
   }
   return gatewayIn(part, spec.gateway ?? undefined);
 }

@@ -205,7 +205,7 @@ function repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): string | 
     const isNew = event.type === 'ip_allocated';
     if (isNew && !isAllocationId(id)) return `${event.ip} has an invalid id`;
     if (isNew && (isTaken.get(id) ?? findSameId(pool, event) !== undefined))
-      return `${event.ip} has the id ${id} of another`;
+      return `${event.ip} has the id ${id}, which another allocation already has`;
     isTaken.set(id, isNew);
   }
   return undefined;

@@ -38,7 +38,7 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
   for (const network of before.values()) {
     const [misplaced] = misplacedIn(network, parts, 1);
     if (misplaced)
-      return `${network.ipAt(misplaced.offset)} has no place in what takes the place of ${network.cidrText}`;
+      return `${network.ipAt(misplaced.offset)} does not fit into any network that replaces ${network.cidrText}`;
   }
   const shared = merged.length > 0 ? findSharedOwner([...before.values()]) : undefined;
   return shared && `${shared.allocation.vm_id} would have two addresses in network ${id}`;
