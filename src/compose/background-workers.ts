@@ -42,19 +42,27 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
   const isLeader = () => store.health().writable && (clusterLog?.isLeader ?? true);
   const deliveries = new Deliveries({ webhooks, events, sender, isLeader, log, now, random: Math.random });
   const poll = () =>
-    void clusterLog?.poll().catch((err: unknown) => log.debug({ err }, 'the cluster is not known now'));
+    void clusterLog?.poll().catch((err: unknown) => log.debug({ err }, 'could not read the cluster status'));
   const work = () => {
     if (store.health().writable)
-      void jobs.runDue().catch((err: unknown) => log.warn({ err }, 'a background job has failed'));
+      void jobs.runDue().catch((err: unknown) => log.warn({ err }, 'a background job failed'));
     if (isLeader())
-      void cases.proposalCleanup.run().catch((err: unknown) => log.debug({ err }, 'proposals will expire later'));
+      void cases.proposalCleanup
+        .run()
+        .catch((err: unknown) => log.debug({ err }, 'could not expire proposals; will retry'));
   };
   const renumber = () => {
     // Any node could, but they would only conflict with each other.
     if (isLeader())
-      void renumberingJob.run().catch((err: unknown) => log.warn({ err }, 'a renumbering will be retried'));
+      void renumberingJob
+        .run()
+        .catch((err: unknown) => log.warn({ err }, 'could not advance a renumbering; will retry'));
     if (isLeader())
-      void follower.run().catch((err: unknown) => log.warn({ err }, 'a network will follow its subnet later'));
+      void follower
+        .run()
+        .catch((err: unknown) =>
+          log.warn({ err }, 'could not update a network from the state of its subnet; will retry'),
+        );
   };
   // A command that works on a data folder starts no timer, but may request a sync.
   syncs.start({ isLeader, log });
@@ -64,7 +72,9 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
   };
   let syncTimer: NodeJS.Timeout | undefined;
   const announce = () => {
-    void cases.announcer.run(isLeader).catch((err: unknown) => log.debug({ err }, 'drift will be announced later'));
+    void cases.announcer
+      .run(isLeader)
+      .catch((err: unknown) => log.debug({ err }, 'could not announce drift; will retry'));
   };
   let driftTimer: NodeJS.Timeout | undefined;
   let renumberTimer: NodeJS.Timeout | undefined;

@@ -25,19 +25,24 @@ export async function openToCallers(config: Config, { log, tokens, useCase, isNe
     const scope = { actor: 'ippool', requestId: 'start' };
     await useCase.add(scope, { name: 'admin', role: 'admin', digest: digestOf(adminToken) }).catch((error: unknown) => {
       if (isNew) throw error;
-      log.warn({ err: error }, 'the token of --admin-token-file is not created yet: start this node again later');
+      log.warn({ err: error }, 'could not create the token from --admin-token-file; restart this node later to retry');
     });
   }
   if (tokens.isEmpty && oidc) {
     log.warn(
-      'only people who sign in can use this service, because there is no token: for hooks, set --admin-token-file',
+      'no token exists, so only signed-in users can use this service; set --admin-token-file to create a token for hooks',
     );
   }
   if (!tokens.isEmpty || isLocal || oidc) return;
-  const danger = `everybody who can connect to ${host} may change everything, because there is no token`;
+  const danger = `no token exists, so anyone who can connect to ${host} can change everything`;
   if (isNew && !insecureNoAuth) {
-    const remedy = 'set --admin-token-file, or --host 127.0.0.1 and run: ippool token create NAME --role admin';
-    throw new PoolError('usage', `${danger}: ${remedy}. --insecure-no-auth accepts it`, { field: '--host' });
+    const remedy =
+      'set --admin-token-file, or start with --host 127.0.0.1 and run: ippool token create NAME --role admin';
+    throw new PoolError(
+      'usage',
+      `${danger}: ${remedy}. To run without authentication anyway, pass --insecure-no-auth`,
+      { field: '--host' },
+    );
   }
   log.warn(`${danger}. Run: ippool token create NAME --role admin`);
 }

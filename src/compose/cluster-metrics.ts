@@ -31,7 +31,7 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
   return [
     {
       name: 'ippool_cluster_lag_seconds',
-      help: 'How long this node takes to catch up with everything that any node has stored',
+      help: 'Time this node takes to catch up with the changes stored by all nodes',
       type: 'gauge',
       read: async () => {
         const began = clock();
@@ -41,19 +41,19 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
     },
     {
       name: 'ippool_cluster_revision',
-      help: 'The newest revision of the shared log that this node has',
+      help: 'Latest revision of the shared log on this node',
       type: 'gauge',
       read: () => [{ value: store.revision }],
     },
     {
       name: 'ippool_cluster_conflicts_total',
-      help: 'Changes of this node that were decided again, because another node had changed the same first',
+      help: 'Changes on this node that were retried because of a conflicting change by another node',
       type: 'counter',
       read: () => [{ value: conflicts() }],
     },
     {
       name: 'ippool_cluster_nodes',
-      help: 'Nodes of ippool that respond',
+      help: 'Number of ippool nodes that respond',
       type: 'gauge',
       read: async () => {
         const nodes = (await state())?.nodes;
@@ -68,7 +68,7 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
     },
     {
       name: 'ippool_cluster_term',
-      help: 'How many leaders etcd has had, or failovers PostgreSQL',
+      help: 'Number of etcd leader changes or PostgreSQL failovers',
       type: 'gauge',
       read: async () => {
         const terms = ((await state())?.members ?? []).flatMap((member) => (member.state ? [member.state.term] : []));
@@ -77,13 +77,13 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
     },
     {
       name: 'ippool_cluster_database_bytes',
-      help: 'Size of the database of a member',
+      help: 'Database size of a member',
       type: 'gauge',
       read: () => ofMembers((member) => member.state?.bytes),
     },
     {
       name: 'ippool_cluster_database_quota_bytes',
-      help: 'How large that database may become; absent: it has no limit',
+      help: 'Maximum database size of a member; absent if unlimited',
       type: 'gauge',
       read: () => ofMembers((member) => member.state?.quota),
     },

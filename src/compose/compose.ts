@@ -82,7 +82,7 @@ export async function start(config: Config, fatal: (error: PoolError) => void): 
     throw error;
   }
   const sweeper = setInterval(() => {
-    sweep().catch((error: unknown) => log.debug({ err: error }, 'expired leases could not be released yet'));
+    sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));
   }, SWEEP_MS);
   health.phase = 'ready';
   await node?.serve(server.url);

@@ -67,7 +67,7 @@ export class DefaultNetwork {
       : [resolve(data), 'another --data folder'];
     throw new PoolError(
       'data_mismatch',
-      `${place} belongs to ${stored}, not to ${flag}: omit the flag to continue with it, or use ${remedy}`,
+      `${place} belongs to ${stored}, which conflicts with ${flag}: omit the flag to keep the stored network, or use ${remedy}`,
       { network: known.cidrText, gateway: known.gatewayText },
     );
   }

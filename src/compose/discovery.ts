@@ -52,7 +52,7 @@ function callMetrics(calls: () => readonly Measured[]): Metric[] {
   return [
     {
       name: 'ippool_provider_calls_total',
-      help: 'Requests of this node to providers by outcome: ok, throttled, denied, gone, transient, or aborted',
+      help: 'Requests from this node to providers by outcome: ok, throttled, denied, gone, transient, or aborted',
       type: 'counter',
       read: () =>
         calls().flatMap(({ labels, outcomes }) =>
@@ -61,7 +61,7 @@ function callMetrics(calls: () => readonly Measured[]): Metric[] {
     },
     {
       name: DURATION,
-      help: 'Time of a request to a provider, without the waits between attempts',
+      help: 'Duration of a request to a provider, excluding waits between attempts',
       type: 'histogram',
       read: () => calls().flatMap(({ labels, times }) => samplesOf(DURATION, times, labels, 1000)),
     },
@@ -74,7 +74,7 @@ function syncMetrics({ sources }: Observed, now: () => number): Metric[] {
   return [
     {
       name: 'ippool_provider_lag_seconds',
-      help: 'Time since the last sync began that has read all of a provider; without one, since it was set up',
+      help: "Time since the start of a provider's last complete sync, or since it was set up if there has been none",
       type: 'gauge',
       read: ofEach((source) => Math.max(0, now() - (lastSuccess(source)?.began_at ?? source.spec.at)) / 1000),
     },

@@ -27,7 +27,7 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
   const source = join(dir, 'etcd');
   const database = join(source, 'member/snap/db');
   if (!existsSync(database)) {
-    const text = `${dir} is no data folder of a node with an etcd member: it has no etcd/member/snap/db`;
+    const text = `${dir} is not the data folder of a node with an etcd member: etcd/member/snap/db is missing`;
     throw new PoolError('usage', text, { field: '--node-data' });
   }
   const copy = await mkdtemp(join(tmpdir(), 'ippool-member-'));
@@ -35,7 +35,7 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
     const lock = await open(database);
     try {
       if (!(await flock(lock.fd, 0)))
-        throw new PoolError('data_locked', `The etcd member in ${dir} runs: stop its node`);
+        throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
       await cp(source, join(copy, 'etcd'), { recursive: true });
     } finally {
       await lock.close();
@@ -53,10 +53,12 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
  * @throws PoolError `data_mismatch` when the node has data; `member_ended`
  */
 export async function withNewMember<T>({ member, etcdTls }: Config, work: () => Promise<T>): Promise<T> {
-  if (!member) throw new PoolError('internal', 'the settings name no cluster file');
+  if (!member) throw new PoolError('internal', 'no cluster file is configured');
   const folder = folderOf(member);
   if (existsSync(folder)) {
-    const text = `${folder} exists: this node has data already. Nothing was changed. Move it away, or create another node with ippool cluster init`;
+    const text =
+      `${folder} exists, so this node already has data. ` +
+      'Nothing was changed. Move the folder away, or create another node with ippool cluster init';
     throw new PoolError('data_mismatch', text, { dir: folder });
   }
   const { node_id, raft_addr } = member.file;

@@ -85,7 +85,7 @@ function driftMetric({ drifts }: UseCases): Metric {
     }));
   return {
     name: 'ippool_drift',
-    help: 'Differences between the real network and the plan that are not ignored',
+    help: 'Differences between the real network and the plan, excluding ignored drift',
     type: 'gauge',
     read,
   };
@@ -94,7 +94,7 @@ function driftMetric({ drifts }: UseCases): Metric {
 function proposalMetric({ proposalCleanup }: BackgroundTasks): Metric {
   return {
     name: 'ippool_proposals',
-    help: 'Proposals by status, including those that have ended and are not yet forgotten',
+    help: 'Proposals by status, including ended proposals that are still retained',
     type: 'gauge',
     read: () => [...proposalCleanup.count()].map(([status, value]) => ({ labels: { status }, value })),
   };
@@ -103,7 +103,7 @@ function proposalMetric({ proposalCleanup }: BackgroundTasks): Metric {
 function unattendedMetric({ executor }: BackgroundTasks): Metric {
   return {
     name: 'ippool_proposals_unattended',
-    help: 'Proposals that are half done, without a comment since, or a later one for their subnet that is done',
+    help: 'Partially executed proposals that have had neither a comment since nor a later completed proposal for the same subnet',
     type: 'gauge',
     read: () => [{ value: executor.countUnattended() }],
   };
@@ -119,7 +119,7 @@ function poolMetrics(pool: AddressSpace, { byType }: ChangeCounts): Metric[] {
     },
     {
       name: 'ippool_audit_entries_total',
-      help: 'Changes by type, as the audit log names them; in a cluster, those of all nodes',
+      help: 'Changes by audit log action; in a cluster, the changes of all nodes',
       type: 'counter',
       read: () => [...byType].map(([type, value]) => ({ labels: { type }, value })),
     },
@@ -129,7 +129,7 @@ function poolMetrics(pool: AddressSpace, { byType }: ChangeCounts): Metric[] {
 function fullDateMetric(dates: ExhaustionDates): Metric {
   return {
     name: 'ippool_network_full_timestamp_seconds',
-    help: 'When a network will be full if its use goes on as in the last weeks, for the 100 first ones; seconds since 1970',
+    help: 'Forecast time at which a network will be full, for the 100 networks that fill up first, in Unix seconds',
     type: 'gauge',
     read: () =>
       dates.current.map(({ network: { id, vrf, cidrText }, at }) => ({
@@ -142,7 +142,7 @@ function fullDateMetric(dates: ExhaustionDates): Metric {
 function certificateMetric({ tls, etcdTls }: Config): Metric {
   return {
     name: 'ippool_certificate_expiry_timestamp_seconds',
-    help: 'When the certificate of this service, or the one that it shows to etcd, expires; seconds since 1970',
+    help: "Expiry time of this service's server certificate or its client certificate for etcd, in Unix seconds",
     type: 'gauge',
     read: () =>
       Object.entries({ api: tls?.current.cert, etcd: etcdTls?.cert }).flatMap(([certificate, pem]) =>
@@ -165,6 +165,6 @@ export async function listenForScrapes(
     const text = error.message.replaceAll(/--(?:port|host)\b/g, '--metrics-port');
     throw new PoolError(error.code, text, error.details, error.cause);
   });
-  log.info({ metrics: `${server.url}/metrics` }, `metrics are on ${server.url}/metrics`);
+  log.info({ metrics: `${server.url}/metrics` }, `serving metrics at ${server.url}/metrics`);
   return server;
 }

@@ -34,7 +34,7 @@ function jobSchedules(configured: Config['schedules']): Schedules {
   const names = Object.keys(DEFAULT_SCHEDULES);
   const unknown = [...configured.keys()].find((name) => !names.includes(name));
   if (unknown !== undefined) {
-    const text = `--jobs has ${unknown}, and the jobs are ${names.join(', ')}`;
+    const text = `--jobs names the unknown job ${unknown}; the jobs are ${names.join(', ')}`;
     throw new PoolError('usage', text, { field: '--jobs' });
   }
   const usual = Object.entries(DEFAULT_SCHEDULES).map(([name, text]) => [name, scheduleOf(text)] as const);

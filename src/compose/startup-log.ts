@@ -21,14 +21,15 @@ const WORLD_WRITABLE = 0o002;
 export function logClock(log: Logger, clock: Clock, latest: number): void {
   const ahead = clock.ahead();
   if (clock.now() - ahead < FIRST_SET) {
-    log.warn('the clock of this machine is not set: leases that are granted now begin when it is');
+    log.warn('the system clock is not set; leases granted now start when the clock is set');
     return;
   }
   if (ahead <= HOUR_MS) return;
   const facts = { ahead_seconds: Math.round(ahead / 1000), latest: new Date(latest).toISOString() };
   log.warn(
     facts,
-    'the clock of this machine is behind the newest record: time continues from that record. If the clock was ahead then, stop ippool and run: ippool journal set-time',
+    'the system clock is earlier than the newest record, so time continues from that record. ' +
+      'If that record was written with a wrong clock, stop ippool and run: ippool journal set-time',
   );
 }
 
@@ -36,7 +37,7 @@ export function logClock(log: Logger, clock: Clock, latest: number): void {
 export function logClockSet(log: Logger, set: { readonly now: number; readonly begun: number } | undefined): void {
   if (!set) return;
   const time = new Date(set.now).toISOString();
-  log.info({ time, begun: set.begun }, `the clock is set: ${set.begun} leases and reservations begin now`);
+  log.info({ time, begun: set.begun }, `the system clock was set; ${set.begun} leases and reservations start now`);
 }
 
 /** Logs what this node serves, and notifies systemd. */
@@ -61,11 +62,11 @@ export function logReady(
   const count = [...pool.networks].length;
   const what = network
     ? `${network.cidrText} with gateway ${network.gatewayText ?? 'none'}, ${network.allocated} of ${network.allocated + network.available} addresses allocated${count > 1 ? `, and ${count - 1} more ${count === 2 ? 'network' : 'networks'}` : ''}`
-    : `no network of its own, ${count === 1 ? '1 other' : `${count} others`}`;
+    : `no default network, ${count === 1 ? '1 other' : `${count} others`}`;
   const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);
   if (data !== null && (statSync(data).mode & WORLD_WRITABLE) !== 0) {
-    log.warn(`every user of this machine can change the data in ${data}, tokens included. Run: chmod o-w ${data}`);
+    log.warn(`every user on this machine can modify the data in ${data}, including tokens. Run: chmod o-w ${data}`);
   }
   const elsewhere = shared ? `stored in ${shared.place} by node ${config.nodeId}` : 'stored in memory only';
   const place = data === null ? elsewhere : `stored in ${data}`;

@@ -13,7 +13,7 @@ export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches
   return [
     {
       name: 'ippool_store_writable',
-      help: 'Whether changes can be stored: 0 if the disk is full, or the cluster has no quorum',
+      help: 'Whether changes can be stored: 0 if the disk is full or the cluster has no quorum',
       type: 'gauge',
       read: () => [{ labels: { store: kind }, value: store.health().writable ? 1 : 0 }],
     },
@@ -25,7 +25,7 @@ export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches
     },
     {
       name: SIZE,
-      help: 'Changes that became durable together',
+      help: 'Number of changes made durable in one batch',
       type: 'histogram',
       read: () => samplesOf(SIZE, batches.sizes),
     },
@@ -53,7 +53,10 @@ export function folderMetrics(dir: string): Metric[] {
     },
     ...(['free', 'size'] as const).map((what): Metric => ({
       name: `ippool_data_disk_${what}_bytes`,
-      help: what === 'free' ? 'Free space for the data folder' : 'Size of the file system with the data folder',
+      help:
+        what === 'free'
+          ? 'Free space on the file system of the data folder'
+          : 'Size of the file system of the data folder',
       type: 'gauge',
       read: async (): Promise<Sample[]> => {
         const { bsize, bavail, blocks } = await statfs(dir);

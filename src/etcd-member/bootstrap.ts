@@ -45,8 +45,8 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<B
     if (waited % SAY_AGAIN_MS === 0) {
       const what = `POST /api/v1/cluster/nodes {"node_id":${file.node_id},"addr":"${file.raft_addr}"}`;
       const facts = { node_id: file.node_id, raft_addr: file.raft_addr, members: others };
-      const why = peers ? `waiting to be added: ${what} at one of its nodes` : 'waiting for a member that responds';
-      log('warn', facts, `the cluster does not know this node: ${why}`);
+      const why = peers ? `waiting to be added; send ${what} to an existing node` : 'waiting for a member to respond';
+      log('warn', facts, `this node is not yet a member of the cluster: ${why}`);
     }
     await sleep(AGAIN_MS);
   }

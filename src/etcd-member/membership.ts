@@ -122,7 +122,7 @@ export class EtcdMembership implements Membership {
     for (let attempt = 1; ; attempt++) {
       const response = await this.#state(url, ({ failure }) => failure === 'distrusted');
       if (response?.state.leader !== undefined && !response.isLearner) return;
-      const lack = response?.isLearner === true ? 'it has yet to catch up' : 'it waits for the other members';
+      const lack = response?.isLearner === true ? 'it is still catching up' : 'it is waiting for the other members';
       if (attempt % SAY_AGAIN === 0) waiting(lack);
       await sleep(AGAIN_MS);
     }
@@ -196,7 +196,7 @@ const REFUSALS = [
   {
     said: /Peer URLs already exists|member ID already exist/,
     code: 'node_exists',
-    message: 'A node with this address is a member already',
+    message: 'A node with this address is already a member',
   },
   {
     said: /too many learner members/,
@@ -206,7 +206,7 @@ const REFUSALS = [
   {
     said: /unhealthy cluster|not enough started members/,
     code: 'quorum_at_risk',
-    message: 'The members that are up would be no majority then: nothing was changed. Bring the others up first',
+    message: 'The cluster would lose its quorum, so nothing was changed. Start the members that are down first',
   },
 ] as const;
 

@@ -64,7 +64,12 @@ export class Member {
     const { log } = this.#options;
     await mkdir(folderOf(this.#options), { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
       const { message } = cause as Error;
-      throw new PoolError('usage', `data_dir of the cluster file: ${message}`, { field: 'data_dir' }, cause);
+      throw new PoolError(
+        'usage',
+        `Cannot create the data_dir of the cluster file: ${message}`,
+        { field: 'data_dir' },
+        cause,
+      );
     });
     const beginning = await beginningOf(this.#options, log);
     if (this.#isStopping) return;

@@ -24,7 +24,7 @@ export class SpaceWatch {
         const remedy = isNearlyFull({ ...state, bytes: bytesInUse })
           ? 'give etcd a larger quota, or keep less history (--audit-retention)'
           : 'defragment it (etcdctl defrag)';
-        this.#log('warn', facts, `the database of etcd at node ${node} has ${percent} % of its quota: ${remedy}`);
+        this.#log('warn', facts, `the etcd database on node ${node} has reached ${percent}% of its quota: ${remedy}`);
       }
       this.#warned.set(id, isNearlyFull(state) ? percent : 0);
     }

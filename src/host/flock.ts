@@ -29,7 +29,7 @@ export function flock(fd: number, waitMs: number): Promise<boolean> {
 
 /** Why flock could not run, and the remedy. The error for a missing /dev/null is the same as for a missing program. */
 function spawnProblem(cause: NodeJS.ErrnoException): string {
-  if (!existsSync('/dev/null')) return 'there is no /dev/null. Mount /dev into this root file system';
-  if (cause.code === 'ENOENT') return 'the command flock is missing. Install util-linux';
-  return `cannot run flock (${cause.message}). Correct that`;
+  if (!existsSync('/dev/null')) return '/dev/null does not exist. Mount /dev into this root file system';
+  if (cause.code === 'ENOENT') return 'the flock command is missing. Install util-linux';
+  return `cannot run flock (${cause.message}). Fix the cause`;
 }

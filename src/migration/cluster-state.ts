@@ -158,7 +158,7 @@ export class ClusterState {
     const started = (await view.list(FENCE)).filter(({ position }) => position > read);
     const nodes = [...new Set([...running, ...started.map(({ name }) => textIn(FENCE, name))])];
     if (nodes.length === 0) return;
-    throw new PoolError('data_locked', `Stop ippool first: it runs as node ${nodes.join(', ')}`, { nodes });
+    throw new PoolError('data_locked', `Stop ippool first: it is running as node ${nodes.join(', ')}`, { nodes });
   }
 
   /** The first condition is the word of this migration, so that a change whose outcome is unknown can be repeated. */
@@ -183,7 +183,7 @@ export class ClusterState {
   }
 
   #occupied(): PoolError {
-    const text = `${this.place} has data already: nothing was changed. Name another place there with --etcd-prefix or --postgres-schema, or delete the data first`;
+    const text = `${this.place} already contains data: nothing was changed. Choose another --etcd-prefix or --postgres-schema, or delete the data first`;
     return new PoolError('data_mismatch', text, { place: this.place });
   }
 }

@@ -65,7 +65,7 @@ export async function copy(reducers: Reducers, cluster: ClusterState, confirm: (
 
 function admit(reducers: Reducers, event: DomainEvent): void {
   const violation = reducers.admit(event);
-  if (violation !== undefined) throw new PoolError('data_corrupt', `The copy contradicts itself: ${violation}`);
+  if (violation !== undefined) throw new PoolError('data_corrupt', `The copy is inconsistent: ${violation}`);
 }
 
 export function verify(expected: Summary, reducers: Reducers): void {

@@ -24,7 +24,7 @@ export interface LoadedBackup extends BackupFacts {
  * backup, such as a reader of the events, is refused, instead of missing what has another content now.
  */
 const GAP = 1_000_000_000;
-const REMEDY = 'Select a new folder, or keep its files below it with --replace';
+const REMEDY = 'Select a new folder, or use --replace, which moves the existing files to a subfolder';
 /** Events of the history that are written at once. */
 const BATCH = 5000;
 
@@ -40,7 +40,7 @@ export async function loadBackup(file: string, registry: Reducers, name = file):
   const state = (events: readonly DomainEvent[]) => {
     for (const event of events) {
       const violation = reducers.admit(event);
-      if (violation !== undefined) throw new PoolError('data_corrupt', `${name} contradicts itself: ${violation}`);
+      if (violation !== undefined) throw new PoolError('data_corrupt', `${name} is inconsistent: ${violation}`);
     }
   };
   const facts = await readBackup(file, { head: (head) => reducers.requireKnown(head.families), state }, name);

@@ -7,5 +7,5 @@ export function unavailable(reason: string, cause?: unknown): PoolError {
 
 /** The error when a shared store no longer has what it has delivered. No database does so by itself. */
 export function restoredError(): PoolError {
-  return unavailable('the store went back to an older copy of its data, as after a restore: start this node again');
+  return unavailable('the store reverted to an older copy of its data, as after a restore: restart this node');
 }

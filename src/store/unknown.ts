@@ -4,7 +4,7 @@ import { PoolError } from '../errors.ts';
 export function unknownFormatError(what: string, name: string): PoolError {
   return new PoolError(
     'data_mismatch',
-    `The data holds ${what} ${name}, which this ippool does not know. Nothing was changed. Start it with the newer ippool that wrote it`,
+    `The data contains ${what} ${name}, which this version does not support. Nothing was changed. Use the newer ippool that wrote it`,
     { name },
   );
 }

@@ -22,7 +22,7 @@ const NEWLINE = 0x0a;
 /** Bytes of a line. The longest has one commit, which a request of the API has made. */
 const LONGEST = 256 * 1024 * 1024;
 const GZIP = 0x1f;
-const REMEDY = 'Nothing was changed. Copy the file again from where it was made, or use an earlier backup';
+const REMEDY = 'Nothing was changed. Copy the file again from its source, or use an earlier backup';
 
 /**
  * Reads a backup and checks every line of it.
@@ -101,7 +101,8 @@ class BackupReader {
     this.#line++;
     const sealed = this.#end ? undefined : unseal(bytes);
     if (!sealed && this.#line === 1) throw this.#foreign(bytes);
-    if (!sealed) throw this.#damaged(this.#end ? 'something follows its end' : 'the line cannot be read');
+    if (!sealed)
+      throw this.#damaged(this.#end ? 'there is data after the end of the backup' : 'the line cannot be read');
     if (!crcMatches(sealed, this.#crc)) throw this.#damaged('the line has a wrong checksum');
     this.#crc = sealed.crc;
     const { state, history, end, failed } = sealed.value as {
@@ -133,13 +134,13 @@ class BackupReader {
   /** @throws PoolError `data_corrupt` when lines are missing */
   end(): BackupFacts {
     if (this.#head && this.#end) return { head: this.#head, counts: this.#end };
-    throw this.#line === 0 ? this.#foreign(Buffer.concat(this.#rest)) : this.#damaged('the rest is missing');
+    throw this.#line === 0 ? this.#foreign(Buffer.concat(this.#rest)) : this.#damaged('the file is truncated');
   }
 
   /** An error of the operating system, or of zlib. */
   errorOf(error: NodeJS.ErrnoException): PoolError {
     const { code = '', message } = error;
-    if (code === 'Z_BUF_ERROR') return this.#damaged('the rest is missing');
+    if (code === 'Z_BUF_ERROR') return this.#damaged('the file is truncated');
     if (code.startsWith('Z_')) return this.#damaged(message);
     const text = code === 'ENOENT' ? 'there is no such file' : message;
     return new PoolError('data_io', `Cannot read ${this.#file}: ${text}`, { file: this.#file, errno: code }, error);
@@ -159,7 +160,7 @@ class BackupReader {
         ? 'it is empty'
         : isExport
           ? 'it is an export: use ippool import'
-          : 'ippool backup did not write it';
-    return new PoolError('data_mismatch', `${file} is no backup: ${what}. Nothing was changed`, { file });
+          : 'it was not written by ippool backup';
+    return new PoolError('data_mismatch', `${file} is not a backup: ${what}. Nothing was changed`, { file });
   }
 }

@@ -46,7 +46,9 @@ export class EtcdEngine implements Engine {
     if (succeeded || responses[0]?.response_range?.kvs[0]?.value.toString() === MARK) return;
     throw new PoolError(
       'data_mismatch',
-      `etcd has data of an earlier ippool at ${this.#prefix}, which this one cannot read: nothing was changed. Copy the data to a folder with the ippool that wrote them (ippool migrate --from-etcd … --to DIR), and to another prefix with this one (ippool migrate --from DIR --to-etcd … --etcd-prefix …)`,
+      `etcd contains data from an older ippool at ${this.#prefix}, which this version cannot read: ` +
+        'nothing was changed. Copy the data to a folder with the older ippool (ippool migrate --from-etcd … --to DIR), ' +
+        'then to another prefix with this version (ippool migrate --from DIR --to-etcd … --etcd-prefix …)',
       { prefix: this.#prefix },
     );
   }

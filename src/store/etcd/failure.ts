@@ -27,12 +27,18 @@ function inShort(details: string): string {
 /** What Node and OpenSSL say of a handshake that failed, and what to do about it. */
 const DISTRUST: readonly (readonly [RegExp, string])[] = [
   [/certificate (has expired|is not yet valid)/, 'renew its certificate, or set the clock of this machine'],
-  [/does not match certificate's altnames/, 'its certificate has to name this host, or --etcd one that it names'],
+  [
+    /does not match certificate's altnames/,
+    'its certificate must name this host, or --etcd must use a host that the certificate names',
+  ],
   [
     /unable to (verify the first|get (local )?issuer) certificate|self[- ]signed certificate/,
     '--etcd-ca must contain its certificate authority',
   ],
-  [/alert (bad certificate|unknown ca|certificate \w+)/, 'it asks for another --etcd-cert, of its authority and valid'],
+  [
+    /alert (bad certificate|unknown ca|certificate \w+)/,
+    'it rejected the client certificate; --etcd-cert must be valid and signed by a CA that etcd trusts',
+  ],
 ];
 
 /** Caused by the data in etcd or by the request: another endpoint would refuse it too. */

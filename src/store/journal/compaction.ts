@@ -107,7 +107,7 @@ export class Compaction {
     const after = await this.rotate(before);
     if (after !== before) return after;
     await before.close();
-    throw new PoolError('storage_full', `No room to open ${dir}: free space and start again`, { dir });
+    throw new PoolError('storage_full', `Not enough disk space to open ${dir}: free up space and start again`, { dir });
   }
 
   /** Aborts a running compaction: the journal is complete without it, and the next start deletes its files. */

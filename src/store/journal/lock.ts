@@ -27,7 +27,7 @@ export async function lockFolder(dir: string, flags: typeof LOCKING | 'r' = LOCK
       if (waitMs === 0 || current === holder) {
         throw new PoolError(
           'data_locked',
-          `${dir} is in use by another ippool${current ? ` (process ${current})` : ''}: stop that one, or use another --data folder`,
+          `${dir} is in use by another ippool${current ? ` (process ${current})` : ''}: stop it, or use another --data folder`,
           { dir },
         );
       }

@@ -131,7 +131,7 @@ export class Log {
       const { code = '' } = error as NodeJS.ErrnoException;
       throw new PoolError(
         'storage_full',
-        `Nothing was changed: no space on the disk (${code}). Free space for the data folder and try again`,
+        `Nothing was changed: no space on the disk (${code}). Free up space for the data folder and try again`,
         { errno: code },
       );
     }

@@ -137,6 +137,6 @@ export function checkHeader(name: string, header: Header, base: number, chain: n
 }
 
 function missing(base: number, first: number | undefined): string {
-  if (base > 0) return `journal-${base}.jsonl is missing, which continues from this snapshot`;
-  return `snapshot-${String(first)}.json is missing, the state from which this journal continues`;
+  if (base > 0) return `journal-${base}.jsonl, which continues from this snapshot, is missing`;
+  return `snapshot-${String(first)}.json, from which this journal continues, is missing`;
 }

@@ -18,7 +18,12 @@ export function unregisteredError(type: string): PoolError {
 export function openError(dir: string, error: unknown): PoolError {
   if (error instanceof PoolError) return error; // also a failed sync, whatever its reason
   if (!isFull(error)) return ioError(`open the data folder ${dir}`, error);
-  return new PoolError('storage_full', `No space to open ${dir}: free space and start again`, { dir }, error);
+  return new PoolError(
+    'storage_full',
+    `Not enough disk space to open ${dir}: free up space and start again`,
+    { dir },
+    error,
+  );
 }
 
 /** @throws PoolError `data_mismatch` for a folder without journals and snapshots */
@@ -31,7 +36,8 @@ export async function refuseEmpty(dir: string): Promise<void> {
 export function lostJournalError(dir: string): PoolError {
   return new PoolError(
     'data_corrupt',
-    `${dir} has lost its journal: ippool has served from it before. Restore its files. To start with an empty pool, delete LOCK`,
+    `${dir} has lost its journal: ippool has used this folder before, ` +
+      'but the files are missing. Restore them, or delete LOCK to start with an empty pool',
     { file: journalName(0), offset: 0, rule: 'generation' },
   );
 }

@@ -66,7 +66,7 @@ async function read(dir: string, registry: Reducers, time: number) {
   for (const event of reducers.snapshot().events) {
     const changed = reducers.notAfter(event, time);
     const violation = next.admit(changed);
-    if (violation !== undefined) throw new PoolError('internal', `${dir} cannot have this time: ${violation}`);
+    if (violation !== undefined) throw new PoolError('internal', `Cannot set this time in ${dir}: ${violation}`);
     if (changed === event) continue;
     isAny = true;
     const kind = reducers.kindOf(event);

@@ -165,7 +165,7 @@ async function verifyChecksum(path: string, file: string) {
     last = { offset: offset + start, bytes: Buffer.from(bytes.subarray(start)) };
   }
   const seal = /^\],"count":(\d{1,15}),"crc":"([0-9a-f]{8})"\}\n$/.exec(last.bytes.toString('latin1'));
-  if (!head || !seal) throw corruptError(file, last.offset, 'form', 'the snapshot has no end');
+  if (!head || !seal) throw corruptError(file, last.offset, 'form', 'the snapshot is truncated');
   crc = crc32(last.bytes.subarray(0, last.bytes.lastIndexOf(',"crc"')), crc);
   if (seal[2] !== hex32(crc)) throw corruptError(file, last.offset, 'crc', 'the snapshot has a wrong checksum');
   return { head, end: last.offset, count: Number(seal[1]), size: last.offset + last.bytes.length };

@@ -39,7 +39,7 @@ export async function endCrash(tail: Tail, { now, log }: Pick<CompactionOptions,
   log(
     'warn',
     { file: basename(tail.path), offset: tail.end, bytes: tail.length - tail.end, copy },
-    'truncated an unfinished write of the last crash, which no client had a response for, and kept a copy',
+    'truncated a write that a crash left unfinished, and kept a copy; no client had received a response for it',
   );
 }
 

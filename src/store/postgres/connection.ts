@@ -36,7 +36,7 @@ export class Servers {
         const [found] = await session.query('SHOW transaction_read_only', timeoutMs);
         if (this.#readsOnly || found?.rows[0]?.[0] === 'off') return session;
         throw failureOf(
-          { message: 'it accepts no changes: it is a standby, or default_transaction_read_only is on' },
+          { message: 'the server is read-only: it is a standby, or default_transaction_read_only is on' },
           session.name,
         );
       } catch (error) {
@@ -84,7 +84,7 @@ export class Session {
       const hasPassword = typeof (this.#client as { readonly password?: unknown }).password === 'string';
       throw hasPassword || (error as { code?: unknown }).code
         ? error
-        : { message: 'it demands a password', code: '28P01' };
+        : { message: 'a password is required', code: '28P01' };
     });
     await this.#within(timeoutMs, connected);
   }
@@ -172,7 +172,7 @@ export class Lane {
 
   async #open(): Promise<Session> {
     try {
-      if (this.#isClosed) throw failureOf({ message: 'this node has left it' }, 'its address');
+      if (this.#isClosed) throw failureOf({ message: 'this node has closed the connection' }, 'its address');
       const session = await this.#servers.connect(this.#timeoutMs);
       session.ended = () => (this.#session = undefined);
       await this.#opened(session);

@@ -13,11 +13,11 @@ const DISTRUST = /^(28|3D|ERR_TLS|.*CERT|.*_SIGNATURE)/;
 /** What to do, by the beginning of the code. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^28P01/, 'set it in PGPASSWORD, or in the password file ~/.pgpass'],
-  [/^3D000/, 'create it with createdb, or name another in --postgres'],
-  [/^ERR_TLS_CERT_ALTNAME/, 'name the server in --postgres as its certificate does'],
+  [/^3D000/, 'create it with createdb, or specify another database in --postgres'],
+  [/^ERR_TLS_CERT_ALTNAME/, "use the host name from the server's certificate in --postgres"],
   [
     /CERT|_SIGNATURE/,
-    'name the file with the CA that signed its certificate, --postgres "postgresql://…?sslrootcert=ca.pem"',
+    'specify the file with the CA that signed its certificate: --postgres "postgresql://…?sslrootcert=ca.pem"',
   ],
 ];
 /** Classes of errors by which the server refused a statement, and would do so again. */

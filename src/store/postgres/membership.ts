@@ -29,7 +29,7 @@ export class PostgresMembership implements Membership {
   }
 
   add(): Promise<void> {
-    const text = 'A node on PostgreSQL needs no place in a cluster: start it with the same --postgres';
+    const text = 'With PostgreSQL, nodes do not need to be added: start the new node with the same --postgres';
     return Promise.reject(new PoolError('invalid_request', text));
   }
 

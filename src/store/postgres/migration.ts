@@ -157,18 +157,18 @@ function outdatedError(schema: string, version: number): PoolError {
 }
 
 function noSchemaError(schema: string): PoolError {
-  const remedy = 'name another --postgres-schema, or create them with ippool db migrate';
-  return new PoolError('data_mismatch', `The schema ${schema} has no tables of ippool: ${remedy}`);
+  const remedy = 'specify another --postgres-schema, or create them with ippool db migrate';
+  return new PoolError('data_mismatch', `The schema ${schema} has no ippool tables: ${remedy}`);
 }
 
 function refuseUnknown({ version, minimum, application, checksums }: SchemaState, schema: string): void {
   if (version > MIGRATIONS.length && minimum > MIGRATIONS.length) {
-    const text = `The schema ${schema} has version ${version} of ippool ${application}, which this ippool does not know. Start the newer one`;
+    const text = `The schema ${schema} has version ${version}, written by ippool ${application}, which this version does not support. Use the newer ippool`;
     throw new PoolError('data_mismatch', text, { version });
   }
   const changed = MIGRATIONS.findIndex((each, i) => checksums[i] !== undefined && checksums[i] !== checksumOf(each));
   if (changed < 0) return;
-  const text = `The schema ${schema} was made by another build of the same version (step ${changed + 1}): start that one`;
+  const text = `The schema ${schema} was created by a different build of the same version (migration ${changed + 1} differs): use that build`;
   throw new PoolError('data_mismatch', text, { version });
 }
 

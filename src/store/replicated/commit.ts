@@ -29,7 +29,7 @@ export class Commit {
   }
 
   /** @param error undefined: another node was first */
-  reject(error = new PoolError('conflict', 'Another node was first: nothing was changed')): void {
+  reject(error = new PoolError('conflict', 'Another node made a conflicting change first: nothing was changed')): void {
     this.isSettled = true;
     this.#reject(error);
   }

@@ -242,7 +242,7 @@ export class Compactor {
   #do(step: () => Promise<void>): void {
     this.#work = this.#work.then(step).catch((err: unknown) => {
       if (this.#isClosed) return;
-      this.#options.log('warn', { err }, 'the log could not be shortened: trying again');
+      this.#options.log('warn', { err }, 'could not compact the log; will retry');
       this.#tidyLater(DELAY_MS);
     });
   }

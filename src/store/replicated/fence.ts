@@ -9,7 +9,7 @@ export const REMOVED = 'removed';
 export class FenceLost extends PoolError {
   constructor(found: Document | undefined) {
     if (found?.value.toString() === REMOVED) super('node_removed', 'this node was removed from the cluster');
-    else super('data_locked', 'Another process uses this node id. Give every node a --node-id of its own');
+    else super('data_locked', 'Another process is using this node ID. Give every node a unique --node-id');
   }
 }
 

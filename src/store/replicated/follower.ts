@@ -132,7 +132,7 @@ export class Follower {
   #moveOn(): void {
     if (!this.#end || this.#options.clock() - this.#since < this.#silence) return;
     this.#silence *= 2;
-    this.#options.log('warn', { position: this.#position }, 'the store delivers nothing: trying another server');
+    this.#options.log('warn', { position: this.#position }, 'the store sends no updates: trying another server');
     this.#end(true);
     this.#ended();
   }

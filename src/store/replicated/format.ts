@@ -28,6 +28,6 @@ export function formatOf({ value }: Pick<Document, 'value'>): number {
 export function newerVersionError(what: string): PoolError {
   return new PoolError(
     'data_mismatch',
-    `The cluster has ${what}, which this ippool does not know. Start the newer ippool that wrote it`,
+    `The cluster contains ${what}, which this version does not support. Use the newer ippool that wrote it`,
   );
 }

@@ -98,7 +98,10 @@ async function readSnapshot(view: View): Promise<Snapshot | undefined> {
   }
   const first = await view.get(numbered(SEGMENT, 1));
   if (first?.value.toString().startsWith(MIGRATION) !== true) return undefined;
-  throw new PoolError('data_mismatch', 'The state of the cluster is incomplete: run ippool migrate again, to its end');
+  throw new PoolError(
+    'data_mismatch',
+    'The state of the cluster is incomplete: run ippool migrate again and let it finish',
+  );
 }
 
 /** Everything that is stored behind a segment, or from the open segment of a replica on. @throws PoolError `data_corrupt` */

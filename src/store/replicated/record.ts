@@ -29,7 +29,7 @@ export function unitText({ on, claims, changes, events }: Unit): string {
   if (text.length <= MAX_BYTES / 3 || Buffer.byteLength(text) <= MAX_BYTES) return text;
   throw new PoolError(
     'commit_too_large',
-    `Nothing was changed: ${events.length} changes are more than a cluster can make at once. Ask for fewer in one request`,
+    `Nothing was changed: ${events.length} changes are more than a cluster can commit at once. Split the request into smaller ones`,
     { changes: events.length },
   );
 }

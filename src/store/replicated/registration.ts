@@ -89,7 +89,7 @@ export class Registration {
       const there = await (await engine.view()).get(named(NODE, node));
       if (!there || self.hasEnded(factsIn(there).process ?? '')) return;
       if (seen === undefined)
-        log('warn', { node }, 'this node was registered a moment ago: waiting until that process is gone');
+        log('warn', { node }, 'this node ID was registered recently: waiting for the other process to exit');
       else if (seen !== there.position) throw inUseError(there);
       seen = there.position;
       await sleep(POLL_INTERVAL_MS);
@@ -115,7 +115,11 @@ export class Registration {
     const clocks = theirs.filter(Number.isFinite);
     const skew = skewOf(own, clocks);
     if (skew !== 0 && this.#skew === 0)
-      log('warn', { ahead_seconds: Math.round(-skew / 1000) }, 'this clock differs from most others: using theirs');
+      log(
+        'warn',
+        { ahead_seconds: Math.round(-skew / 1000) },
+        "this node's clock differs from that of most other nodes: using their time",
+      );
     else if (skew === 0 && this.#skew !== 0) log('info', {}, 'the clock of this machine agrees with the others again');
     this.#skew = skew;
     const slowest = Math.min(own, ...clocks);
@@ -153,5 +157,5 @@ function factsIn({ value }: Document): Facts {
 
 function inUseError(document: Document): PoolError {
   const why = `Node id ${textIn(NODE, document.name)} is in use: another node runs at ${factsIn(document).url ?? 'an unknown address'}`;
-  return new PoolError('data_locked', `${why}. Give every node a --node-id of its own`, { field: 'node-id' });
+  return new PoolError('data_locked', `${why}. Give every node a unique --node-id`, { field: 'node-id' });
 }

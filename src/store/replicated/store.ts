@@ -24,11 +24,10 @@ import { sleep } from '../../retry.ts';
 const HEARTBEAT_MS = 1000;
 /** How often a node that reads from a standby looks for what a client has seen. */
 const BEHIND_MS = 50;
-const ASLEEP = 'this node was away for longer than history is kept: start it again';
-const OUTVOTED = 'this node came to another state than most others: start it again, so that it loads theirs';
-const READS_ONLY = 'this node only reads: send changes to another one';
-const DISPUTED =
-  'two nodes came to different states: start the wrong one again, so that it loads the state of the other';
+const ASLEEP = 'this node was disconnected for longer than the history is kept: restart it';
+const OUTVOTED = "this node's state differs from that of most other nodes: restart it to load their state";
+const READS_ONLY = 'this node is read-only: send changes to another node';
+const DISPUTED = "two nodes have different states: restart the node whose state is wrong, so that it loads the other's";
 
 /**
  * A store that several nodes share: a log of proposals. Every node decides on its own replica; a proposal takes effect if its
@@ -129,18 +128,19 @@ export class LogStore implements ReplicatedStore {
   }
 
   async commit(events: readonly DomainEvent[]): Promise<void> {
-    if (this.#state !== 'open') throw unavailable('this node is not open');
+    if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
     if (this.#options.readsOnly) throw unavailable(READS_ONLY);
     if (this.#isDisputed) throw unavailable(DISPUTED);
     const { formatOfType } = this.#options;
     const early = events.find(({ type }) => (formatOfType?.(type) ?? 1) > this.#replica.format);
-    if (early) throw unavailable('nodes of an earlier version run, which do not know this kind of change: update them');
+    if (early)
+      throw unavailable('some nodes run an older version that does not support this kind of change: upgrade them');
     const { claims, changes } = this.#options.reducers.requirementsOf(events);
     await this.#writer.commit({ on: this.#replica.position, claims, changes, events });
   }
 
   async barrier(): Promise<void> {
-    if (this.#state !== 'open') throw unavailable('this node is not open');
+    if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(unavailable('no response in time')), TIMEOUT_MS);
@@ -157,7 +157,8 @@ export class LogStore implements ReplicatedStore {
     for (const began = clock(); revision > this.#follower.position;) {
       await this.barrier();
       if (!readsOnly) return; // a client can only know it from a node that has it
-      if (clock() - began > TIMEOUT_MS) throw unavailable('the standby has not received so much yet');
+      if (clock() - began > TIMEOUT_MS)
+        throw unavailable('the standby has not yet caught up to the requested revision');
       await sleep(BEHIND_MS);
     }
   }
@@ -207,7 +208,7 @@ export class LogStore implements ReplicatedStore {
         this.#compactor.recorded(isOwn);
       } else if (name.startsWith(SEGMENT)) {
         const number = numberIn(SEGMENT, name);
-        if (number !== this.#replica.number + 1) throw unavailable('the log was begun anew: start this node again');
+        if (number !== this.#replica.number + 1) throw unavailable('the log was reinitialized: restart this node');
         this.#replica.begin(number, document);
         this.#compactor.began(document);
       } else if (name === this.#fence.name && !this.#fence.isOwn(value.toString())) {

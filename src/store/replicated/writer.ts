@@ -74,7 +74,8 @@ export class Writer {
 
   /** Called when records were missed: their outcome will never be known here. */
   loseTrack(): void {
-    for (const name of [...this.#sent.keys()]) this.#drop(name, unavailable('this node was away meanwhile'));
+    for (const name of [...this.#sent.keys()])
+      this.#drop(name, unavailable('this node missed records while it was disconnected'));
   }
 
   /** Finds out whether writing works again. */
@@ -99,7 +100,7 @@ export class Writer {
   /** Writes nothing more. */
   stop(): void {
     this.#isClosed = true;
-    this.#trouble = 'this node ends';
+    this.#trouble = 'this node is shutting down';
     for (const commit of this.#open()) commit.reject(unavailable(this.#trouble));
   }
 
@@ -244,6 +245,6 @@ export class Writer {
 
 function storageFullError(cause: EngineError): PoolError {
   const text =
-    'Nothing was changed: the database of the cluster is full. Compact, defragment and disarm it, or give it a larger quota';
+    "Nothing was changed: the cluster's database is full. Compact and defragment it and disarm the alarm, or increase its quota";
   return new PoolError('storage_full', text, {}, cause);
 }

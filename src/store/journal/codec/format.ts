@@ -135,7 +135,7 @@ export function isHeader(value: Record<string, unknown>, file: string): value is
 export function newerVersionError(file: string, version: number): PoolError {
   return new PoolError(
     'data_mismatch',
-    `${file} has format version ${version}, this program reads up to ${FORMAT_VERSION}: start it with the newer ippool that wrote it`,
+    `${file} has format version ${version}, but this program supports only up to ${FORMAT_VERSION}: use the newer ippool that wrote it`,
     { file, version },
   );
 }
@@ -144,7 +144,8 @@ export function newerVersionError(file: string, version: number): PoolError {
 export function corruptError(file: string, offset: number, rule: string, what: string): PoolError {
   return new PoolError(
     'data_corrupt',
-    `${file} is damaged at byte ${offset}: ${what}. Nothing was changed. Copy the folder, then see what is left with: ippool journal verify DIR, and mend it with: ippool journal repair DIR`,
+    `${file} is damaged at byte ${offset}: ${what}. Nothing was changed. ` +
+      'Copy the folder, then inspect it with: ippool journal verify DIR, and repair it with: ippool journal repair DIR',
     { file, offset, rule, what },
   );
 }

@@ -67,7 +67,7 @@ export class HistoryRetention {
   #next(work: () => Promise<void>): Promise<void> {
     const done = this.#running.then(work).catch((error: unknown) => {
       if (isFatal(error)) throw error;
-      if (!this.#abort.signal.aborted) this.#options.log('warn', { err: error }, 'cannot keep the history in order');
+      if (!this.#abort.signal.aborted) this.#options.log('warn', { err: error }, 'cannot maintain the history files');
     });
     this.#running = done.catch(() => undefined);
     return done;
@@ -91,10 +91,10 @@ export class HistoryRetention {
         if (index.to >= oldest) continue;
         await unlink(segment.path);
         await unlink(join(dir, indexName(segment.seq)));
-        log('info', { file: segment.name }, 'history deleted: it is older than the retention');
+        log('info', { file: segment.name }, 'deleted history older than the retention period');
       } catch (error) {
         if (isFatal(error) || this.#abort.signal.aborted) throw error;
-        log('warn', { err: error, file: segment.name }, 'no index of this history: searches read all of it');
+        log('warn', { err: error, file: segment.name }, 'cannot index this history file: searches will read all of it');
       }
     }
   }
