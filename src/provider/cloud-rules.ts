@@ -35,7 +35,11 @@ export function fiveReservedIn(prefix: Cidr): string[] {
 /** @throws PoolError `invalid_request` if it asks for another gateway than {@link routerOf} */
 export function requireRouter(action: CreateSubnet, cloud: string): void {
   const router = routerOf(prefixOf(action));
-  requireThat((action.gateway ?? router) === router, 'gateway', `${router}, where ${cloud} has its router`);
+  requireThat(
+    (action.gateway ?? router) === router,
+    'gateway',
+    `${router}, the address that ${cloud} reserves for its router`,
+  );
 }
 
 /**

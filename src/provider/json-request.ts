@@ -45,7 +45,7 @@ const DISTRUST = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS_|ERR_SSL_|EPROTO/;
 export async function requestJson(url: string | URL, request: JsonRequest): Promise<JsonResponse> {
   const target = URL.canParse(String(url)) ? new URL(url) : undefined;
   if (target?.protocol !== 'http:' && target?.protocol !== 'https:') {
-    throw new ProviderError('denied', 'The address of the API is no URL that begins with http:// or https://');
+    throw new ProviderError('denied', 'The API address must be a URL that begins with http:// or https://');
   }
   const place = target.origin + target.pathname;
   try {
@@ -54,7 +54,8 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
     const { statusCode: status = 0, headers } = response;
     const body = parse(text);
     if (status >= 300) throw refusal(place, response, request.explain?.(status, body, headers));
-    if (body === undefined && text !== '') throw new ProviderError('transient', `${place} responds with no JSON`);
+    if (body === undefined && text !== '')
+      throw new ProviderError('transient', `The response from ${place} is not valid JSON`);
     return { headers, body };
   } catch (error) {
     request.signal.throwIfAborted();
@@ -67,7 +68,10 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
       );
     }
     if (code === 'ERR_INVALID_CHAR') {
-      throw new ProviderError('denied', `A header for ${place} has a line break or a like character: check the secret`);
+      throw new ProviderError(
+        'denied',
+        `A header for ${place} contains a line break or another invalid character: check the secret`,
+      );
     }
     throw new ProviderError('transient', `${place} cannot be reached (${code})`);
   }
@@ -93,7 +97,7 @@ async function read(response: IncomingMessage, place: string): Promise<string> {
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > MAX_BYTES) throw new ProviderError('denied', `${place} responds with more than ${MAX_BYTES} bytes`);
+    if (bytes > MAX_BYTES) throw new ProviderError('denied', `${place} responded with more than ${MAX_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
@@ -120,7 +124,7 @@ function refusal(
   const retryAfterMs = seconds === undefined ? undefined : Number(seconds) * 1000;
   return new ProviderError(
     failure ?? failureOfStatus(status),
-    `${place} responds with ${status}${detail}`,
+    `${place} responded with ${status}${detail}`,
     retryAfterMs,
     requestId,
   );

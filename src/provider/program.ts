@@ -45,7 +45,7 @@ export function runProgram({
       else if (error === null || typeof error.code === 'number') resolve({ isSuccess: error === null, stdout, stderr });
       else if (error.code === 'ENOENT') {
         reject(new ProviderError('denied', `${program} is not installed: apt-get install ${debian}`));
-      } else reject(new ProviderError('transient', `${program} has not finished (${error.code ?? error.signal})`));
+      } else reject(new ProviderError('transient', `${program} did not finish (${error.code ?? error.signal})`));
     });
     // A program that asks for a password gets none, and does not wait for it.
     child.stdin?.end();

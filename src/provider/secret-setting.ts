@@ -7,6 +7,6 @@ export function secretSetting(settings: ProviderSettings, name: string): string 
     settings,
     name,
     /^\w[\w.-]{0,127}$/,
-    'the name of a file in the folder of secrets, not its content',
+    'the name of a file in the --secrets folder, not the secret itself',
   );
 }

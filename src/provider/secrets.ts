@@ -15,18 +15,21 @@ const MAX_BYTES = 1024 * 1024;
  */
 export async function readSecret(folder: string | undefined, name: string): Promise<string> {
   if (!NAME.test(name)) {
-    throw new ProviderError('denied', 'A secret is named by its file, without a path: letters, digits, and . _ -');
+    throw new ProviderError('denied', 'A secret name must be a file name without a path: letters, digits, and . _ -');
   }
   if (folder === undefined) {
-    throw new ProviderError('denied', `There is no folder for the secret ${name}: start ippool with --secrets`);
+    throw new ProviderError(
+      'denied',
+      `The secret ${name} cannot be read, because no secrets folder is configured: start ippool with --secrets`,
+    );
   }
   const path = join(folder, name);
-  let reason = 'it is no file of at most 1 MiB';
+  let reason = 'it is not a regular file, or is larger than 1 MiB';
   try {
     const facts = await stat(path);
     if (facts.isFile() && facts.size <= MAX_BYTES) return await readFile(path, 'utf8');
   } catch (error) {
     reason = (error as NodeJS.ErrnoException).code ?? 'unknown error';
   }
-  throw new ProviderError('denied', `The secret ${name} cannot be read (${reason}): check the folder of --secrets`);
+  throw new ProviderError('denied', `The secret ${name} cannot be read (${reason}): check the --secrets folder`);
 }

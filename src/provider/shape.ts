@@ -11,5 +11,8 @@ import { ProviderError } from './error.ts';
  */
 export function withShape<Schema extends TSchema>(schema: Schema, response: unknown, source: string): Static<Schema> {
   if (Check(schema as TSchema, response)) return response as Static<Schema>;
-  throw new ProviderError('denied', `The response of ${source} has an unknown form: check its address and its version`);
+  throw new ProviderError(
+    'denied',
+    `The response from ${source} has an unexpected format: check its address and version`,
+  );
 }

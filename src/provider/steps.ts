@@ -21,7 +21,7 @@ export async function* pagesOf<R extends Resource>(
 ): AsyncGenerator<Page<R>> {
   if (steps.length === 0) yield { resources: [] };
   const first = checkpoint === undefined ? 0 : steps.findIndex(({ name }) => checkpoint.startsWith(`${name}:`));
-  if (first < 0) throw new ProviderError('gone', 'The checkpoint belongs to no part of this listing');
+  if (first < 0) throw new ProviderError('gone', 'The checkpoint does not belong to this listing');
   let token = checkpoint?.slice(checkpoint.indexOf(':') + 1) || undefined;
   for (const [index, step] of steps.entries()) {
     if (index < first) continue;

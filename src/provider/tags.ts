@@ -12,10 +12,10 @@ export type Tagging = Pick<TagSubnet, 'tags' | 'untags'>;
  */
 export function requireTags(action: CreateSubnet | TagSubnet, form: RegExp, rule: string): void {
   const { tags = {}, untags = [] }: Tagging = action;
-  requireThat(!untags.includes(MARK_TAG), 'untags', `without ${MARK_TAG}, which is the mark`);
+  requireThat(!untags.includes(MARK_TAG), 'untags', `set without ${MARK_TAG}, which is ippool's ownership mark`);
   for (const [key, value] of Object.entries(tags)) {
-    requireThat(key !== MARK_TAG, 'tags', `without ${MARK_TAG}, which is the mark`);
-    requireThat(/^[^=]+$/.test(key), 'tags', 'named by text that is not empty, and has no =');
+    requireThat(key !== MARK_TAG, 'tags', `set without ${MARK_TAG}, which is ippool's ownership mark`);
+    requireThat(/^[^=]+$/.test(key), 'tags', 'set with names that are not empty and do not contain =');
     requireThat(form.test(`${key}=${value}`), 'tags', rule);
   }
 }

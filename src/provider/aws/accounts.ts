@@ -52,7 +52,7 @@ async function regionsOf(session: Session, account: string, signal: AbortSignal)
     const { Regions = [] } = await session.call('ec2:DescribeRegions', `aws:${account}`, signal, (options) =>
       ec2.send(new DescribeRegionsCommand({ AllRegions }), options),
     );
-    if (Regions.length === 0) throw new ProviderError('transient', `aws:${account} seems to have no region`);
+    if (Regions.length === 0) throw new ProviderError('transient', `AWS returned no regions for aws:${account}`);
     return Regions.flatMap(({ RegionName }) => RegionName ?? []).sort();
   };
   try {

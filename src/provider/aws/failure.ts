@@ -32,7 +32,7 @@ export function toProviderError(thrown: unknown, action: string, subject: string
   const failed = (failure: Failure, reason: string) =>
     new ProviderError(failure, `${action} for ${subject} failed: ${reason}`, undefined, requestId);
   if (status === undefined || code === 'ECONNRESET') {
-    if (UNTRUSTED.test(code)) return failed('denied', `${code}; set AWS_CA_BUNDLE to the certificate of the authority`);
+    if (UNTRUSTED.test(code)) return failed('denied', `${code}; set AWS_CA_BUNDLE to a file with the CA certificate`);
     return failed('transient', `no complete response (${code})`);
   }
   if (THROTTLED.test(name)) return failed('throttled', name);

@@ -33,7 +33,7 @@ export class Region {
 
   static async open(session: Session, listing: Listing): Promise<Region> {
     const [, account] = /^aws:(\d{12})$/.exec(listing.account) ?? [];
-    if (account === undefined) throw new ProviderError('gone', `${listing.account} is not an account of AWS`);
+    if (account === undefined) throw new ProviderError('gone', `${listing.account} is not an AWS account`);
     const { EC2 } = loadEc2();
     return new Region(session, new EC2(await session.in(account, listing.region, listing.signal)), listing, account);
   }
@@ -196,7 +196,7 @@ export class Region {
 
 /** EC2 sends its list also when it is empty. The SDK accepts any XML, and the page of a proxy must not count as "nothing is there". */
 function complete<K extends string, T extends Partial<Record<K, unknown>>>(list: K, page: T) {
-  if (page[list] === undefined) throw new ProviderError('transient', `The response of EC2 lacks its ${list}`);
+  if (page[list] === undefined) throw new ProviderError('transient', `The EC2 response has no ${list}`);
   return page as T & { [P in K]: NonNullable<T[P]> };
 }
 

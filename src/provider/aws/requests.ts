@@ -28,7 +28,7 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
     const { subnet, tags = {}, untags = [] } = action;
     checkTags('tags', tags, MAX_TAGS);
     checkTags('untags', Object.fromEntries(untags.map((key) => [key, ''])), MAX_TAGS);
-    requireThat(!untags.some((key) => Object.hasOwn(tags, key)), 'untags', 'other names than those in tags');
+    requireThat(!untags.some((key) => Object.hasOwn(tags, key)), 'untags', 'disjoint from the names in tags');
     const call = (operation: string, list: Tag[]) =>
       list.length > 0 ? [{ operation, detail: `Resources=${subnet} ${formatTags(list)}` }] : [];
     return [
@@ -39,7 +39,11 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
       ...call('CreateTags', toTags(tags)),
     ];
   }
-  requireThat(prefixOf(action).family === 6, 'cidr', 'IPv6: a subnet of AWS has one IPv4 block, which never changes');
+  requireThat(
+    prefixOf(action).family === 6,
+    'cidr',
+    'IPv6: an AWS subnet has exactly one IPv4 block, which cannot be changed',
+  );
   checkSize(action);
   const operation = action.kind === 'add_range' ? 'AssociateSubnetCidrBlock' : 'DisassociateSubnetCidrBlock';
   return [{ operation, detail: `SubnetId=${action.subnet} Ipv6CidrBlock=${action.cidr}` }];
@@ -81,7 +85,7 @@ function checkCreation(action: CreateSubnet): void {
   requireRouter(action, 'AWS');
   requireThat(zone?.startsWith(region) ?? true, 'zone', `a zone of its region, such as ${region}a`);
   requireThat(name.length <= MAX_VALUE_LENGTH, 'name', `at most ${MAX_VALUE_LENGTH} characters long`);
-  requireThat((tags.Name ?? name) === name, 'tags', 'without Name, in which AWS keeps the name');
+  requireThat((tags.Name ?? name) === name, 'tags', "set without Name, which AWS uses for the subnet's name");
   // The name and the mark are tags, too.
   checkTags('tags', tags, MAX_TAGS - 2);
 }
@@ -98,11 +102,11 @@ function checkSize(action: ProviderAction): void {
 
 function checkTags(field: string, tags: Tags, most: number): void {
   const entries = Object.entries(tags);
-  requireThat(entries.length <= most, field, `at most ${most} in AWS`);
+  requireThat(entries.length <= most, field, `limited to ${most} in AWS`);
   for (const [key, value] of entries) {
     // A condition of IAM ignores the case of a key, so that IPPOOL would pass for the mark there.
     const isOwn = key.toLowerCase() !== MARK_TAG && !/^aws:/i.test(key);
-    requireThat(isOwn, field, `without ${key}: ${MARK_TAG} and names that begin with aws: are reserved`);
+    requireThat(isOwn, field, `set without ${key}: ${MARK_TAG} and names that begin with aws: are reserved`);
     const fits = key !== '' && key.length <= MAX_KEY_LENGTH && value.length <= MAX_VALUE_LENGTH;
     requireThat(fits, field, `names of 1 to ${MAX_KEY_LENGTH} characters with values of up to ${MAX_VALUE_LENGTH}`);
   }

@@ -96,7 +96,10 @@ export class Session {
   async #assumeRole(account: string, { arn }: Identity, signal: AbortSignal): Promise<Credentials> {
     const { role, externalId } = this.#settings;
     if (role === undefined) {
-      throw new ProviderError('denied', `The credentials are not of aws:${account}: set accounts and role to read it`);
+      throw new ProviderError(
+        'denied',
+        `The credentials do not belong to aws:${account}: set settings.accounts and settings.role to read it`,
+      );
     }
     const { STSClient, AssumeRoleCommand } = loadSts();
     const sts = new STSClient(await this.own());
@@ -118,8 +121,9 @@ export class Session {
     // Every client has the default chain, which keeps and renews what it has found. One of them serves all.
     this.#chain ??= new STSClient({ ...transport, region: this.homeRegion }).config.credentials;
     return this.#chain().catch(() => {
-      const remedy = 'give the machine a role, set AWS_PROFILE or AWS_ACCESS_KEY_ID, or name a secret in credentials';
-      throw new ProviderError('denied', `The SDK of AWS gets no credentials: ${remedy}`);
+      const remedy =
+        'give the machine a role, set AWS_PROFILE or AWS_ACCESS_KEY_ID, or name a secret in settings.credentials';
+      throw new ProviderError('denied', `The AWS SDK found no credentials: ${remedy}`);
     });
   }
 

@@ -3,13 +3,13 @@ import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 
 export const SETTINGS = {
-  regions: 'regions with commas between them; default: all that are enabled in each account',
-  accounts: 'ids of accounts with commas between them, or organization; default: the account of the credentials',
+  regions: 'comma-separated regions; default: all that are enabled in each account',
+  accounts: 'comma-separated account IDs, or organization; default: the account of the credentials',
   role: 'the name of the role to assume in each other account',
   external_id: 'the external id that the role requires',
-  credentials: 'a secret with AccessKeyId and SecretAccessKey as JSON; default: the chain of the SDK',
-  ipam: 'true: also read the pools of VPC IPAM',
-  queue: 'the URL of a queue of SQS to which EventBridge sends changes',
+  credentials: "a secret with AccessKeyId and SecretAccessKey as JSON; default: the SDK's credential chain",
+  ipam: 'true: also read VPC IPAM pools',
+  queue: 'the URL of an SQS queue to which EventBridge sends changes',
 } as const;
 
 export interface AwsSettings {
@@ -32,18 +32,26 @@ export function parseSettings(settings: ProviderSettings): AwsSettings {
   const accounts =
     settings.accounts === 'organization'
       ? 'organization'
-      : listSetting(settings, 'accounts', /^\d{12}$/, 'ids of 12 digits with commas between them, or organization');
+      : listSetting(settings, 'accounts', /^\d{12}$/, 'comma-separated 12-digit account IDs, or organization');
   const role = textSetting(settings, 'role', /^[\w+=,.@-][\w+=,.@/-]{0,575}$/, 'the name of a role, not its ARN');
   const externalId = textSetting(settings, 'external_id', /^[\w+=,.@:/-]{2,1224}$/, '2 to 1,224 characters, no spaces');
   if (accounts !== undefined && role === undefined) {
-    throw invalidSetting('role', 'set with settings.accounts: name the role that ippool assumes in them');
+    throw invalidSetting(
+      'role',
+      'set together with settings.accounts: name the role that ippool assumes in those accounts',
+    );
   }
   if (accounts === undefined && (role ?? externalId) !== undefined) {
-    throw invalidSetting('accounts', 'set with a role: name the accounts in which ippool assumes it');
+    throw invalidSetting('accounts', 'set together with a role: list the accounts in which ippool assumes it');
   }
-  const url = textSetting(settings, 'queue', QUEUE, 'such as https://sqs.eu-west-1.amazonaws.com/123456789012/ippool');
+  const url = textSetting(
+    settings,
+    'queue',
+    QUEUE,
+    'a URL such as https://sqs.eu-west-1.amazonaws.com/123456789012/ippool',
+  );
   return {
-    regions: listSetting(settings, 'regions', REGION, 'regions with commas between them, such as eu-west-1,us-east-1'),
+    regions: listSetting(settings, 'regions', REGION, 'comma-separated regions, such as eu-west-1,us-east-1'),
     accounts,
     role,
     externalId,

@@ -46,7 +46,7 @@ async function inspectCreation(region: Region, action: CreateSubnet): Promise<In
   }
   const { SubnetId = '', State = 'available' } = ours;
   if (State !== 'available' && State !== 'pending') {
-    throw new ProviderError('denied', `AWS has created ${SubnetId}, but its state is ${State}: delete it there`);
+    throw new ProviderError('denied', `AWS created ${SubnetId}, but its state is ${State}: delete it in AWS`);
   }
   return { subnet: toSubnet(ours), ...(State === 'pending' && { isPending: true }) };
 }

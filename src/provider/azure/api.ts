@@ -49,7 +49,7 @@ export class Api {
     const { origin, token, ca } = await this.#credentials.access(request.signal);
     const url = target.startsWith('/') ? `${origin}${target}?api-version=${VERSION}` : target;
     if (!URL.canParse(url) || new URL(url).origin !== new URL(origin).origin) {
-      throw new ProviderError('denied', `A link in a response leads away from ${origin}, and is not followed`);
+      throw new ProviderError('denied', `A link in a response points outside ${origin} and was not followed`);
     }
     return requestJson(url, {
       ...request,
@@ -67,7 +67,7 @@ function explain(status: number, body: unknown): Explanation {
   const { code, message = '' } = (body as ErrorBody | null | undefined)?.error ?? {};
   // A 404 without the body of Azure is from something else, and says nothing about a resource.
   if (typeof code !== 'string') return status === 404 ? { failure: 'denied' } : {};
-  if (status === 401) return { message: `the token is refused (${code})` };
+  if (status === 401) return { message: `the token was rejected (${code})` };
   // A virtual network takes one change at a time.
   return { failure: code === 'AnotherOperationInProgress' ? 'throttled' : undefined, message: `${code}: ${message}` };
 }

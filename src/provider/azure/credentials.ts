@@ -52,7 +52,7 @@ export class Credentials {
 
     const principal = parseJson(secret);
     if (!Check(Principal, principal)) {
-      const form = 'JSON with tenantId, clientId, and clientSecret, and any address in it must begin with https://';
+      const form = 'JSON with tenantId, clientId, and clientSecret, and any URL in it must begin with https://';
       throw new ProviderError('denied', `The secret ${name} must be ${form}`);
     }
     const { tenantId, clientId, clientSecret: client_secret } = principal;
@@ -78,5 +78,5 @@ const originOf = (url: string) => url.replace(/\/$/, '').toLowerCase();
 function explain(status: number, body: unknown): Explanation {
   if (status === 429 || status >= 500) return {};
   const [code] = /^AADSTS\d+/.exec(String((body as { error_description?: unknown } | null)?.error_description)) ?? [];
-  return { failure: 'denied', message: `the service principal gets no token (${code ?? 'no reason'})` };
+  return { failure: 'denied', message: `could not get a token for the service principal (${code ?? 'no reason'})` };
 }

@@ -28,7 +28,7 @@ export function callOf(api: Api, operation: string, path: string, request: { met
       const doubt = (reason: string) => new ProviderError('transient', `${operation} ${reason}`, undefined, requestId);
       if (link === undefined) return { requestId };
       const { status, error } = await waitFor(api, link, signal).catch((thrown: unknown) => {
-        throw thrown instanceof ProviderError ? doubt(`has an unknown end: ${thrown.message}`) : thrown;
+        throw thrown instanceof ProviderError ? doubt(`has an unknown outcome: ${thrown.message}`) : thrown;
       });
       if (status === 'Succeeded') return { requestId };
       throw doubt(`failed: ${error?.code ?? status}: ${(error?.message ?? '').slice(0, MAX_MESSAGE_LENGTH)}`);

@@ -3,10 +3,10 @@ import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, listSetting } from '../setting.ts';
 
 export const SETTINGS = {
-  subscriptions: 'ids of subscriptions with commas between them',
-  regions: 'regions with commas between them, such as westeurope,eastus',
+  subscriptions: 'comma-separated subscription IDs',
+  regions: 'comma-separated regions, such as westeurope,eastus',
   credentials: 'a secret with a service principal, as az ad sp create-for-rbac --json-auth prints it',
-  ca: 'a secret with certificates in PEM, as for a proxy that inspects TLS; default: the CAs of the system',
+  ca: "a secret with CA certificates in PEM format, such as those of a TLS-inspecting proxy; default: the system's CAs",
 } as const;
 
 export interface AzureSettings {
@@ -26,7 +26,7 @@ export function parseSettings(settings: ProviderSettings): AzureSettings {
     return values;
   };
   const uuid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-  const subscriptions = list('subscriptions', uuid, 'UUIDs in small letters with commas between them');
+  const subscriptions = list('subscriptions', uuid, 'comma-separated lowercase UUIDs');
   const regions = list('regions', /^[a-z][a-z0-9]{0,63}$/, SETTINGS.regions);
   const credentials = secretSetting(settings, 'credentials');
   if (credentials === undefined) throw invalidSetting('credentials', 'the name of a secret with a service principal');

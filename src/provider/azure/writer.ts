@@ -50,24 +50,28 @@ function callsOf(action: ProviderAction, { subscriptions, regions }: AzureSettin
   const { kind, account, region } = action;
   // A provider changes nothing that it does not read.
   const accounts = subscriptions.map((id) => `azure:${id}`);
-  requireThat(accounts.includes(account), 'account', `one that the provider reads, such as ${accounts[0] ?? ''}`);
+  requireThat(
+    accounts.includes(account),
+    'account',
+    `an account that the provider reads, such as ${accounts[0] ?? ''}`,
+  );
   requireThat(regions.includes(region), 'region', `a region that the provider reads, such as ${regions[0] ?? ''}`);
   if (kind === 'delete_subnet') {
-    requireThat(isId(action.subnet, 3), 'subnet', 'GROUP/NETWORK/NAME in small letters, such as shop/main/web');
+    requireThat(isId(action.subnet, 3), 'subnet', 'GROUP/NETWORK/NAME in lowercase, such as shop/main/web');
     return [{ operation: DELETE, detail: `subnet=${action.subnet}` }];
   }
   requireThat(kind === 'create_subnet', 'kind', 'create_subnet or delete_subnet in Azure');
-  requireThat(isId(action.parent ?? '', 2), 'parent', 'GROUP/NETWORK in small letters, such as shop/main');
+  requireThat(isId(action.parent ?? '', 2), 'parent', 'GROUP/NETWORK in lowercase, such as shop/main');
   requireThat(
     NAME.test(action.name),
     'name',
     'up to 36 letters, digits, and . _ - that begin with a letter or a digit',
   );
   const { family, prefixLength: length } = prefixOf(action);
-  requireThat(family === 4, 'cidr', 'IPv4: every subnet of Azure has such a prefix');
+  requireThat(family === 4, 'cidr', 'IPv4: every Azure subnet needs an IPv4 prefix');
   requireThat(length >= 2 && length <= 29, 'cidr', `a /2 to a /29 in Azure, not a /${length}`);
   requireRouter(action, 'Azure');
-  requireThat(action.zone === undefined, 'zone', 'left out: a subnet is in all zones of its region');
+  requireThat(action.zone === undefined, 'zone', 'omitted: an Azure subnet spans all zones of its region');
   return [{ operation: CREATE, detail: `subnet=${newIdOf(action)} addressPrefix=${action.cidr}` }];
 }
 
@@ -93,7 +97,7 @@ function inspectCreation(api: Api, action: CreateSubnet, subnets: readonly Subne
     };
   }
   if (ours.properties.provisioningState === 'Failed') {
-    throw new ProviderError('denied', `Azure has created ${idOf(ours.id)}, but its state is Failed: delete it there`);
+    throw new ProviderError('denied', `Azure created ${idOf(ours.id)}, but its state is Failed: delete it in Azure`);
   }
   return { subnet: toSubnet(ours), ...(isChanging(ours) && { isPending: true }) };
 }

@@ -55,7 +55,7 @@ export class Api {
         nextPageToken,
       } = (page ?? {}) as { kind?: string; items?: unknown[]; nextPageToken?: string };
       // An empty list has no `items`, so only its kind tells it from any other JSON.
-      if (!kind) throw new ProviderError('transient', `The response for ${path} is no list of Compute Engine`);
+      if (!kind) throw new ProviderError('transient', `The response for ${path} is not a Compute Engine list`);
       return { items, ...(nextPageToken && { next: nextPageToken }) };
     });
   }
@@ -130,5 +130,5 @@ function explain(status: number, body: unknown): Explanation {
   // Only the message names the field.
   if (status === 400 && message.includes('pageToken'))
     return { failure: 'gone', message: 'the page token has expired' };
-  return { message: status === 401 ? 'the credentials are refused' : message };
+  return { message: status === 401 ? 'the credentials were rejected' : message };
 }

@@ -49,8 +49,8 @@ export class Credentials {
       // The library would never look for the metadata server again.
       this.#current = undefined;
       const remedy =
-        'give the machine a service account, set GOOGLE_APPLICATION_CREDENTIALS, or name a secret in credentials';
-      throw new ProviderError('denied', `Google's library finds no credentials: ${remedy}`);
+        'give the machine a service account, set GOOGLE_APPLICATION_CREDENTIALS, or name a secret in settings.credentials';
+      throw new ProviderError('denied', `No Google Cloud credentials found: ${remedy}`);
     });
   }
 
@@ -89,7 +89,10 @@ function refuse(error: unknown): never {
   const { code, response: { status } = {} } = error as TokenError;
   const isUnreachable = typeof code === 'string' && /^E[A-Z_]+$/.test(code) && !code.startsWith('ERR_');
   if (isUnreachable || (status !== undefined && (status >= 500 || status === 429))) {
-    throw new ProviderError('transient', `Google gives no token at the moment (${status ?? String(code)})`);
+    throw new ProviderError('transient', `Could not get a token from Google at the moment (${status ?? String(code)})`);
   }
-  throw new ProviderError('denied', 'The credentials give no token: check that they are complete and not revoked');
+  throw new ProviderError(
+    'denied',
+    'Could not get a token with these credentials: check that they are complete and not revoked',
+  );
 }

@@ -73,7 +73,7 @@ async function waitFor(api: Api, region: string, begun: Operation, signal: Abort
     // Google has accepted the change, so no refusal of this request means that it has had no effect.
     throw new ProviderError(
       'transient',
-      `The end of ${begun.name} is unknown: ${error.message}`,
+      `The outcome of ${begun.name} is unknown: ${error.message}`,
       undefined,
       begun.name,
     );
@@ -83,5 +83,5 @@ async function waitFor(api: Api, region: string, begun: Operation, signal: Abort
 function toOperation(response: unknown): Operation {
   const { name, status } = (response ?? {}) as Partial<Operation>;
   if (typeof name === 'string' && /^[\w-]+$/.test(name) && status !== undefined) return response as Operation;
-  throw new ProviderError('transient', 'The response to a change is no operation of Compute Engine');
+  throw new ProviderError('transient', 'The response to a change is not a Compute Engine operation');
 }

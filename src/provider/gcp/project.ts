@@ -34,7 +34,7 @@ export class Project {
 
   constructor(api: Api, listing: Listing) {
     const [, id] = /^gcp:([a-z0-9][a-z0-9.:-]*)$/.exec(listing.account) ?? [];
-    if (id === undefined) throw new ProviderError('gone', `${listing.account} is not a project of Google Cloud`);
+    if (id === undefined) throw new ProviderError('gone', `${listing.account} is not a Google Cloud project`);
     this.#api = api;
     this.#listing = listing;
     this.#id = id;
@@ -89,8 +89,7 @@ export class Project {
     const request = this.#request('regions', 'regions', ['name', 'zones']);
     const regions = await this.#api.listAll<{ name: string; zones?: string[] }>(request);
     const found = regions.find(({ name }) => name === region);
-    if (!found)
-      throw new ProviderError('denied', `gcp:${this.#id} has no region ${region}: correct the setting regions`);
+    if (!found) throw new ProviderError('denied', `gcp:${this.#id} has no region ${region}: correct settings.regions`);
     return (found.zones ?? []).map(nameIn).sort();
   }
 

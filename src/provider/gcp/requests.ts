@@ -7,7 +7,7 @@ import { type GcpSettings, REGION } from './settings.ts';
 
 /** Of everything in Compute Engine, after RFC 1035. */
 const NAME = /^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
-const NAME_RULE = 'up to 63 small letters, digits, and hyphens that begin with a letter, such as web-1';
+const NAME_RULE = 'up to 63 lowercase letters, digits, and hyphens that begin with a letter, such as web-1';
 
 /** See `Writer.callsOf`. */
 export function callsOf(action: ProviderAction, { projects, regions }: GcpSettings): PlannedCall[] {
@@ -17,7 +17,7 @@ export function callsOf(action: ProviderAction, { projects, regions }: GcpSettin
   requireThat(accounts.includes(account), 'account', `a project that the provider reads, such as ${accounts[0] ?? ''}`);
   const rule = `a region that the provider reads, such as ${regions?.[0] ?? 'europe-west1'}`;
   requireThat(regions?.includes(region) ?? REGION.test(region), 'region', rule);
-  requireThat(kind !== 'tag_subnet', 'kind', 'another than tag_subnet: a subnetwork of Google Cloud has no labels');
+  requireThat(kind !== 'tag_subnet', 'kind', 'other than tag_subnet: Google Cloud subnetworks have no labels');
   if (kind === 'create_subnet') {
     checkCreation(action);
     const words = Object.entries(insertionOf(action)).map(([name, value]) => `${name}=${value}`);
@@ -50,12 +50,12 @@ function checkCreation(action: CreateSubnet): void {
   requireThat(NAME.test(action.name), 'name', NAME_RULE);
   checkSize(action);
   requireRouter(action, 'Google Cloud');
-  requireThat(action.zone === undefined, 'zone', 'left out: a subnetwork is in all zones of its region');
+  requireThat(action.zone === undefined, 'zone', 'omitted: a subnetwork spans all zones of its region');
 }
 
 /** https://cloud.google.com/vpc/docs/subnets#ipv4-range-limitations */
 function checkSize(action: ProviderAction): void {
   const { family, prefixLength: length } = prefixOf(action);
-  requireThat(family === 4, 'cidr', 'IPv4: Google Cloud chooses the IPv6 ranges of a subnetwork by itself');
+  requireThat(family === 4, 'cidr', 'IPv4: Google Cloud assigns the IPv6 ranges of a subnetwork itself');
   requireThat(length >= 4 && length <= 29, 'cidr', `a /4 to a /29 in Google Cloud, not a /${length}`);
 }

@@ -3,10 +3,10 @@ import { secretSetting } from '../secret-setting.ts';
 import { invalidSetting, listSetting, textSetting } from '../setting.ts';
 
 export const SETTINGS = {
-  projects: 'ids of projects with commas between them; with a shared VPC, the host project and its service projects',
-  regions: 'regions with commas between them; default: all',
+  projects: 'comma-separated project IDs; with a shared VPC, the host project and its service projects',
+  regions: 'comma-separated regions; default: all',
   credentials: 'a secret with the key of a service account as JSON; default: Application Default Credentials',
-  subscription: 'a subscription of Pub/Sub to which a log sink sends changes: projects/PROJECT/subscriptions/NAME',
+  subscription: 'a Pub/Sub subscription to which a log sink sends changes: projects/PROJECT/subscriptions/NAME',
 } as const;
 
 export interface GcpSettings {
@@ -24,23 +24,18 @@ const SUBSCRIPTION = /^projects\/[a-z0-9][a-z0-9.:-]*\/subscriptions\/[A-Za-z][\
 
 /** @throws PoolError `invalid_request`, which names the setting */
 export function parseSettings(settings: ProviderSettings): GcpSettings {
-  const rule = 'ids of projects with commas between them, such as shop-prod,shop-test';
+  const rule = 'comma-separated project IDs, such as shop-prod,shop-test';
   const projects = listSetting(settings, 'projects', PROJECT, rule);
   if (!projects) throw invalidSetting('projects', rule);
   return {
     projects,
-    regions: listSetting(
-      settings,
-      'regions',
-      REGION,
-      'regions with commas between them, such as europe-west1,us-east1',
-    ),
+    regions: listSetting(settings, 'regions', REGION, 'comma-separated regions, such as europe-west1,us-east1'),
     credentials: secretSetting(settings, 'credentials'),
     subscription: textSetting(
       settings,
       'subscription',
       SUBSCRIPTION,
-      'such as projects/shop-prod/subscriptions/ippool',
+      'a name such as projects/shop-prod/subscriptions/ippool',
     ),
   };
 }

@@ -114,7 +114,7 @@ class Inspector {
     const path = `${regionOf(action)}/subnetworks/${name}`;
     const found = (await this.#api.find('subnetworks', path, this.#signal)) as Subnetwork | undefined;
     if (found === undefined || found.name === name) return found;
-    throw new ProviderError('transient', `The response for ${path} is no subnetwork`);
+    throw new ProviderError('transient', `The response for ${path} is not a subnetwork`);
   }
 
   #project(account: string, region: string): Project {

@@ -141,7 +141,7 @@ function rootOf(xml: string): XmlElement {
   } catch {
     // The parser's message quotes the definition, which may contain anything.
   }
-  throw new ProviderError('transient', 'virsh has printed a definition that is no XML');
+  throw new ProviderError('transient', 'virsh printed a definition that is not valid XML');
 }
 
 function identityOf(root: XmlElement): { uuid: string; name: string } {

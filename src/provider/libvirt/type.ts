@@ -19,8 +19,8 @@ const URI = new RegExp(
 export const LIBVIRT: ProviderType = {
   name: 'libvirt',
   settings: {
-    uri: `${FORMS}; default: the first`,
-    forward: `of a network that ippool creates: ${MODES}; default: route`,
+    uri: `${FORMS}; default: qemu:///system`,
+    forward: `the forward mode of networks that ippool creates: ${MODES}; default: route`,
   },
   create(settings, context) {
     const uri = textSetting(settings, 'uri', URI, `${FORMS}, without parameters`);

@@ -67,7 +67,7 @@ export class Virsh {
       const result = await this.#spawn(['--readonly', script], attempt);
       if (result.isSuccess) return result;
       const reason = errorsIn(result.stderr);
-      throw new ProviderError(REFUSAL.test(reason) ? 'denied' : 'transient', `virsh ${operation} fails: ${reason}`);
+      throw new ProviderError(REFUSAL.test(reason) ? 'denied' : 'transient', `virsh ${operation} failed: ${reason}`);
     });
   }
 
@@ -104,7 +104,7 @@ function requireSuccess(command: string, { isSuccess, stderr }: ProgramResult): 
   const reason = errorsIn(stderr);
   const isRefused = REFUSAL.test(reason) || REJECTION.test(reason);
   const failure = reason.includes('Network not found') ? 'gone' : isRefused ? 'denied' : 'transient';
-  throw new ProviderError(failure, `virsh ${command} fails: ${reason}`);
+  throw new ProviderError(failure, `virsh ${command} failed: ${reason}`);
 }
 
 function errorsIn(stderr: string): string {

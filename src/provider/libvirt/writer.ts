@@ -46,7 +46,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     if (rival) {
       throw new ProviderError(
         'denied',
-        `libvirt has a network ${rival.name} that ippool has not defined for ${action.cidr}: use another name`,
+        `libvirt already has a network ${rival.name} that ippool did not define for ${action.cidr}: use another name`,
       );
     }
     const tags = { ...action.tags, [MARK_TAG]: uuid };
@@ -66,7 +66,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     if (stored === undefined || action.mark === undefined || tags?.[MARK_TAG] !== action.mark) {
       throw new ProviderError(
         'denied',
-        `ippool has not defined the network ${name}, and does not redefine it for a tag`,
+        `ippool did not define the network ${name}, and will not redefine it to change a tag`,
       );
     }
     const wanted = retagged(tags, action);
@@ -81,7 +81,7 @@ export function libvirtWriter(virsh: Virsh, forward: string): Writer {
     async inspect(action, signal) {
       recheck(() => callsOf(action, forward));
       const { networks, isPartial } = await readTaggedNetworks(virsh, signal);
-      if (isPartial) throw new ProviderError('transient', 'The networks of libvirt have changed while they were read');
+      if (isPartial) throw new ProviderError('transient', 'The libvirt networks changed while they were being read');
       if (action.kind === 'create_subnet') return inspectCreation(action, networks, signal);
       const subnet = networks.flatMap(toSubnets).find(({ id }) => id === action.subnet);
       const network = networks.find(({ uuid }) => uuid === subnet?.network);
@@ -97,10 +97,10 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
   requireThat(
     action.kind !== 'add_range' && action.kind !== 'remove_range',
     'kind',
-    'about a subnet: libvirt has no ranges',
+    'a subnet action: libvirt has no additional ranges',
   );
   const uuid = action.kind === 'create_subnet' ? action.mark : action.subnet.replace(/\/.*/, '');
-  requireThat(UUID.test(uuid), action.kind === 'create_subnet' ? 'mark' : 'subnet', 'made of a UUID in lower case');
+  requireThat(UUID.test(uuid), action.kind === 'create_subnet' ? 'mark' : 'subnet', 'based on a lowercase UUID');
   const commands = (...operations: string[]) => operations.map((operation) => ({ operation, detail: uuid }));
   if (action.kind === 'delete_subnet') return commands('net-destroy', 'net-undefine');
   requireTags(action, /^[^\p{Cc}\p{Cs}\p{NChar}]+$/u, 'text that XML can hold, without control characters');
@@ -109,12 +109,12 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
     requireThat(
       action.mark !== undefined,
       'subnet',
-      'one that ippool has created: libvirt has tags only in a definition',
+      'a subnet that ippool created: libvirt stores tags only in the network definition',
     );
     return [{ operation: 'net-define', detail: `uuid=${uuid} ${tags}` }];
   }
   requireThat(NAME.test(action.name), 'name', 'at most 64 letters, digits, and . _ -, with a letter or digit first');
-  requireThat(action.parent === undefined, 'parent', 'left out: in libvirt, each subnet gets a network of its own');
+  requireThat(action.parent === undefined, 'parent', 'omitted: in libvirt, each subnet gets its own network');
   const ip = `${gatewayOf(action)}/${prefixOf(action).prefixLength}`;
   const detail = `name=${action.name} uuid=${uuid} forward=${forward} ip=${ip} ${tags}`.trimEnd();
   return [{ operation: 'net-define', detail }, ...commands('net-start', 'net-autostart')];
@@ -130,7 +130,7 @@ async function readUsers(
   const users = new Set<string>();
   for (const command of ['dumpxml', 'dumpxml --inactive']) {
     const { outputs, isPartial } = await virsh.each(command, uuids, signal);
-    if (isPartial) throw new ProviderError('transient', 'The domains of libvirt have changed while they were read');
+    if (isPartial) throw new ProviderError('transient', 'The libvirt domains changed while they were being read');
     for (const { uuid, interfaces } of [...outputs.values()].map(parseDomain)) {
       if (interfaces.some((each) => each.network === name || (bridge && each.bridge === bridge))) users.add(uuid);
     }

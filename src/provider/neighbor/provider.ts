@@ -23,7 +23,7 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
       });
       if (isSuccess) return withShape(schema, parseJson(stdout), `ip ${object}`);
       const failure = /not (?:permitted|supported)|denied/.test(stderr) ? 'denied' : 'transient';
-      throw new ProviderError(failure, `ip ${object} fails: ${stderr.trim()}`);
+      throw new ProviderError(failure, `ip ${object} failed: ${stderr.trim()}`);
     });
   const isChosen = (link: Link) =>
     names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && subnetsOf(link).length > 0);

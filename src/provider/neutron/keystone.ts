@@ -126,7 +126,7 @@ export class Keystone {
       return {
         ...receiptOf(headers),
         failure: 'throttled',
-        message: 'the token has expired, or its access rules lack this call',
+        message: 'the token has expired, or its access rules do not allow this call',
       };
     };
     return receiptOf((await requestJson(url, { ...token.request, ...change, explain })).headers);

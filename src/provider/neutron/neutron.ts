@@ -42,7 +42,7 @@ export class Neutron {
     if (url !== undefined) return new Neutron(keystone, url, scope, signal);
     throw new ProviderError(
       'denied',
-      `The region ${region} has no Neutron: use ${[...neutronUrls.keys()].join(' or ')}`,
+      `The region ${region} has no Neutron endpoint: use ${[...neutronUrls.keys()].join(' or ')}`,
     );
   }
 

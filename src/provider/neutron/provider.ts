@@ -36,7 +36,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     if (absent !== undefined) {
       throw new ProviderError(
         'denied',
-        `The credentials see no project ${absent}: add a role, or correct settings.projects`,
+        `The project ${absent} is not visible to the credentials: add a role, or correct settings.projects`,
       );
     }
     return [...new Set(selection.projects?.flatMap(find) ?? projects.values())].sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -70,7 +70,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
       (!selection.projects || (await readProjects(signal)).some(({ id }) => id === project));
     if (hasRole && isSelected) return { neutron, project };
     const remedy = isSelected
-      ? 'give the credentials the role member there'
+      ? 'give the credentials the member role in that project'
       : 'correct settings.projects or settings.regions';
     throw new ProviderError('denied', `${at.account} in ${at.region} cannot be changed: ${remedy}`);
   }

@@ -8,9 +8,9 @@ import { neutronProvider } from './provider.ts';
 export const NEUTRON: ProviderType = {
   name: 'neutron',
   settings: {
-    credentials: 'the name of a secret that is an openrc file; default: the variables OS_* of the environment',
-    regions: 'with commas between them; default: OS_REGION_NAME, or else all',
-    projects: 'names or ids with commas between them; default: all that the credentials may read',
+    credentials: 'the name of a secret that contains an openrc file; default: the OS_* environment variables',
+    regions: 'comma-separated regions; default: OS_REGION_NAME, or else all',
+    projects: 'comma-separated project names or IDs; default: all that the credentials may read',
     allocator:
       'who picks the addresses in a subnet that ippool creates: ippool, or neutron with its DHCP; default: ippool',
   },
@@ -18,8 +18,8 @@ export const NEUTRON: ProviderType = {
     neutronProvider(
       new Keystone(secretSetting(settings, 'credentials'), context),
       {
-        regions: listSetting(settings, 'regions', /^.+$/, 'regions with commas between them, such as RegionOne'),
-        projects: listSetting(settings, 'projects', /^.+$/, 'names or ids of projects with commas between them'),
+        regions: listSetting(settings, 'regions', /^.+$/, 'comma-separated regions, such as RegionOne'),
+        projects: listSetting(settings, 'projects', /^.+$/, 'comma-separated project names or IDs'),
       },
       textSetting(settings, 'allocator', /^(?:ippool|neutron)$/, 'ippool or neutron') === 'neutron'
         ? 'neutron'

@@ -53,18 +53,18 @@ export function neutronWriter(
 
 /** The operations have the names of Neutron's policies. */
 function callsOf(action: ProviderAction, allocator: Allocator): PlannedCall[] {
-  requireThat(action.account.startsWith(ACCOUNT_PREFIX), 'account', `${ACCOUNT_PREFIX} and the id of a project`);
+  requireThat(action.account.startsWith(ACCOUNT_PREFIX), 'account', `${ACCOUNT_PREFIX} followed by a project ID`);
   requireThat(
     action.kind !== 'add_range' && action.kind !== 'remove_range',
     'kind',
-    'about a subnet: Neutron has no ranges',
+    'a subnet action: Neutron has no additional ranges',
   );
-  if (action.kind !== 'create_subnet') requireThat(ID.test(action.subnet), 'subnet', 'the id of a subnet of Neutron');
+  if (action.kind !== 'create_subnet') requireThat(ID.test(action.subnet), 'subnet', 'the ID of a Neutron subnet');
   if (action.kind === 'delete_subnet') return [{ operation: 'delete_subnet', detail: `id=${action.subnet}` }];
   requireTags(action, /^\P{Cc}{1,255}$/u, 'at most 255 characters each as key=value, without control characters');
   const tags = formatTagging(action);
   if (action.kind === 'tag_subnet') return [{ operation: 'update_subnet_tags', detail: `id=${action.subnet} ${tags}` }];
-  requireThat(ID.test(action.parent ?? ''), 'parent', 'the id of the network of Neutron that gets the subnet');
+  requireThat(ID.test(action.parent ?? ''), 'parent', 'the ID of the Neutron network in which to create the subnet');
   requireThat(action.name.length <= 255, 'name', 'at most 255 characters');
   const members = Object.entries(membersOf(action, allocator)).map(([name, value]) => `${name}=${value}`);
   return [

@@ -65,7 +65,7 @@ export class Cluster {
     const name = this.#settings.token;
     const [, value, id] = TOKEN.exec((await this.#context.readSecret(name)).trim()) ?? [];
     if (value && id) return { id, value };
-    throw new ProviderError('denied', `The secret ${name} is no API token: write it as USER@REALM!NAME=UUID`);
+    throw new ProviderError('denied', `The secret ${name} is not an API token: write it as USER@REALM!NAME=UUID`);
   }
 
   /** Whether the token sees all below a path. Proxmox does not refuse a list: it leaves out what the token may not see. */

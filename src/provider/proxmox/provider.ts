@@ -19,7 +19,7 @@ export function proxmoxProvider(cluster: Cluster, context: ProviderContext): Pro
       if ((await cluster.canSeeAll('/vms', signal)) && (await cluster.canSeeAll('/sdn', signal))) return id;
       throw new ProviderError(
         'denied',
-        `${id} sees only a part: give the token and its user VM.Audit on /vms and SDN.Audit on /sdn`,
+        `${id} cannot see all resources: give the token and its user VM.Audit on /vms and SDN.Audit on /sdn`,
       );
     },
     accounts: () => ownAccount(context),

@@ -61,7 +61,7 @@ function changesOf(action: ProviderAction): Change[] {
   requireThat(
     action.kind !== 'add_range' && action.kind !== 'remove_range',
     'kind',
-    'about a subnet: Proxmox VE has no ranges',
+    'a subnet action: Proxmox VE has no additional ranges',
   );
   requireThat(mark === undefined || UUID.test(mark), 'mark', 'a UUID in lower case');
   if (action.kind === 'delete_subnet') {
@@ -75,20 +75,24 @@ function changesOf(action: ProviderAction): Change[] {
   }
   requireTags(action, /^[\w.:/=@-]+$/, 'letters, digits, and . _ : / = @ - in Proxmox VE');
   if (action.kind === 'tag_subnet') {
-    requireThat(mark !== undefined, 'subnet', 'one that ippool has created: Proxmox VE has tags only in an alias');
+    requireThat(
+      mark !== undefined,
+      'subnet',
+      "a subnet that ippool created: Proxmox VE stores tags only in the vnet's alias",
+    );
     const namesVlan = action.tags?.vlan !== undefined || action.untags?.includes('vlan');
-    requireThat(!namesVlan, 'tags.vlan', 'as it was at the creation: another number would cut the guests off');
+    requireThat(!namesVlan, 'tags.vlan', 'left unchanged: a different VLAN would disconnect the guests');
     return [updateVnet(vnetOf(mark), `(${formatTagging(action)})`), APPLY];
   }
-  requireThat(ZONE.test(action.zone ?? ''), 'zone', 'the id of the zone of SDN that gets the vnet');
-  requireThat(action.parent === undefined, 'parent', 'left out: in Proxmox VE, each subnet gets a vnet of its own');
+  requireThat(ZONE.test(action.zone ?? ''), 'zone', 'the ID of the SDN zone in which to create the vnet');
+  requireThat(action.parent === undefined, 'parent', 'omitted: in Proxmox VE, each subnet gets its own vnet');
   requireThat(/^\w[\w.-]*$/.test(action.name), 'name', 'letters, digits, and . _ - in Proxmox VE');
   const { vlan = '1' } = action.tags ?? {};
   requireThat(/^[1-9]\d*$/.test(vlan) && Number(vlan) < 2 ** 24, 'tags.vlan', 'a number from 1 to 16777215');
   requireThat(
     aliasOf(action).length <= MAX_ALIAS,
     'tags',
-    `shorter: an alias has ${MAX_ALIAS} characters for them, the name, and the mark`,
+    `shorter: the tags, the name, and ippool's ownership mark must fit in an alias of ${MAX_ALIAS} characters`,
   );
   return [createVnet(action), createSubnet(action), APPLY];
 }

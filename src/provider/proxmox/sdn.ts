@@ -37,7 +37,10 @@ const Content = Type.Array(Type.Object({ vnet: Type.String(), status: Text }));
 /** All vnets with their subnets, at a request for each. @throws ProviderError `denied` if the token may miss some */
 export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<StagedVnet[]> {
   if (!(await cluster.canSeeAll('/sdn', signal))) {
-    throw new ProviderError('denied', 'The token cannot see what others have pending: give it SDN.Audit on /sdn');
+    throw new ProviderError(
+      'denied',
+      "The token cannot see other users' pending SDN changes: give it SDN.Audit on /sdn",
+    );
   }
   const vnets: StagedVnet[] = [];
   for (const { pending, ...vnet } of await cluster.get('vnets', '/cluster/sdn/vnets?pending=1', Vnets, signal)) {

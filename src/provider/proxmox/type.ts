@@ -10,14 +10,14 @@ const NODE_URL = /^(https:\/\/[^\s/@?#\\]+)(?:\/api2\/json)?\/?$/;
 export const PROXMOX: ProviderType = {
   name: 'proxmox',
   settings: {
-    url: 'of any node, such as https://pve1.example:8006',
+    url: 'the URL of any node, such as https://pve1.example:8006',
     token: 'the name of a secret with an API token: USER@REALM!NAME=UUID',
-    ca: 'the name of a secret with a copy of /etc/pve/pve-root-ca.pem; default: the CAs of the system',
+    ca: "the name of a secret with a copy of /etc/pve/pve-root-ca.pem; default: the system's CAs",
   },
   create(settings, context) {
     const url = NODE_URL.exec(settings.url ?? '')?.[1];
     if (url === undefined || !URL.canParse(url))
-      throw invalidSetting('url', 'that of a node, such as https://pve1.example:8006');
+      throw invalidSetting('url', 'the URL of a node, such as https://pve1.example:8006');
     const token = secretSetting(settings, 'token');
     if (token === undefined) throw invalidSetting('token', 'the name of a secret with an API token');
     return proxmoxProvider(new Cluster({ url, token, ca: secretSetting(settings, 'ca') }, context), context);

@@ -65,7 +65,10 @@ class StagedSdn {
       return { subnet, ...(await this.#unlessBlocked(createVnet(action), own)) };
     }
     if (!hasMark(vnet, mark)) {
-      throw new ProviderError('denied', `The vnet ${own.vnet} does not have the mark of this subnet: propose it anew`);
+      throw new ProviderError(
+        'denied',
+        `The vnet ${own.vnet} does not have the ownership mark of this subnet: propose the subnet again`,
+      );
     }
     const staged = vnet.subnets.find((each) => each.subnet === own.subnet);
     const [subnet] = toSubnets(vnet, staged ?? { subnet: own.subnet, cidr, zone });
@@ -81,7 +84,8 @@ class StagedSdn {
   async inspectTagging(action: TagSubnet): Promise<Inspection> {
     const vnet = this.#vnets.find((each) => hasMark(each, action.mark));
     const staged = vnet?.subnets.find((each) => each.subnet === action.subnet);
-    if (!vnet || !staged) throw new ProviderError('denied', `No vnet with the mark has the subnet ${action.subnet}`);
+    if (!vnet || !staged)
+      throw new ProviderError('denied', `The subnet ${action.subnet} is not in a vnet with ippool's ownership mark`);
     const [subnet] = toSubnets(vnet, staged);
     const current = parseAlias(vnet.alias ?? '');
     const tags = retagged(current.tags ?? {}, action);
@@ -148,7 +152,7 @@ class StagedSdn {
     let count = 0;
     for (const guest of guests) {
       const configs = await this.#cluster.configs(guest, this.#signal);
-      if (!configs) throw new ProviderError('transient', `The guest ${guest.vmid} has moved while it was read`);
+      if (!configs) throw new ProviderError('transient', `The guest ${guest.vmid} moved while it was being read`);
       if (configs.flatMap(bridgesOf).includes(vnet)) count++;
     }
     return formatUsers([count, 'guest', 'guests']);
