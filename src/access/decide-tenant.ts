@@ -24,9 +24,13 @@ export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origi
     for (const kind of ['vrfs', 'networks'] as const) {
       const [taken] = other[kind].find(([id]) => spec[kind].includes(id)) ?? [];
       if (taken === undefined) continue;
-      throw new PoolError('tenant_conflict', `${taken} belongs to the tenant ${other.name}: take it away there first`, {
-        field: kind,
-      });
+      throw new PoolError(
+        'tenant_conflict',
+        `${taken} already belongs to the tenant ${other.name}: remove it from that tenant first`,
+        {
+          field: kind,
+        },
+      );
     }
   }
   const since = (kind: 'vrfs' | 'networks'): Since[] =>
@@ -55,5 +59,5 @@ export function decideRemoveTenant(tokens: TokenTable, name: string, origin: Ori
 export function requireTenant({ tenants }: TokenTable, name: string): void {
   if (tenants.find(name)) return;
   const shown = name.slice(0, 64);
-  throw new PoolError('tenant_not_found', `There is no tenant ${shown}: see ippool tenant list`, { tenant: shown });
+  throw new PoolError('tenant_not_found', `Tenant ${shown} not found: see ippool tenant list`, { tenant: shown });
 }

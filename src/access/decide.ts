@@ -32,30 +32,40 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
   const hasOwnIds = tenant === undefined && (networks !== undefined || own === true);
   const role = roleOf(spec.role);
   if (role === 'admin' && networks) {
-    throw refused('networks', 'an admin cannot be limited to networks, because it could make a token that is not');
+    throw refused(
+      'networks',
+      'an admin token cannot be limited to networks, because it could create an unlimited token',
+    );
   }
   if (role === 'admin' && tenant !== undefined) {
-    throw refused('tenant', 'an admin belongs to no tenant, because it could make a token that does not');
+    throw refused(
+      'tenant',
+      'an admin token cannot belong to a tenant, because it could create a token outside that tenant',
+    );
   }
   if (role === 'backup' && (networks || tenant !== undefined)) {
     throw refused(networks ? 'networks' : 'tenant', 'omit it for a backup token, because a backup contains everything');
   }
   if (tenant !== undefined) requireTenant(tokens, tenant);
   if (own && role !== 'allocator' && role !== 'viewer') {
-    throw refused('own', 'the other roles than allocator and viewer are for all allocations');
+    throw refused('own', 'only tokens with the role allocator or viewer can be limited to their own allocations');
   }
   if (expires_at !== undefined && expires_at <= origin.at) throw refused('expires_at', 'it must be in the future');
   const known = byName(tokens, name);
   if (known) {
     if (tokens.digestOf(known.id) === digest && isSame(known, role, spec)) return [];
-    throw new PoolError('token_exists', `There is a token ${name} already: choose another name, or revoke it first`, {
-      field: 'name',
-    });
+    throw new PoolError(
+      'token_exists',
+      `A token named ${name} already exists: choose another name, or revoke it first`,
+      {
+        field: 'name',
+      },
+    );
   }
   if (!hasLastingAdmin(tokens) && (role !== 'admin' || expires_at !== undefined)) {
     throw new PoolError(
       'last_admin',
-      'The first token must have the role admin and no expiry: from then on, every request needs a token, and only an admin can make more',
+      'The first token must have the role admin and no expiry: once it exists, every request needs a token, and only an admin can create more',
       { field: role === 'admin' ? 'expires_at' : 'role' },
     );
   }
@@ -111,7 +121,8 @@ export function decideRevokeToken(tokens: TokenTable, text: string, mayOpen: boo
   if (!others.some(isLastingAdmin) && !(mayOpen && others.length === 0)) {
     throw new PoolError(
       'last_admin',
-      `${name} is the last admin without an expiry: add another first. To serve without tokens again, stop ippool and revoke all of them with --db, the admin last`,
+      `${name} is the last admin token without an expiry: create another first. ` +
+        'To turn off authentication, stop ippool and revoke all tokens with --db, the admin token last',
       { token },
     );
   }
@@ -123,7 +134,7 @@ export function resolveToken(tokens: TokenTable, text: string): Token {
   const found = tokens.byId(text) ?? byName(tokens, text);
   if (found) return found;
   const shown = text.slice(0, 64);
-  throw new PoolError('token_not_found', `No token has the id or name ${shown}: see ippool token list`, {
+  throw new PoolError('token_not_found', `Token ${shown} not found: see ippool token list`, {
     token: shown,
   });
 }
@@ -157,7 +168,11 @@ function isSame(known: Token, role: Role, spec: TokenSpec): boolean {
 function roleOf(text: string): Role {
   const role = text === 'backup' ? text : parseRole(text);
   if (role === undefined) throw refused('role', `it must be one of ${TOKEN_ROLES.join(', ')}`);
-  if (role === 'approver') throw refused('role', 'only people approve: give it to a group with --oidc-roles');
+  if (role === 'approver')
+    throw refused(
+      'role',
+      'approver is only for signed-in users, not for tokens; assign it to a group with --oidc-roles',
+    );
   return role;
 }
 
@@ -168,5 +183,5 @@ function refused(field: string, rule: string): PoolError {
 /** @throws PoolError `token_exists` when another token has the same secret */
 function checked<E extends AccessEvent>(tokens: TokenTable, event: E): E {
   if (tokens.violation(event) === undefined) return event;
-  throw new PoolError('token_exists', 'Another token has the same secret: each needs its own', { field: 'secret' });
+  throw new PoolError('token_exists', 'Another token has the same secret: use a unique secret', { field: 'secret' });
 }

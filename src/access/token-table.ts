@@ -108,7 +108,7 @@ export class TokenTable {
     if (event.type !== 'token_added' && !isKnown) return `token ${event.token} does not exist`;
     if (event.type === 'token_added' && isKnown) return `token ${event.token} exists`;
     return event.type !== 'token_revoked' && this.#byDigest.has(event.digest)
-      ? 'two tokens have one secret'
+      ? 'two tokens have the same secret'
       : undefined;
   }
 

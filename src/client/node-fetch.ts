@@ -32,7 +32,7 @@ export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {
         const { statusCode = 0, statusMessage = '', headers } = response;
         if (statusCode >= FIRST_REDIRECT && statusCode < FIRST_ERROR && headers.location !== undefined) {
           response.resume();
-          reject(new Error(`it redirects to ${new URL(headers.location, target).origin}, use that address`));
+          reject(new Error(`the server redirects to ${new URL(headers.location, target).origin}; use that address`));
         } else resolve(toResponse({ statusCode, statusMessage, headers }, response));
       });
       call.end(body);

@@ -110,7 +110,7 @@ export class Transport {
       rest = text.slice(end + 1);
       if (end > 0) yield this.#parsedLines(text.slice(0, end));
     }
-    if (rest !== '') throw new Unreachable(this.server, new Error('the response ends within a line'));
+    if (rest !== '') throw new Unreachable(this.server, new Error('the response ended in the middle of a line'));
   }
 
   /** Yields the text of a response as it arrives. @throws ApiError, or Unreachable, also if it is interrupted */
@@ -124,7 +124,7 @@ export class Transport {
       if (!response.ok) throw apiErrorOf(response, await response.text());
       const type = response.headers.get('content-type') ?? '';
       if (!type.startsWith(mediaType))
-        throw new Error(`it responded with ${type}: it is too old, or behind a proxy that uses HTTP/1.0`);
+        throw new Error(`the server responded with ${type}; it is too old, or behind a proxy that uses HTTP/1.0`);
       const decoder = new TextDecoder();
       for await (const bytes of (response.body ?? []) as AsyncIterable<Uint8Array>) {
         clearTimeout(timeout); // the caller may take any time between two pieces

@@ -124,7 +124,7 @@ function bodyOf(operation: Operation): ReadBody | undefined {
 /** Refuses a precondition that would not be checked. `*` is what every change of an existing object requires. */
 function refuseIfMatch({ req: { headers } }: Context): void {
   if ((headers['if-match'] ?? '*') === '*') return;
-  const text = 'If-Match has no effect here: only networks and reservations have ETags. Send the request without it';
+  const text = 'If-Match is not supported here: only networks and reservations have ETags. Send the request without it';
   throw new PoolError('invalid_request', text, { field: 'If-Match' });
 }
 

@@ -36,7 +36,7 @@ export function ifMatch<T>(ctx: Context, represent: (current: T) => object): Pre
     .split(',')
     .every((item) => /^\0?$/.test(item.replaceAll(/^[\t ]+|[\t ]+$/g, '')));
   if (!isList || tags.size === 0) {
-    const rule = 'it must be *, or ETags as responses have them, in double quotes and separated by commas';
+    const rule = 'it must be *, or ETags from earlier responses, in double quotes and separated by commas';
     throw new PoolError('invalid_request', `If-Match is invalid: ${rule}`, { field: 'If-Match' });
   }
   return (current) => (tags.has(etagOf(represent(current))) ? undefined : refusalOf(tags));
@@ -46,7 +46,8 @@ function refusalOf(tags: ReadonlySet<string>): PoolError {
   const weak = [...tags].find((tag) => tag.startsWith('W/'));
   const error =
     weak === undefined
-      ? 'Nothing was changed, because somebody else has made a change since: read the current state, and send its ETag in If-Match'
-      : `Nothing was changed: If-Match has the weak ETag ${weak.slice(0, 64)}, which never matches. Send it without W/, which a proxy has added`;
+      ? 'Nothing was changed, because the object was modified after you read it: read it again, and send its new ETag in If-Match'
+      : `Nothing was changed: If-Match has the weak ETag ${weak.slice(0, 64)}, ` +
+        'which never matches. Remove the W/ prefix, which a proxy may have added';
   return new PoolError('precondition_failed', error, { field: 'If-Match' });
 }

@@ -41,7 +41,7 @@ export function foreignRefusal(
 }
 
 function refuseForeignPage({ host = '', origin, 'sec-fetch-site': site }: IncomingHttpHeaders): void {
-  const remedy = 'pages of other sites may not use this service: see --allow-origin';
+  const remedy = 'cross-origin requests are not allowed; see --allow-origin';
   if (typeof site === 'string' && site !== 'same-origin' && site !== 'none')
     throw foreignOriginError('Sec-Fetch-Site', site, remedy);
   if (origin !== undefined && hostOfOrigin(origin) !== host.toLowerCase())

@@ -25,9 +25,13 @@ export function pageRequestOf(ctx: Context, limit: number | undefined, defaultLi
   const lines = prefersLines(ctx);
   if (limit === undefined) return { lines, limit: lines ? undefined : defaultLimit };
   if (lines || limit <= MAX_LIMIT) return { lines, limit };
-  throw new PoolError('invalid_request', `limit is invalid: it must be at most ${MAX_LIMIT} unless as ${LINES_TYPE}`, {
-    field: 'limit',
-  });
+  throw new PoolError(
+    'invalid_request',
+    `limit is invalid: it must be at most ${MAX_LIMIT}, unless you request ${LINES_TYPE}`,
+    {
+      field: 'limit',
+    },
+  );
 }
 
 /**

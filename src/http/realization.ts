@@ -36,7 +36,7 @@ export function takeRealizing<Body extends Requested>(body: Body) {
   const [stray] = Object.entries(needless).find(([, value]) => value !== undefined) ?? [];
   if (stray !== undefined) throw invalid(stray, ONLY_WITH);
   if (range_of !== undefined && (provider_network ?? zone) !== undefined)
-    throw invalid('range_of', 'a range is where its subnet is, so leave out provider_network and zone');
+    throw invalid('range_of', 'an additional range has the location of its subnet, so omit provider_network and zone');
   const request = { provider, parent: provider_network, zone, rangeOf: range_of };
   const realizing: Realizing = { realize, request, terms: { isDryRun: dry_run, ...(reason && { reason }) } };
   return { realizing, rest };
@@ -45,7 +45,8 @@ export function takeRealizing<Body extends Requested>(body: Body) {
 /** For what has no subnet. @throws PoolError `invalid_request` if it is a container that is to be realized, or a dry run */
 export function refuseRealizing({ realize, terms }: Realizing): void {
   if (!realize && terms.isDryRun) throw invalid('dry_run', ONLY_WITH);
-  if (realize) throw invalid('realize', 'ippool creates no VPC, so only a network can be realized, and no container');
+  if (realize)
+    throw invalid('realize', 'only a network can be realized, not a container, because ippool does not create VPCs');
 }
 
 /** What a network shows of its realization to a scope; undefined: nothing. */

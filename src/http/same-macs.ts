@@ -40,7 +40,7 @@ export class SameMacs {
     const { mac = '' } = attributes;
     const other_ip = network.ipAt(other.offset);
     const facts = { network: network.id, mac, vm_id, ip: network.ipAt(offset), other_vm_id: other.vm_id, other_ip };
-    this.#log.warn(facts, 'two VMs of a network have the same MAC');
-    this.#texts.push(`MAC ${mac} of ${vm_id} is also that of ${other.vm_id} (${other_ip})`);
+    this.#log.warn(facts, 'two VMs in a network have the same MAC');
+    this.#texts.push(`MAC ${mac} of ${vm_id} is also used by ${other.vm_id} (${other_ip})`);
   }
 }

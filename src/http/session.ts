@@ -19,7 +19,7 @@ export function sessionOf(request: IncomingMessage): string | undefined {
   const session = cookieOf(request, SESSION);
   if (session === undefined || SAFE.has(request.method)) return session;
   if (request.headers[CSRF_HEADER.toLowerCase()] === csrfTokenOf(session)) return session;
-  const text = `${CSRF_HEADER} is missing or wrong: send the csrf_token of GET /login/session with each change`;
+  const text = `${CSRF_HEADER} is missing or wrong: send the csrf_token from GET /login/session with every request that changes something`;
   throw new PoolError('foreign_origin', text, { field: CSRF_HEADER });
 }
 
@@ -49,8 +49,8 @@ export function attemptNames({ headers }: IncomingMessage): string[] {
 export function cookieText(name: string, value: string, seconds: number): string {
   const text = `${name}=${value}`;
   if (text.length > MAX_COOKIE) {
-    const problem = `The ID token has ${value.length} characters, which is too much for a cookie`;
-    throw new PoolError('unauthorized', `${problem}: have the provider put fewer claims, such as groups, in it`);
+    const problem = `The ID token has ${value.length} characters, which is too long for a cookie`;
+    throw new PoolError('unauthorized', `${problem}: configure the provider to include fewer claims, such as groups`);
   }
   return `${text}; Path=/; Secure; HttpOnly; SameSite=Lax; Max-Age=${Math.max(0, Math.floor(seconds))}`;
 }

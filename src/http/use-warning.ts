@@ -12,6 +12,7 @@ export function warnOfUse(ctx: Context, networks: readonly Cidr[]): void {
     return use ? [`${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}): hosts may not accept its addresses`] : [];
   });
   const rest = texts.length - MAX_WARNINGS;
-  const shown = rest > 0 ? [...texts.slice(0, MAX_WARNINGS), `${rest} more networks have a special use`] : texts;
+  const shown =
+    rest > 0 ? [...texts.slice(0, MAX_WARNINGS), `${rest} more networks overlap special-use ranges`] : texts;
   for (const text of shown) ctx.append('Warning', `299 - "${text}"`);
 }

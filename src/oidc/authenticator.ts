@@ -70,7 +70,7 @@ export class Authenticator {
   /** @throws PoolError as {@link byAccessToken} */
   async session(idToken: string): Promise<Session> {
     const { clientId } = this.#audiences;
-    if (clientId === undefined) throw new PoolError('unauthorized', 'Nobody can sign in with a browser here');
+    if (clientId === undefined) throw new PoolError('unauthorized', 'Browser sign-in is not configured on this server');
     return this.#find(idToken, clientId, clientId);
   }
 
@@ -85,7 +85,7 @@ export class Authenticator {
     if (known && known.until > now) return known;
     const claims = await this.#provider.verify(token, audience, now);
     if (party !== undefined && (claims.azp ?? party) !== party) {
-      throw new PoolError('unauthorized', 'The session is refused: its ID token was made for another client');
+      throw new PoolError('unauthorized', 'Invalid session: its ID token was issued to another client');
     }
     const person = principalOf(claims, this.#names);
     this.#known.delete(key);

@@ -9,7 +9,7 @@ export async function boundedFetch(url: string, options: RequestInit): Promise<R
   let bytes = 0;
   for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > MAX_BYTES) throw new Error(`${url} responds with more than ${MAX_BYTES} bytes`);
+    if (bytes > MAX_BYTES) throw new Error(`${url} responded with more than ${MAX_BYTES} bytes`);
     chunks.push(chunk);
   }
   const { status, statusText, headers } = response;

@@ -37,8 +37,9 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
   const roles = values.map((value) => (names.roles ? names.roles.get(value) : parseRole(value)));
   const role = ROLES.findLast((each) => roles.includes(each));
   if (role === undefined) {
-    const found = values.length === 0 ? 'is missing' : `names none of them: ${values.join(', ').slice(0, 200)}`;
-    throw new PoolError('forbidden', `${actor} has no role here: the claim ${names.role} ${found}`, { actor });
+    const found =
+      values.length === 0 ? 'is missing' : `contains no value that maps to a role: ${values.join(', ').slice(0, 200)}`;
+    throw new PoolError('forbidden', `${actor} has no role: the claim ${names.role} ${found}`, { actor });
   }
   const person = identityOf(claims);
   const isApprover = role !== 'approver' && roles.includes('approver');
@@ -46,8 +47,8 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
   if (names.tenant === undefined || role === 'admin') return caller;
   const [tenant, another] = textsOf(claimAt(claims, names.tenant));
   if (tenant !== undefined && another === undefined) return { ...caller, tenant };
-  const found = another === undefined ? 'is missing' : 'names several';
-  throw new PoolError('forbidden', `${actor} has no tenant here: the claim ${names.tenant} ${found}`, { actor });
+  const found = another === undefined ? 'is missing' : 'contains more than one value';
+  throw new PoolError('forbidden', `${actor} has no tenant: the claim ${names.tenant} ${found}`, { actor });
 }
 
 /** A token that a client has got for itself has its id as the subject (RFC 9068, section 2.2). No issuer has a `#`. */

@@ -111,21 +111,21 @@ export class Provider {
       });
     } catch (error) {
       if (!(error instanceof errors.JOSEError)) throw this.unavailable(error);
-      throw new PoolError('unauthorized', `The token is refused: ${error.message}`, {}, error);
+      throw new PoolError('unauthorized', `Invalid token: ${error.message}`, {}, error);
     }
   }
 
   /** Logs why the provider cannot be used. The error is for callers, who need not know the inside of the site. */
   unavailable(cause: unknown): PoolError {
     const { issuer } = this.#client;
-    const text = `the OpenID Connect provider ${issuer} cannot be used: ${reasonOf(cause)}`;
+    const text = `the OpenID Connect provider ${issuer} is unavailable: ${reasonOf(cause)}`;
     this.#options.log.warn({ issuer }, `${text}. Check --oidc-issuer, --oidc-client-id, and --oidc-client-secret`);
     return this.#refusal(cause);
   }
 
   #refusal(cause?: unknown): PoolError {
     const { issuer } = this.#client;
-    const text = `The OpenID Connect provider ${issuer} cannot be used now: try again later. Tokens of ippool work`;
+    const text = `The OpenID Connect provider ${issuer} is unavailable: try again later. API tokens still work`;
     return new PoolError('login_unavailable', text, { issuer }, cause);
   }
 
@@ -162,7 +162,7 @@ export class Provider {
       this.#found = await this.#discover();
       const { issuer } = this.#client;
       if (this.#hasFailed)
-        this.#options.log.info({ issuer }, `the OpenID Connect provider ${issuer} can be used again`);
+        this.#options.log.info({ issuer }, `the OpenID Connect provider ${issuer} is available again`);
       this.#hasFailed = false;
     } catch (error) {
       if (!this.#hasFailed) this.unavailable(error);
@@ -188,12 +188,13 @@ export class Provider {
     const identity = clientSecret === undefined ? None() : ClientSecretBasic(clientSecret);
     const configuration = await discovery(issuer, clientId, clientSecret, identity, options);
     const place = new URL(configuration.serverMetadata().jwks_uri ?? '');
-    if (place.protocol !== issuer.protocol) throw new Error(`its keys are at ${place.href}, which is not secure`);
+    if (place.protocol !== issuer.protocol)
+      throw new Error(`its signing keys are at ${place.href}, which does not use the issuer's protocol`);
     const response = await boundedFetch(place.href, {
       redirect: 'error',
       signal: AbortSignal.timeout(TIMEOUT_S * 1000),
     });
-    if (!response.ok) throw new Error(`${place.href} responds with ${response.status}`);
+    if (!response.ok) throw new Error(`${place.href} responded with ${response.status}`);
     return { configuration, keys: createLocalJWKSet((await response.json()) as JSONWebKeySet) };
   }
 }

@@ -113,7 +113,10 @@ export class Deliveries {
         await this.send(webhook, event);
       },
       giveUp: async (event, reason) => {
-        log.warn({ webhook: id, receiver, event: event.id, reason }, 'a webhook did not get an event within a day');
+        log.warn(
+          { webhook: id, receiver, event: event.id, reason },
+          'could not deliver an event to a webhook within a day',
+        );
         await webhooks.fail(id, event.id, reason);
       },
       now,
@@ -131,7 +134,7 @@ export class Deliveries {
           if (!(error instanceof PoolError) || error.code !== 'position_gone') return; // it begins again
           log.warn(
             { webhook: id, receiver },
-            'a webhook has missed events: the history no longer has those behind its last one',
+            'a webhook missed events: the events after its last delivery are no longer in the history',
           );
           const newest = events.newest();
           if (newest !== undefined) void webhooks.advance(id, newest).catch(() => undefined);

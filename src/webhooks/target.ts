@@ -36,9 +36,12 @@ function contains(network: Cidr, text: string): boolean {
 /** The URL of a webhook in one spelling. @throws PoolError `invalid_request` */
 export function urlOf(text: string): string {
   const url = URL.parse(text);
-  if (!url) throw invalid('url', 'it is no URL');
+  if (!url) throw invalid('url', 'it is not a valid URL');
   if (url.username === '' && url.password === '' && url.hash === '') return url.href;
-  throw invalid('url', 'leave out the user, the password, and what is behind #: the receiver checks the signature');
+  throw invalid(
+    'url',
+    'it must not contain a user name, password, or #fragment; the receiver should verify the signature instead',
+  );
 }
 
 /** Decides which hosts webhooks may reach. */

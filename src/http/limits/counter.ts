@@ -84,12 +84,12 @@ export function withFallback(shared: Counter, memory: Counter, { log, elapsed }:
       if (elapsed() - failedAt < PAUSE_MS) return memory.take(limit, caller, most);
       try {
         const count = await shared.take(limit, caller, most);
-        if (isFailing) log.warn({}, 'Redis responds again: requests are counted there');
+        if (isFailing) log.warn({}, 'Redis is available again: counting requests in Redis');
         isFailing = false;
         return count;
       } catch (error) {
         failedAt = elapsed();
-        if (!isFailing) log.warn({ err: error }, 'Redis fails: every node counts requests in its own memory');
+        if (!isFailing) log.warn({ err: error }, 'Redis is unavailable: each node counts requests in its own memory');
         isFailing = true;
         return memory.take(limit, caller, most);
       }

@@ -143,5 +143,5 @@ function weightOf({ headers }: IncomingMessage): number {
 }
 
 function overloaded(): PoolError {
-  return new PoolError('overloaded', 'The service has more requests than it can hold: try again');
+  return new PoolError('overloaded', 'The service is overloaded: try again');
 }

@@ -121,7 +121,7 @@ function refuseExcess(
     RateLimit: `"${limit}";r=${remaining};t=${seconds}`,
   });
   if (!isExceeded) return;
-  const what = limit === OWN ? 'requests, the limit of this caller,' : `requests of the class ${limit}`;
-  const text = `More than ${quota.requests} ${what} within ${quota.seconds} s: try again in ${seconds} s`;
+  const what = limit === OWN ? 'requests from this caller' : `requests of the class ${limit}`;
+  const text = `Rate limit exceeded: more than ${quota.requests} ${what} within ${quota.seconds} s; try again in ${seconds} s`;
   throw new PoolError('rate_limited', text, { limit, retry_after: seconds });
 }

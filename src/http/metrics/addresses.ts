@@ -10,7 +10,7 @@ const SLICE = 250;
  * no hypervisor would get an address; this takes a tenth of it, in slices.
  */
 export async function addressLines(counts: readonly AddressCount[]): Promise<string> {
-  let text = `# HELP ${NAME} Addresses by state, of each network or, if there are more than 1,000, of each tenant\n# TYPE ${NAME} gauge\n`;
+  let text = `# HELP ${NAME} Addresses by state, per network, or per tenant if there are more than 1,000 networks\n# TYPE ${NAME} gauge\n`;
   for (const [index, count] of counts.entries()) {
     if (index % SLICE === SLICE - 1) await new Promise(setImmediate);
     const { family, network, tenant = '' } = count;

@@ -51,7 +51,7 @@ function outcomeMetrics(counters: AllocationCounters): Metric[] {
   return [
     {
       name: 'ippool_allocation_requests_total',
-      help: 'Requested addresses by outcome; existing: the owner had it already',
+      help: 'Requested addresses by outcome; existing means that the owner already had the address',
       type: 'counter',
       read,
     },
@@ -66,7 +66,7 @@ function requestMetrics(requests: Requests): Metric[] {
   return [
     {
       name: DURATION,
-      help: 'Time from the head of a request until its response is sent',
+      help: 'Time from receiving the headers of a request until its response is sent',
       type: 'histogram',
       read: () =>
         routes().flatMap(([route, status, histogram]) => {
@@ -76,13 +76,13 @@ function requestMetrics(requests: Requests): Metric[] {
     },
     {
       name: 'ippool_http_requests_active',
-      help: 'Requests that have no response yet',
+      help: 'Requests in progress',
       type: 'gauge',
       read: () => [{ value: requests.active }],
     },
     {
       name: 'ippool_http_requests_refused_total',
-      help: 'Requests refused because their client sent too many, or because the service had too many',
+      help: 'Requests rejected by a rate limit or because the service was overloaded',
       type: 'counter',
       read: () => [
         { labels: { reason: 'rate_limited' }, value: requests.limited },

@@ -30,7 +30,7 @@ function networksOf({ network_id, network, cidr, networks }: AllocationBody): st
   if (networks) return networks;
   const [first] = named;
   if (first) return [first];
-  throw new PoolError('invalid_request', 'network is missing: the id, name, or CIDR of a network', {
+  throw new PoolError('invalid_request', 'network is missing: specify the id, name, or CIDR of a network', {
     field: 'network',
   });
 }
@@ -45,7 +45,7 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
   checkEnd(body);
   const claim = body.claim ?? false;
   if (claim && (typeof body.ip !== 'string' || typeof body.vm_id !== 'string' || body.networks)) {
-    throw new PoolError('invalid_request', 'claim needs ip and vm_id, and one network', { field: 'claim' });
+    throw new PoolError('invalid_request', 'claim requires ip, vm_id, and a single network', { field: 'claim' });
   }
   const block = blockOf(body);
   const { count = 1 } = block;
@@ -60,7 +60,7 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
     });
   }
   if (count * networks.length > 10_000) {
-    const text = 'count is invalid: a list has at most 10000 addresses, in all networks together';
+    const text = 'count is invalid: a list can have at most 10000 addresses across all networks';
     throw new PoolError('invalid_request', text, { field: 'count' });
   }
   return networks.flatMap((network) =>
@@ -91,7 +91,9 @@ export function importRowOf(item: AllocationRowBody): AllocationRow {
   // The id comes last: it belongs to the installation that the row was exported from.
   const network = (item.network ?? item.cidr) || item.network_id || undefined;
   if (network === undefined && !item.ip && !item.ip_address) {
-    throw new PoolError('invalid_request', 'ip is missing: an address, or a network to pick one from', { field: 'ip' });
+    throw new PoolError('invalid_request', 'ip is missing: specify an address, or a network to allocate from', {
+      field: 'ip',
+    });
   }
   return { ...requestOf(item, '', blockOf(item), ownerOf(item, undefined, 0)), network };
 }
@@ -127,7 +129,7 @@ function requestOf(
 ): AllocationRequest {
   const { vrf, pool, hostname, description, expires_at, floating } = item;
   if (floating && (block.ip === undefined || owner.vm_id === '' || owner.nic === '')) {
-    const text = 'floating needs ip, vm_id, and nic: only an address of the same nic moves';
+    const text = 'floating requires ip, vm_id, and nic: the address moves between VMs that have the same nic';
     throw new PoolError('invalid_request', text, { field: 'floating' });
   }
   return {

@@ -21,7 +21,7 @@ export function containerSpecOf<S extends ContainerSpec>({
 }: S) {
   const set = Object.entries(rest).find(([setting, value]) => OF_ADDRESSES.includes(setting) && !isEmpty(value));
   if (!set) return { cidr, vrf, name, description, tags, meta, status, drain } as Pick<S, keyof ContainerSpec>;
-  const text = `${set[0]} cannot be set: a container gives no addresses, and has only a name, a description, tags, a status, and metadata`;
+  const text = `${set[0]} cannot be set on a container, which provides no addresses: it has only a name, a description, tags, a status, and metadata`;
   throw new PoolError('invalid_request', text, { field: set[0] });
 }
 

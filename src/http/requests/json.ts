@@ -40,7 +40,7 @@ export function bodyError(error: Error & { status?: number; type?: string }, lim
 function refuseAmbiguous({ raw, value }: Body): void {
   if (raw.includes('\ufffd')) throw new PoolError('invalid_json', 'The body is not valid UTF-8', { field: 'body' });
   if (countWrittenMembers(raw) !== countMembers(value)) {
-    throw new PoolError('invalid_json', 'The body has a duplicate member', { field: 'body' });
+    throw new PoolError('invalid_json', 'The body has a duplicate key', { field: 'body' });
   }
 }
 

@@ -40,5 +40,5 @@ function routeOf({ to, via }: Route): Route {
   const cidr = cidrField('routes', to);
   if (addressField('routes', via).family === cidr.family)
     return { to: formatCidr(cidr), via: addressText('routes', via) };
-  throw invalid('routes', `${via} is of another family than ${to}`);
+  throw invalid('routes', `${via} is not in the same address family as ${to}`);
 }

@@ -28,13 +28,13 @@ export function listingsOf({ provider, listings }: ObservationRequest): PushedLi
   return listings.map(({ account = `onprem:${provider}`, region = '', kind, complete, resources }, index) => {
     const field = `listings[${index}]`;
     if (!isNew(known, `${account} ${region} ${kind}`)) {
-      throw invalid(field, 'an earlier listing has the same account, region, and kind: join the two');
+      throw invalid(field, 'an earlier listing has the same account, region, and kind; merge the two');
     }
     const ids = new Set<string>();
     const checked = resources.map((resource, at) => {
       const path = `${field}.resources[${at}]`;
       if (resource.kind !== kind) throw invalid(`${path}.kind`, `it must be ${kind}, the kind of its listing`);
-      if (!isNew(ids, resource.id)) throw invalid(`${path}.id`, 'an earlier resource of the listing has it');
+      if (!isNew(ids, resource.id)) throw invalid(`${path}.id`, 'an earlier resource in the listing has the same id');
       checkMembers(path, resource);
       return canonical(path, resource);
     });
@@ -52,11 +52,11 @@ function checkMembers(path: string, resource: ResourceBody): void {
   const missing = required.find((name) => resource[name] === undefined);
   if (missing) {
     const field = `${path}.${missing}`;
-    throw new PoolError('invalid_request', `${field} is missing: every ${kind} has it`, { field });
+    throw new PoolError('invalid_request', `${field} is missing: it is required for the kind ${kind}`, { field });
   }
   const isKnown = (name: Member) => OF_ALL.includes(name) || required.includes(name) || optional.includes(name);
   const stray = (Object.keys(resource) as Member[]).find((name) => !isKnown(name));
-  if (stray) throw invalid(`${path}.${stray}`, `no ${kind} has it: leave it out`);
+  if (stray) throw invalid(`${path}.${stray}`, `it does not apply to the kind ${kind}; omit it`);
   if (kind === 'subnet' && cidrs?.length === 0) throw invalid(`${path}.cidrs`, 'a subnet must have at least one');
 }
 

@@ -17,11 +17,14 @@ import type { Templates } from './templates.ts';
  */
 export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & { description?: string } {
   const requirements = body.requirements ?? body.pools ?? [];
-  if (requirements.length === 0) throw invalid('requirements', 'it is empty: say what is needed');
+  if (requirements.length === 0) throw invalid('requirements', 'it is empty; add at least one requirement');
   const levels = (body.blueprint ?? []).map(levelOf);
   const count = requirements.reduce((sum, requirement) => sum + (requirement.count ?? 1), 0);
   if (levels.reduceRight((sum, { values }) => values.length * (sum + 1), count) > PLAN_LIMIT)
-    throw invalid('requirements', `with count and blueprint, there are more than ${PLAN_LIMIT}: make several plans`);
+    throw invalid(
+      'requirements',
+      `count and blueprint expand it to more than ${PLAN_LIMIT} entries; split it into several plans`,
+    );
   const refs = new Refs();
   let bytes = 0;
   const wanted = requirements.flatMap((requirement) => {
@@ -32,7 +35,7 @@ export function planSpecOf(body: PlanRequest, templates: Templates): PlanSpec & 
   // Every copy is stored in full, so a body of 10 KB could otherwise become a record of 100 MB.
   if (levels.reduce((sum, { values }) => sum * values.length, bytes) > BULK_BODY_LIMIT) {
     const size = `${BULK_BODY_LIMIT / 2 ** 20} MiB`;
-    throw invalid('requirements', `with count and blueprint, they are larger than ${size}: make several plans`);
+    throw invalid('requirements', `count and blueprint expand it to more than ${size}; split it into several plans`);
   }
   return {
     name: body.name ?? undefined,

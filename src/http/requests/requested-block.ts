@@ -31,7 +31,7 @@ export function blockOf(body: Members): RequestedBlock {
   if (range !== undefined && count !== undefined && range !== BigInt(count)) throw contradiction('count', 'end_ip');
   const size = range ?? (count === undefined ? undefined : BigInt(count));
   if (size !== undefined && size > COUNT_LIMIT) {
-    throw invalid(count === undefined ? 'end_ip' : 'count', `a range has from 1 to ${COUNT_LIMIT} addresses`);
+    throw invalid(count === undefined ? 'end_ip' : 'count', `a range must have 1 to ${COUNT_LIMIT} addresses`);
   }
   return { ip, count: size === undefined ? undefined : Number(size), prefixLength };
 }
@@ -52,12 +52,12 @@ function prefixOf(text: string, { ip, end_ip, count, prefix_length }: Members): 
 
 /** The number of addresses from the first to the last one. */
 function countTo(last: string, first: string | undefined): bigint {
-  if (first === undefined) throw invalid('end_ip', 'it needs ip, the first address');
+  if (first === undefined) throw invalid('end_ip', 'it requires ip, the first address of the range');
   const range = parseRange(`${first}-${last}`);
   if (range) return range.last - range.first + 1n;
   throw invalid('end_ip', `it must be an address after ${first.slice(0, 64)}`);
 }
 
 function contradiction(field: string, other: string) {
-  return invalid(field, `it contradicts ${other}: leave one of them out`);
+  return invalid(field, `it contradicts ${other}; omit one of them`);
 }

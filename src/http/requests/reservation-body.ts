@@ -7,11 +7,11 @@ import { ttlOf } from './allocation-body.ts';
 /** Converts the body that describes a new reservation, including DotMac's names. @throws PoolError `invalid_request` */
 export function reservationOf(body: ReservationBody): ReservationRequest {
   const { range = body.ip_address, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
-  if (range === undefined) throw missing('range', 'an address, a range a-b, or a CIDR');
+  if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');
   const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
-  if (reason === undefined) throw missing('reason', 'a text that says why');
+  if (reason === undefined) throw missing('reason', 'say why the addresses are reserved');
   const vm_id = body.vm_id ?? body.reserved_for;
-  if (nic && !vm_id) throw missing('vm_id', 'a nic belongs to a VM');
+  if (nic && !vm_id) throw missing('vm_id', 'nic requires it');
   const seconds = ttlOf({
     ...(ttl === undefined ? {} : { ttl }),
     ...(ttl_hours === undefined ? {} : { ttl_hours }),

@@ -12,7 +12,7 @@ export class Templates {
     for (const [name, template] of Object.entries(templates)) {
       const checked = check(template);
       if ('problem' in checked) {
-        const text = `The template ${name} in the file of --templates is wrong: ${checked.problem.message}`;
+        const text = `The template ${name} in the --templates file is invalid: ${checked.problem.message}`;
         throw new PoolError('usage', text, { field: 'templates' });
       }
       this.#all.set(name, checked.value);
@@ -23,7 +23,7 @@ export class Templates {
   complete<Body extends object>({ template: name, ...body }: Body & { template?: string | null }) {
     const template = typeof name === 'string' ? this.#all.get(name) : {};
     if (template) return { ...template, ...body };
-    const text = `template is invalid: there is no ${String(name)} in the file of --templates`;
+    const text = `template is invalid: the --templates file has no template ${String(name)}`;
     throw new PoolError('invalid_request', text, { field: 'template' });
   }
 }

@@ -41,7 +41,7 @@ export function eventHandlers(
   const parseId = (scope: Scope, field: string, text: string) => {
     const id = callerIds.read(scope, text);
     if (id !== undefined) return id;
-    throw invalid(field, 'use the id of an event of this service, or leave it out');
+    throw invalid(field, 'use an event ID from this service, or omit it');
   };
 
   return {
@@ -68,7 +68,7 @@ export function eventHandlers(
 
     'GET /api/v1/activity': (ctx) => {
       // A client that expects JSON would wait for the end of the response forever.
-      if (!acceptsStream(ctx)) throw invalid('Accept', `this is a stream without an end, so send ${STREAM_TYPE}`);
+      if (!acceptsStream(ctx)) throw invalid('Accept', `this route is an endless stream; send Accept: ${STREAM_TYPE}`);
       const scope = scopeOf(ctx);
       respondStream(ctx, activity.open(scope, limits?.callerOf(ctx.req, scope)));
     },

@@ -34,7 +34,7 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
     const name = attemptName(String(ctx.query.state));
     const attempt = attemptIn(cookieOf(ctx.req, name));
     if (!attempt)
-      throw new PoolError('unauthorized', 'Signing in took too long, or began in another browser: try again');
+      throw new PoolError('unauthorized', 'The sign-in expired or was started in another browser: try again');
     const { idToken, seconds } = await login.finish(ctx.querystring, attempt);
     await authenticator.bySession(idToken); // whoever may do nothing here learns it now
     redirect(ctx, pathIn(attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));

@@ -65,7 +65,7 @@ export function networkHandlers(
       }
       // Both reveal how full networks are, which not every caller may know.
       if (!stats && (has_room || /_(?:ips|percent)$/.test(sort ?? ''))) {
-        throw invalid(has_room ? 'has_room' : 'sort', 'it depends on counts, so add stats=true');
+        throw invalid(has_room ? 'has_room' : 'sort', 'it depends on address counts, so add stats=true');
       }
       if (free_ranges && (!tree || query.deleted || sort !== undefined)) {
         throw invalid('free_ranges', 'it works only with tree=true, and without deleted and sort');

@@ -89,8 +89,7 @@ export function providerHandlers({ providers, discovery }: Services): Handlers<t
 
 function specOf({ name, type, settings, interval_seconds, reclaim }: ProviderRequest): ProviderSpec {
   const interval = interval_seconds ?? (type === PUSH ? 0 : DEFAULT_INTERVAL_SECONDS);
-  if (type === PUSH && interval > 0)
-    throw invalid('interval_seconds', 'ippool does not call a pushed provider: omit it');
+  if (type === PUSH && interval > 0) throw invalid('interval_seconds', 'ippool does not poll a push provider; omit it');
   return {
     provider: name,
     provider_type: type,

@@ -43,7 +43,7 @@ export function sessionRouter(identify: Identify, provider?: BrowserLogin): Rout
   router.post('/login/token', async (ctx) => {
     const secret = SECRET.exec(ctx.get('Authorization'))?.[1];
     if (secret === undefined) {
-      throw new PoolError('unauthorized', 'This is no token: one has 32 to 256 letters, digits, and _ ~ + / = -');
+      throw new PoolError('unauthorized', 'Malformed token: expected 32 to 256 letters, digits, and _ ~ + / = -');
     }
     await callerOf(ctx);
     ctx.set('Set-Cookie', sessionCookie(secret, TOKEN_SESSION_S));

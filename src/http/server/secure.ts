@@ -48,9 +48,12 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
       const secure = { ...next, minVersion: 'TLSv1.2' } as const;
       createSecureContext(secure); // throws before the server has taken anything over
       server.setSecureContext(secure);
-      log.info({}, 'the certificate files have changed: new connections use them');
+      log.info({}, 'reloaded the certificate files: new connections use them');
     } catch (error) {
-      log.error({ err: error }, `the new certificate is not used: ${(error as Error).message}`);
+      log.error(
+        { err: error },
+        `could not load the new certificate, keeping the previous one: ${(error as Error).message}`,
+      );
     }
   };
   const timer = setInterval(() => void check(), checkMs).unref();

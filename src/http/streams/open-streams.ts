@@ -50,14 +50,14 @@ export class OpenStreams {
   #refuseExcess(caller: string | undefined): void {
     const { all, each } = this.#most;
     if (this.#all.size >= all) {
-      const text = `This node has ${all} event streams, and no more: try again, or use another node`;
+      const text = `This node has reached its limit of ${all} event streams: try again, or use another node`;
       throw new PoolError('overloaded', text);
     }
     if (caller === undefined) return;
     let own = 0;
     for (const other of this.#all.values()) if (other === caller) own++;
     if (own < each) return;
-    const text = `The caller has ${each} event streams on this node, and no more: close one first`;
+    const text = `The caller has reached its limit of ${each} event streams on this node: close one first`;
     throw new PoolError('rate_limited', text, { retry_after: RETRY_MS / 1000 });
   }
 }

@@ -60,7 +60,7 @@ export function viewProposed(result: DriftProposalResult, isDryRun: boolean): Re
   const { id, subject = null, outcome, proposal, error } = result;
   return {
     ...{ id, subject, outcome },
-    description: error?.message ?? proposal?.made.description ?? 'There is no such drift, or no longer',
+    description: error?.message ?? proposal?.made.description ?? 'Drift not found; it may have been resolved',
     code: error?.code ?? null,
     proposal: !proposal || (isDryRun && outcome === 'proposed') ? null : proposal.made.proposal,
     confirmation: proposal ? confirmationOf(proposal) : null,

@@ -46,7 +46,7 @@ export function viewProposed(reviews: Reviews, scope: Scope, result: ProposalRes
 
 function findLackOfRole(scope: Scope): string | undefined {
   if (canCall(scope, 'POST /api/v1/proposals/{proposal}/approve')) return undefined;
-  return `The role ${scope.role} of ${scope.actor} does not approve: that takes a person with the role approver or admin`;
+  return `The role ${scope.role} of ${scope.actor} cannot approve: approval requires a signed-in user with the role approver or admin`;
 }
 
 function viewCalls(proposal: Proposal): ProposalResponse['sent'] {

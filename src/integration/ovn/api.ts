@@ -39,7 +39,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     const scope = await server.admit(ctx, operation);
     const membership = toMembership(ctx.params);
     if (scope.host !== undefined || (scope.role !== undefined && scope.actor !== membership.cluster)) {
-      const text = `${scope.actor} is not the cluster ${membership.cluster}: use a token of that name, without --own`;
+      const text = `${scope.actor} cannot act for the cluster ${membership.cluster}: use a token with that name, created without --own`;
       throw new PoolError('forbidden', text);
     }
     return { scope, membership };

@@ -82,7 +82,7 @@ export function toWorkload(membership: Membership, body: Type.Static<typeof Allo
   const { workload_id: workload } = body;
   const reference = `${membership.cluster}/${workload}`;
   if (reference.length > LONGEST) {
-    throw invalid('workload_id', `with the name of the cluster, it must be shorter than ${LONGEST} characters`);
+    throw invalid('workload_id', `together with the cluster name, it must be shorter than ${LONGEST} characters`);
   }
   const owner = body.owner === '' ? undefined : body.owner;
   const vm_id = owner === undefined ? vmIdOf('workload', reference) : vmIdOf('owner', owner);
@@ -101,6 +101,7 @@ function vmIdOf(kind: 'workload' | 'owner', text: string): string {
 
 function oneOfEach<T extends Pick<Address, 'family'>>(field: string, values: T[]): T[] {
   const [first, second] = values;
-  if (second && second.family === first?.family) throw invalid(field, 'it must have at most one of each family');
+  if (second && second.family === first?.family)
+    throw invalid(field, 'it must contain at most one entry per address family');
   return values.sort((a, b) => a.family - b.family);
 }

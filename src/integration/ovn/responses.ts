@@ -30,7 +30,7 @@ export function pageView(
   query: URLSearchParams,
 ) {
   const limit = query.get('limit') ?? String(PAGE);
-  if (!/^[1-9]\d*$/.test(limit)) throw invalid('limit', 'it must be a whole number from 1');
+  if (!/^[1-9]\d*$/.test(limit)) throw invalid('limit', 'it must be a whole number of at least 1');
   const after = Buffer.from(query.get('continue') ?? '', 'base64url').toString();
   const rest = [...workloads.keys()].filter((workload) => workload > after).sort();
   const page = rest.slice(0, Math.min(Number(limit), PAGE));

@@ -90,7 +90,7 @@ export class Tokens {
     const networks = names.map((name) => visibility.resolveNetwork(scope, name).id);
     const [event] = await this.#change(scope, (origin) => decideSetTenant(tokens, { ...spec, networks }, origin));
     const tenant = event?.type === 'tenant_set' ? event : tokens.tenants.find(spec.name);
-    if (!tenant) throw new PoolError('conflict', `The tenant ${spec.name} was deleted at the same time`);
+    if (!tenant) throw new PoolError('conflict', `The tenant ${spec.name} was deleted by a concurrent request`);
     return tenant;
   }
 
@@ -118,7 +118,7 @@ export class Tokens {
 
   #named(name: string): Token {
     const token = [...this.#options.tokens].find((one) => one.name === name);
-    if (!token) throw new PoolError('conflict', `The token ${name} was revoked at the same time`);
+    if (!token) throw new PoolError('conflict', `The token ${name} was revoked by a concurrent request`);
     return token;
   }
 }

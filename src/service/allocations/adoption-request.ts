@@ -19,11 +19,11 @@ export interface AdoptionRequest {
 /** Who gets an allocation; the owner that it has if nobody does. @throws PoolError `invalid_request` */
 export function adopterOf({ network, allocation }: LocatedAllocation, { vm_id, nic }: AdoptionRequest): Owner {
   if (vm_id === null && allocation.vm_id !== '') {
-    const text = `vm_id is invalid: ${allocation.vm_id} has this allocation; release it instead of removing its VM`;
+    const text = `vm_id is invalid: this allocation belongs to ${allocation.vm_id}; release it instead of removing its VM`;
     throw new PoolError('invalid_request', text, { field: 'vm_id' });
   }
   if (vm_id === null && !nic) return allocation;
   const owner = { vm_id: vm_id ?? allocation.vm_id, nic: nic ?? allocation.nic };
   if (owner.vm_id !== '') return storedOwner(network, owner);
-  throw new PoolError('invalid_request', 'vm_id is missing: a nic belongs to a VM', { field: 'vm_id' });
+  throw new PoolError('invalid_request', 'vm_id is missing: nic requires it', { field: 'vm_id' });
 }

@@ -72,7 +72,7 @@ function reportOf({ report }: AllocationRequest, host: string | undefined): Host
   if (host === undefined) return report;
   if (report === undefined) return { host };
   if (report.host === host || report.migrating) return report;
-  const text = `The token allocates for the host ${host} only: to hand a VM over to ${report.host}, set migrating`;
+  const text = `The token can allocate only for the host ${host}: to hand a VM over to ${report.host}, set migrating`;
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
@@ -81,7 +81,7 @@ function refuseOtherHost({ network, request, host }: RequestPart): void {
   if (host === undefined) return;
   const current = network.byOwner(request.owner) ?? claimedBy(network, request);
   if (!current || isOnHost(current.attributes, host)) return;
-  const text = 'Somebody else has an address for this VM: its host must hand it over first';
+  const text = "This VM has an address that this token cannot manage: the VM's current host must hand it over first";
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 

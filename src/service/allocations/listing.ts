@@ -197,7 +197,9 @@ function sorted(allocations: readonly Allocation[]): Allocation[] {
 function positionIn(network: Network | undefined, text: string): ListPosition {
   const position = parseListPosition(text);
   if (position && (!network || isIn(network, position.address))) return position;
-  throw new PoolError('invalid_request', 'cursor is invalid', { field: 'cursor' });
+  throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
+    field: 'cursor',
+  });
 }
 
 function isIn(network: Network, { family, value }: Address): boolean {

@@ -78,7 +78,7 @@ export class NetworkPicker {
     });
     if (matching.length === 0) throw noMatchError();
     if (matching.length <= MAX_CANDIDATES) return matching.sort(byPosition);
-    const text = `select matches ${matching.length} networks, and at most ${MAX_CANDIDATES} are possible: add a label, site, or role`;
+    const text = `select matches ${matching.length} networks, but the limit is ${MAX_CANDIDATES}: add a label, site, or role`;
     throw new PoolError('invalid_request', text, { field: 'select' });
   }
 }
@@ -89,7 +89,7 @@ const FULL: ReadonlySet<string> = new Set(['pool_exhausted', 'network_draining',
 function noMatchError(): PoolError {
   return new PoolError(
     'network_not_found',
-    'No network matches select: change it, or the site, role, or labels of a network',
+    'No network matches select: change the criteria, or the site, role, or labels of a network',
     { field: 'select' },
   );
 }

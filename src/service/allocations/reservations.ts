@@ -66,7 +66,7 @@ export class Reservations {
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
-        throw new PoolError('invalid_request', 'expires_at is invalid: it is not in the future', {
+        throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {
           field: 'expires_at',
         });
       }

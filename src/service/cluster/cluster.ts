@@ -94,7 +94,7 @@ export class Cluster {
     const double = members.find((member) => member.node === node || member.address === address);
     if (double) {
       const facts = { node_id: double.node, addr: double.address };
-      throw new PoolError('node_exists', `Node ${double.node} is a member already, at ${double.address}`, facts);
+      throw new PoolError('node_exists', `Node ${double.node} is already a member, at ${double.address}`, facts);
     }
     await this.#change(() => membership.add(node, address));
     this.#expects = true;
@@ -116,7 +116,7 @@ export class Cluster {
     if (member && !member.isLearner) refuseLoss(members, member);
     if (member) await this.#change(() => membership.remove(member.id));
     const wasKnown = await membership.fenceOff(member?.node ?? named);
-    if (!member && !wasKnown) throw new PoolError('node_not_found', `There is no node ${named}`, { node_id: named });
+    if (!member && !wasKnown) throw new PoolError('node_not_found', `Node ${named} not found`, { node_id: named });
   }
 
   /** Promotes learners that have caught up. Called about every second; most calls do nothing. */
@@ -193,7 +193,7 @@ function refuseLoss(members: readonly ProbedMember[], leaving: ProbedMember): vo
   const down = rest.filter(({ responds }) => !responds).map(({ node }) => node);
   const why =
     rest.length === 0
-      ? `Node ${leaving.node} is the only one`
+      ? `Node ${leaving.node} is the only voting member`
       : `Without node ${leaving.node} the cluster would lose its quorum: of the ${rest.length} others, ${down.join(', ')} cannot be reached`;
   throw new PoolError('quorum_at_risk', `${why}. Nothing was changed`, { node_id: leaving.node, needed, down });
 }

@@ -31,5 +31,5 @@ async function within<T>(ms: number, work: (isLate: () => boolean) => Promise<T>
 }
 
 export function unavailable(reason: string): PoolError {
-  return new PoolError('store_unavailable', `Nothing can be written now: ${reason}`, { retry_after: 1 });
+  return new PoolError('store_unavailable', `Changes cannot be stored right now: ${reason}`, { retry_after: 1 });
 }

@@ -83,7 +83,7 @@ export class Destructions {
     const { table, changes, random } = this.#options;
     if (isLimited(scope)) {
       const text =
-        'This needs approval, and a token that sees certain networks only makes no proposal: ask an operator';
+        'This change requires approval, and a token that is limited to certain networks cannot create a proposal: ask an operator';
       return new PoolError('forbidden', text);
     }
     const people = peopleOf(scope);
@@ -102,8 +102,8 @@ export class Destructions {
 function approvalRequired(proposal: Proposal): PoolError {
   const { proposal: id, required, policy = '' } = proposal.made;
   const text =
-    `The policy ${policy} requires approval, and the proposal ${id} has ${approvalsOf(proposal).length} of ${required}: ` +
-    `have it approved (ippool proposal approve ${id}), then repeat this request`;
+    `The policy ${policy} requires approval, and the proposal ${id} has ${approvalsOf(proposal).length} of ${required} ` +
+    `approvals: have it approved (ippool proposal approve ${id}), then repeat this request`;
   return new PoolError('approval_required', text, { proposal: id });
 }
 

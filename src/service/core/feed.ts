@@ -114,7 +114,10 @@ export class Feed {
   async reached(position: string): Promise<void> {
     if (position > this.position) await this.#options.barrier();
     if (position <= this.position) return;
-    throw new PoolError('position_gone', 'Nothing has this position: read the state, then go on');
+    throw new PoolError(
+      'position_gone',
+      'This position does not exist in the history: read the current state and continue from there',
+    );
   }
 
   /** Closes all subscriptions. */
@@ -208,7 +211,7 @@ class Cursor implements Subscription {
       if (this.#isOpen) this.#listener.caughtUp?.();
     } catch (error) {
       if (!this.#isOpen) return;
-      this.#source.log({ err: error, listener: this.#listener.name }, 'a listener of the feed has ended');
+      this.#source.log({ err: error, listener: this.#listener.name }, 'a feed listener stopped after an error');
       this.end(error);
     } finally {
       this.#isRunning = false; // set in the same turn that found no delivery, so that the next one wakes it
@@ -241,7 +244,10 @@ class Cursor implements Subscription {
     try {
       await this.#listener.receive(delivered);
     } catch (error) {
-      this.#source.log({ err: error, listener: this.#listener.name }, 'a listener of the feed failed: it continues');
+      this.#source.log(
+        { err: error, listener: this.#listener.name },
+        'a feed listener failed and will continue with the next events',
+      );
     }
     this.position = delivered.position;
   }

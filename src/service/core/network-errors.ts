@@ -3,7 +3,7 @@ import type { Container } from '../../pool/tree/container.ts';
 
 /** For a request that needs addresses. */
 export function containerError({ id, cidrText }: Container): PoolError {
-  const text = `${cidrText} is a container, which gives networks and no addresses: name a network in it (ippool network tree)`;
+  const text = `${cidrText} is a container; use one of its networks (GET /api/v1/networks?tree=true or ippool network tree)`;
   return new PoolError('network_not_found', text, { network: id });
 }
 
@@ -13,8 +13,8 @@ export function networkNotFoundError(network: string, vrf?: string): PoolError {
   const where = vrf === undefined ? '' : ` in VRF ${vrf}`;
   const remedy =
     text === 'default'
-      ? 'start with --network to make it, or name another (-n, or ?network=)'
-      : 'GET /api/v1/networks (ippool network list) lists the networks';
+      ? 'start the server with --network to create it, or specify another network (?network=, or -n)'
+      : 'see GET /api/v1/networks or ippool network list';
   return new PoolError('network_not_found', `No network${where} has the id, name or CIDR ${text}: ${remedy}`, {
     network: text,
     ...(vrf === undefined ? {} : { vrf }),

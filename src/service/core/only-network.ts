@@ -11,7 +11,7 @@ export function onlyNetwork<T extends Block>(found: readonly T[], text: string):
   const vrfs = [...new Set(found.map(({ vrf }) => vrf))].slice(0, MAX_CANDIDATES).join(', ');
   throw new PoolError(
     'ambiguous_vrf',
-    `${shown} is in several VRFs (${vrfs}): name one of them (?vrf=, "vrf", or --vrf), or the id of the network`,
+    `${shown} exists in several VRFs (${vrfs}): specify the VRF (?vrf=, "vrf", or --vrf), or use the ID of the network`,
     {
       field: 'vrf',
       candidates: found.slice(0, MAX_CANDIDATES).map(({ id, vrf, cidrText }) => ({ network: id, vrf, cidr: cidrText })),

@@ -95,6 +95,6 @@ export function refuseForeignAccount(events: readonly PoolEvent[], blocks: () =>
   const own = new Set(blocks().map(({ settings }) => settings.meta?.account));
   const foreign = named.find((account) => !own.has(account));
   if (foreign === undefined) return;
-  const text = `account ${foreign} is that of none of your networks: leave it out, or have an admin set it`;
+  const text = `account ${foreign} is not used by any of your networks: omit it, or ask an admin to set it`;
   throw new PoolError('forbidden', text, { field: 'account' });
 }

@@ -165,7 +165,7 @@ function refuseExcess(scope: Scope, { kind, name, network, quota, amount }: Limi
     const has = amount()[what];
     if (has + added[what] <= most) continue;
     const isCounted = seesAll(scope, kind);
-    const state = isCounted ? `has ${has} of at most ${most} ${what}` : `may not have so many ${what}`;
+    const state = isCounted ? `has ${has} of at most ${most} ${what}` : `would exceed its quota of ${what}`;
     throw new PoolError('quota_exceeded', `The ${kind} ${name} ${state}: release some, or ask for a larger quota`, {
       [kind]: name,
       ...(network === undefined ? {} : { network }),

@@ -53,7 +53,7 @@ export class RenumberingMirror {
     const partner = this.#partnerOf(event.network);
     const other = partner?.byOwner(storedOwner(partner, ownerOf(event)));
     if (!other || this.#visibility.visible(scope, other)) return;
-    const text = 'Somebody else has an address for this VM: its host must hand it over first';
+    const text = "This VM has an address that this token cannot manage: the VM's current host must hand it over first";
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
 

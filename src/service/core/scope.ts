@@ -52,6 +52,6 @@ export function hasSameRights(a: Scope, b: Scope): boolean {
  */
 export function requireWholeSite(scope: Scope, subject: string): void {
   if (!isLimited(scope)) return;
-  const text = `This token sees certain networks only, and ${subject} concern the whole site: use another`;
+  const text = `This token is limited to certain networks, but ${subject} concern the whole site: use a token without this limit`;
   throw new PoolError('forbidden', text);
 }

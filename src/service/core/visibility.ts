@@ -61,11 +61,12 @@ export class Visibility {
    */
   requireVrf({ tenant, networks }: Scope, vrf = DEFAULT_VRF): void {
     if (tenant !== undefined && this.#tenants.ownerOf(vrf) !== tenant) {
-      const text = `The VRF ${vrf} does not belong to the tenant ${tenant}, which therefore adds and enlarges no network there`;
-      throw new PoolError('forbidden', `${text}: use a VRF of its own, or ask an admin`, { field: 'vrf' });
+      const text = `The VRF ${vrf} does not belong to the tenant ${tenant}, so the tenant cannot add or enlarge networks in it`;
+      throw new PoolError('forbidden', `${text}: use one of the tenant's VRFs, or ask an admin`, { field: 'vrf' });
     }
     if (!networks) return;
-    const text = 'This token is for certain networks, and adds and enlarges none: use one without --network';
+    const text =
+      'This token is limited to certain networks and cannot add or enlarge networks: use a token created without networks (--network)';
     throw new PoolError('forbidden', text, { field: 'network' });
   }
 
@@ -158,7 +159,7 @@ export class Visibility {
     const container = this.#findContainer(scope, text, vrf);
     if (container) return container;
     const { id } = this.resolveNetwork(scope, text, vrf);
-    throw new PoolError('invalid_request', `${text.slice(0, 64)} is a network, and only a container gives networks`, {
+    throw new PoolError('invalid_request', `${text.slice(0, 64)} is a network, but this request requires a container`, {
       field: 'network',
       network: id,
     });

@@ -15,7 +15,8 @@ export class CarveDraft {
   /** @throws PoolError `conflict` for a name that an earlier request of the batch gets, perhaps the same one */
   name(vrf: string, names: readonly string[]): void {
     const all = names.map((name) => `${vrf}\0${name}`);
-    if (all.some((name) => this.#names.has(name))) throw new PoolError('conflict', 'The name is being given');
+    if (all.some((name) => this.#names.has(name)))
+      throw new PoolError('conflict', 'A concurrent request is using the same name: try again');
     for (const name of all) this.#names.add(name);
   }
 }

@@ -164,7 +164,7 @@ export class Carving {
     if (isSame && isInside && (!cidr || cidr.base === found.cidr.base)) return found;
     const wanted = cidr ? formatCidr(cidr) : `a /${prefixLength} in ${container.cidrText}`;
     const field = found.id === id ? 'Idempotency-Key' : 'name';
-    const what = `${field} ${field === 'name' ? `${name} ` : ''}is that of ${found.kind} ${found.id} (${found.cidrText}) already`;
+    const what = `${field} ${field === 'name' ? `${name} ` : ''}is already used by ${found.kind} ${found.id} (${found.cidrText})`;
     throw new PoolError('network_exists', `${what}, which is not the requested ${kind} (${wanted}): choose another`, {
       field,
       network: found.id,
@@ -175,18 +175,18 @@ export class Carving {
 function prefixLengthOf({ cidr, prefixLength, hosts }: CarveRequest, container: Container): number {
   if (prefixLength !== undefined) {
     if (!cidr || cidr.prefixLength === prefixLength) return prefixLength;
-    throw invalid('prefix_length', 'it contradicts cidr: leave one of them out');
+    throw invalid('prefix_length', 'it contradicts cidr; omit one of them');
   }
   if (cidr) return cidr.prefixLength;
   if (hosts !== undefined) return prefixLengthFor(hosts, container);
-  throw invalid('prefix_length', 'it is missing: say how large the network is, with this, hosts, or cidr');
+  throw invalid('prefix_length', 'the size of the network is missing; set prefix_length, hosts, or cidr');
 }
 
 /** Ids follow from the key, if there is one: so a repeated request finds what the first one has carved, on any node. */
 function childrenOf({ cidr, key, name, count }: CarveRequest, random: () => number): ChildName[] {
-  if (cidr && (count ?? 1) > 1) throw invalid('count', 'a cidr is one block: leave one of them out');
+  if (cidr && (count ?? 1) > 1) throw invalid('count', 'it cannot be more than 1 together with cidr; omit one of them');
   if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH)
-    throw invalid('name', `with -${count} at its end, it is longer than ${NAME_LENGTH} characters`);
+    throw invalid('name', `with the suffix -${count}, it is longer than ${NAME_LENGTH} characters`);
   return Array.from({ length: count ?? 1 }, (_, nth) => ({
     id: key === undefined ? newId('net', random) : `net-${key}${nth === 0 ? '' : `-${nth + 1}`}`,
     name: name === undefined || count === undefined ? name : `${name}-${nth + 1}`,

@@ -133,7 +133,9 @@ export class Containers {
     const { pool, transactions, visibility } = this.#options;
     const position = after === undefined ? undefined : parseTreePosition(after);
     if (after !== undefined && !position)
-      throw new PoolError('invalid_request', 'cursor is invalid', { field: 'cursor' });
+      throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
+        field: 'cursor',
+      });
     transactions.local();
     if ((scope.networks ?? scope.tenant) !== undefined) {
       const own = visibility.blocks(scope, vrf).filter((block) => !position || isFrom(position, block));

@@ -161,7 +161,7 @@ export class Networks {
    */
   async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkStats> {
     if (scope.host !== undefined) {
-      const text = 'stats counts the allocations of all hosts, and this token sees those of one: leave it out';
+      const text = 'stats counts the allocations of all hosts, but this token is limited to one host: omit stats';
       throw new PoolError('forbidden', text, { field: 'stats' });
     }
     const now = this.#transactions.now();

@@ -87,7 +87,7 @@ export class Registrations {
         const { tags = [] } = network.settings;
         if (isRegistered(network, cluster)) return [];
         if (tags.length >= MAX_TAGS) {
-          const text = `The network ${name} has ${MAX_TAGS} clusters and tags, and takes no more: deregister one`;
+          const text = `The network ${name} has reached the limit of ${MAX_TAGS} clusters and tags: deregister a cluster`;
           throw new PoolError('quota_exceeded', text);
         }
         return decideUpdateNetwork(pool, network, { tags: [...tags, CLUSTER_TAG + cluster] }, origin);
@@ -138,6 +138,6 @@ function refuseOtherSubnets(name: string, networks: readonly Network[], subnets:
     textOf(formatCidr(cidr), normalizeRanges(excluded).map(formatRange)),
   );
   if (has === wanted.join(' and ')) return;
-  const text = `The network ${name} is registered as ${has}: send the same, or deregister all its clusters first`;
+  const text = `The network ${name} is already registered as ${has}: send the same subnets, or deregister all its clusters first`;
   throw new PoolError('network_exists', text, { field: 'subnets' });
 }

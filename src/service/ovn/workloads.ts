@@ -93,7 +93,7 @@ export class Workloads {
     if (networks.some((network) => isRegistered(network, cluster))) return networks;
     throw new PoolError(
       'network_not_found',
-      `The cluster ${cluster} has not registered a network ${name}: do that first`,
+      `The cluster ${cluster} has not registered the network ${name}: register it first`,
     );
   }
 }
@@ -118,7 +118,7 @@ function requestsFor(networks: readonly Network[], request: WorkloadRequest): Al
     const references = referencesOf(before);
     if (!references.some((each) => isSameReference(each, request))) references.push(request);
     if (references.length > MAX_REFERENCES) {
-      const text = `${MAX_REFERENCES} workloads of ${request.owner ?? owner.vm_id} use its address already: release one first`;
+      const text = `The address of ${request.owner ?? owner.vm_id} is already shared by ${MAX_REFERENCES} workloads, which is the limit: release one first`;
       throw new PoolError('address_taken', text, { field: 'owner' });
     }
     return {
@@ -134,6 +134,6 @@ function placeOf(networks: readonly Network[], address: Address) {
   const ip = formatAddress(address.family, address.value);
   const network = networks.find(({ cidr }) => contains(cidr, address));
   if (network) return { network, ip };
-  const text = `requested_ips has ${ip}: choose an address in ${networks.map(({ cidrText }) => cidrText).join(' or ')}`;
+  const text = `requested_ips contains ${ip}, which is outside the network: choose an address in ${networks.map(({ cidrText }) => cidrText).join(' or ')}`;
   throw new PoolError('invalid_address', text, { field: 'requested_ips' });
 }

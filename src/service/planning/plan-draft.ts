@@ -87,7 +87,7 @@ function placeOf(
 }
 
 function noContainerError(cidr: string, { kind, id, cidrText }: Block): PoolError {
-  const remedy = `name the container that has it, or add one (ippool network add ${cidr} --container)`;
-  const text = `container ${cidr} does not exist, and ${kind} ${id} (${cidrText}) has addresses of it: ${remedy}`;
+  const remedy = `specify an existing container, or add one (ippool network add ${cidr} --container)`;
+  const text = `container ${cidr} does not exist, and its CIDR overlaps ${kind} ${id} (${cidrText}): ${remedy}`;
   return new PoolError('network_overlap', text, { field: 'container', network: id, cidr: cidrText });
 }

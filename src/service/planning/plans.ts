@@ -80,7 +80,7 @@ export class Plans {
     await this.#set(scope, request, id, ({ vrf }) => {
       const open = plans.ofVrf(vrf).filter((plan) => !plan.applied && this.#canSee(scope, plan));
       if (open.length < MAX_PLANS) return;
-      const text = `The VRF ${vrf} has ${MAX_PLANS} plans that nobody has applied: discard one first (ippool plan list)`;
+      const text = `The VRF ${vrf} has reached the limit of ${MAX_PLANS} unapplied plans: discard one first (ippool plan list)`;
       throw new PoolError('quota_exceeded', text);
     });
     return this.#require(scope, id);
@@ -159,13 +159,13 @@ export class Plans {
     const found = this.#options.plans.all.get(id);
     if (found && this.#canSee(scope, found)) return found;
     const plan = id.slice(0, 64);
-    throw new PoolError('plan_not_found', `There is no plan ${plan}: see ippool plan list`, { plan });
+    throw new PoolError('plan_not_found', `Plan ${plan} not found: see ippool plan list`, { plan });
   }
 }
 
 function refuseApplied({ set: { plan }, applied }: SavedPlan): void {
   if (!applied) return;
-  throw new PoolError('plan_outdated', `Plan ${plan} is applied already: make another one`, { plan });
+  throw new PoolError('plan_outdated', `Plan ${plan} has already been applied: create a new plan`, { plan });
 }
 
 /** By the id of their network. What a requirement says comes before what the application says. */

@@ -186,7 +186,8 @@ export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator
 
 /** @throws PoolError `network_not_found`; `invalid_request` for the network of another tenant, who would see the VMs */
 export function requireTarget({ tenants }: RenumberingOptions, source: Network, target: Network | undefined): Network {
-  if (!target) throw new PoolError('network_not_found', 'The new network is deleted: restore it, or abort');
+  if (!target)
+    throw new PoolError('network_not_found', 'The new network has been deleted: restore it, or abort the renumbering');
   if (tenants.nameOf(source) === tenants.nameOf(target)) return target;
   const text = `to is invalid: ${target.cidrText} must belong to the same tenant as ${source.cidrText}`;
   throw new PoolError('invalid_request', text, { field: 'to' });

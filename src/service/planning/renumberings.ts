@@ -166,7 +166,7 @@ export class Renumberings {
     const { id } = this.#options.visibility.resolveNetwork(scope, network, vrf);
     const found = this.#find(scope, id);
     if (found) return found;
-    const text = `Network ${id} has no renumbering: name the old network of one (ippool renumber list)`;
+    const text = `Network ${id} has no renumbering: specify the old network of a renumbering (ippool renumber list)`;
     throw new PoolError('renumbering_not_found', text, { network: id });
   }
 }

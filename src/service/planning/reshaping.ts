@@ -97,7 +97,7 @@ export class Reshaping {
       for (const vrf of [network.vrf, to]) visibility.requireVrf(scope, vrf);
       const [owner, next] = [network.vrf, to].map((vrf) => tokens.tenants.ownerOf(vrf));
       if (owner !== undefined && next !== undefined && owner !== next) {
-        const error = `vrf ${to} belongs to another tenant than ${network.vrf}: move it to a VRF without a tenant first`;
+        const error = `vrf ${to} and ${network.vrf} belong to different tenants: move the network to a VRF without a tenant first`;
         throw new PoolError('forbidden', error, { field: 'vrf' });
       }
       const events = decideMove(pool, network, to, origin);
@@ -161,8 +161,8 @@ export class Reshaping {
     const limits = this.#options.tokens.namedNetworks();
     const limited = ids.find((id) => limits.includes(id));
     if (limited === undefined) return;
-    const text = `A token or a tenant is limited to network ${limited}, and would get other addresses than it has`;
-    const remedy = 'first give it the whole VRF, or none (ippool token list, ippool tenant list)';
+    const text = `A token or tenant is limited to network ${limited}, and this change would alter which addresses it can use`;
+    const remedy = 'first give it the whole VRF, or remove the network from it (ippool token list, ippool tenant list)';
     throw new PoolError('network_in_use', `${text}: ${remedy}`, { network: limited });
   }
 }

@@ -88,7 +88,7 @@ export class Recommendations {
     const found = (await this.#open(scope)).find((each) => each.id === id);
     if (!found) {
       const shown = id.slice(0, 128);
-      const text = `There is no recommendation ${shown}: see ippool recommendation list`;
+      const text = `Recommendation ${shown} not found: see ippool recommendation list`;
       throw new PoolError('recommendation_not_found', text, { recommendation: shown });
     }
     const { facts } = found;

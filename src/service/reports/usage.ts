@@ -140,7 +140,9 @@ export class Usage {
     const span = this.#spanOf(period);
     const count = new Set(names).size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
     if (count > MAX_STEPS) {
-      const text = `from is too early for steps of one ${span.step}: ${count} steps are more than the ${MAX_STEPS} of a response`;
+      const text =
+        `from is too early for steps of one ${span.step}: the response would have ${count} steps, ` +
+        `but the limit is ${MAX_STEPS}; use a later from or a larger step`;
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();

@@ -26,7 +26,7 @@ export function reportAddress(network: Network, offset: bigint): AddressReport {
   const now = stateAt(network, offset);
   const reason =
     now.reason ??
-    (network.settings.drain ? `the network is ${statusOf(network.settings)}: it gives no new addresses` : undefined);
+    (network.settings.drain ? `the network is ${statusOf(network.settings)} and allows no new allocations` : undefined);
   return {
     network,
     ip: network.ipAt(offset),
@@ -53,7 +53,7 @@ function stateAt(network: Network, offset: bigint): State {
     const until = new Date(cooling.cooling_until).toISOString();
     return {
       state: 'cooling',
-      reason: `it was released, and only ${cooling.vm_id || 'its last owner'} gets it before ${until}`,
+      reason: `it is in cool-down: only ${cooling.vm_id || 'its last owner'} can get it before ${until}`,
     };
   }
   const unassignable = network.assignable.unassignableAt(offset);
@@ -68,7 +68,7 @@ const REASONS = {
   gateway: 'it is the gateway',
   'outside the ranges': 'it is outside the ranges of the network',
   excluded: 'the network excludes it',
-  announced: 'it is a router or DNS server of the network: only a VM that names it gets it',
+  announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',
 } as const;
 
 function alternativesTo(network: Network, offset: bigint): string[] {

@@ -110,7 +110,7 @@ export class SearchService {
     await this.#transactions.settle(network);
     const { prefix } = view;
     if (prefix && !contains(network.cidr, prefix)) {
-      const why = `${formatCidr(prefix)} is not in the network: use a part of ${network.cidrText}, or leave it out`;
+      const why = `${formatCidr(prefix)} is not in the network; use a prefix within ${network.cidrText}, or omit it`;
       throw new PoolError('invalid_request', `prefix is invalid: ${why}`, { field: 'prefix' });
     }
     return { network, ...mapOf(network, view, this.#transactions.now()) };

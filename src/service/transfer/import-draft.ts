@@ -146,7 +146,7 @@ export class ImportDraft {
       if (details.field === 'mac') {
         throw new PoolError(
           'mac_taken',
-          `mac ${attributes.mac ?? ''} is that of another VM in an earlier row`,
+          `mac ${attributes.mac ?? ''} is already used by another VM in an earlier row`,
           details,
         );
       }
@@ -162,10 +162,12 @@ export class ImportDraft {
     const network = onlyNetwork([...fresh, ...find(visibility, scope)], text ?? ip);
     if (network) return { pool: fresh.includes(network) ? this.#fresh : pool, network };
     if (text !== undefined) {
-      const error = `No network here or in the import has the id, name or CIDR ${text}: add it first`;
+      const error = `No existing or imported network has the id, name or CIDR ${text}: add it first`;
       throw new PoolError('network_not_found', error, { field: 'network', network: text });
     }
-    throw new PoolError('network_not_found', `ip ${ip.slice(0, 64)} is in no network: add one first`, { field: 'ip' });
+    throw new PoolError('network_not_found', `ip ${ip.slice(0, 64)} is not in any network: add one first`, {
+      field: 'ip',
+    });
   }
 }
 

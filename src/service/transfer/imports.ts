@@ -156,6 +156,6 @@ async function read<R>(all: Iterable<R>): Promise<R[]> {
 /** The error of a part, with how far the import has come. */
 function interrupted(error: unknown, imported: number, of: number): unknown {
   if (!(error instanceof PoolError) || imported === 0) return error;
-  const text = `${imported} of ${of} rows are imported: repeat the import, which continues there. ${error.message}`;
+  const text = `${imported} of ${of} rows were imported: repeat the import to continue. ${error.message}`;
   return new PoolError(error.code, text, { ...error.details, imported }, error);
 }

@@ -87,7 +87,7 @@ export class RestoreNetworks {
     if (!other) return;
     const isHidden = existing !== undefined && !visibility.canSee(scope, existing.network);
     const ip = isHidden ? undefined : other.network.ipAt(other.allocation.offset);
-    const text = `id ${event.id ?? ''} is that of ${ip ?? 'another allocation'}`;
+    const text = `id ${event.id ?? ''} is already used by ${ip ?? 'another allocation'}`;
     throw new PoolError('address_taken', text, { field: 'id', ip });
   }
 
@@ -115,7 +115,7 @@ export class RestoreNetworks {
     const found = pool.find(spec.id);
     const namesake = found && this.#removed.has(found) ? undefined : found;
     if (namesake && !(this.#isUnused(namesake) && !this.#kept.has(namesake) && visibility.canSee(scope, namesake))) {
-      const text = `There is a network ${spec.id} already, with ${namesake.cidrText} in VRF ${namesake.vrf}: import into another service`;
+      const text = `Network ${spec.id} already exists, with ${namesake.cidrText} in VRF ${namesake.vrf}: import into another ippool instance`;
       throw new PoolError('network_exists', text, { field: 'id', network: spec.id });
     }
     const replaced = [...new Set([twin, namesake])].flatMap((each) => (each && !this.#kept.has(each) ? [each] : []));
@@ -174,7 +174,7 @@ export class RestoreNetworks {
     const purges = replaced.map((each) => deletionOf('purge_network', each)).concat(deleted ? purgeOf(deleted) : []);
     const network = purges.find((each) => destructions.needsApproval(each))?.subject;
     if (network === undefined) return;
-    const text = `This would purge network ${network}, which needs approval: do that first (ippool network delete ${network} --purge)`;
+    const text = `This would purge network ${network}, which requires approval: purge it first (ippool network delete ${network} --purge)`;
     throw new PoolError('forbidden', text, { field: 'id', network });
   }
 
@@ -183,18 +183,18 @@ export class RestoreNetworks {
     if (cidr) refuseContainers(this.#options.pool, { id, vrf, name, cidr });
     for (const other of [...this.#options.pool.networks, ...this.#added.networks]) {
       if (replaced.includes(other) || other.settings.name !== id) continue;
-      const error = `id ${id} is the name of network ${other.id} already: rename that one first`;
+      const error = `id ${id} is already the name of network ${other.id}: rename that network first`;
       throw new PoolError('network_exists', error, { field: 'id', network: other.id });
     }
     for (const other of this.#options.pool.networks) {
       if (replaced.includes(other)) continue;
       const details = { network: other.id, cidr: other.cidrText };
       if (cidr && other.vrf === vrf && overlaps(other.cidr, cidr)) {
-        const error = `cidr ${text} overlaps ${other.cidrText} of network ${other.id}: delete that one first`;
+        const error = `cidr ${text} overlaps ${other.cidrText} of network ${other.id}: delete that network first`;
         throw new PoolError('network_overlap', error, { field: 'cidr', ...details });
       }
       if (name !== undefined && (other.id === name || (other.vrf === vrf && other.settings.name === name))) {
-        const error = `name ${name} is that of network ${other.id} already: rename that one first`;
+        const error = `The name ${name} is already used by network ${other.id}: rename that network first`;
         throw new PoolError('network_exists', error, { field: 'name', ...details });
       }
     }

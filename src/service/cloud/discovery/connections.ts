@@ -77,7 +77,7 @@ export class Connections {
     const load = Object.hasOwn(this.#types, name) ? this.#types[name] : undefined;
     if (load) return load();
     const names = [...Object.keys(this.#types), PUSH].sort().join(', ');
-    throw new PoolError('invalid_request', `type is invalid: ${name} is none of ${names}`, { field: 'type' });
+    throw new PoolError('invalid_request', `type is invalid: ${name} is not one of ${names}`, { field: 'type' });
   }
 
   #callsOf(name: string, stricter?: Partial<CallLimits>): Calls {
@@ -106,7 +106,7 @@ export class Connections {
 /** @throws PoolError `provider_conflict` if ippool does not call the provider */
 export function requirePolled({ provider, provider_type }: ProviderSpec): void {
   if (provider_type !== PUSH) return;
-  const text = `ippool does not call the provider ${provider}: send its resources to POST /api/v1/discovery/observations`;
+  const text = `ippool does not poll the push provider ${provider}: send its resources to POST /api/v1/discovery/observations`;
   throw new PoolError('provider_conflict', text, { provider });
 }
 
@@ -115,10 +115,14 @@ function checkSettings(type: TypeFacts, { settings }: ProviderSpec): void {
     const field = `settings.${name}`;
     if (!Object.hasOwn(type.settings, name)) {
       const known = Object.keys(type.settings).join(', ') || 'none';
-      throw new PoolError('invalid_request', `${field} is unknown: the type ${type.name} has ${known}`, { field });
+      throw new PoolError(
+        'invalid_request',
+        `${field} is unknown: the settings of the type ${type.name} are ${known}`,
+        { field },
+      );
     }
     if (USER_INFO.test(value)) {
-      const text = `${field} has a password, and settings are stored and shown: put it into a file in the folder of secrets`;
+      const text = `${field} contains a password, but settings are stored and displayed in plain text: put it in a file in the --secrets folder`;
       throw new PoolError('invalid_request', text, { field });
     }
   }

@@ -67,7 +67,7 @@ export class Discovery {
     requireWholeSite(scope, 'providers');
     const observation = this.#options.observed.find(key);
     if (observation) return this.#discovered(observation);
-    const text = `There is no resource ${key.slice(0, 64)}: see ippool resource list`;
+    const text = `Resource ${key.slice(0, 64)} not found: see ippool resource list`;
     throw new PoolError('resource_not_found', text, { key: key.slice(0, 64) });
   }
 
@@ -124,7 +124,7 @@ export class Discovery {
       const added = listings.filter((listing) => !source.listings.has(listingKey(listing))).length;
       if (count <= MAX_PUSHED && source.listings.size + added <= MAX_LISTINGS) return decideBeginSync(source, origin);
       const most = count > MAX_PUSHED ? `${MAX_PUSHED} resources` : `${MAX_LISTINGS} listings`;
-      const text = `${provider} would have more than ${most}: push them under several names, or remove it first`;
+      const text = `${provider} would exceed the limit of ${most}: push them under several provider names, or remove the provider first`;
       throw new PoolError('provider_conflict', text, { provider });
     });
     return new Recorder(this.#options, resolveSource(observed, provider), events.at(-1) as SyncEvent);

@@ -93,7 +93,7 @@ export class Providers {
     } catch (error) {
       if (error instanceof ProviderError) return { capabilities, problem: problemOf(error) };
       if (!signal.aborted) throw error;
-      const message = `No attempt has succeeded within ${TEST_MS / 1000} s: check that this node reaches the provider`;
+      const message = `No attempt succeeded within ${TEST_MS / 1000} s: check that this node can reach the provider`;
       return { capabilities, problem: { failure: 'transient', message } };
     }
   }

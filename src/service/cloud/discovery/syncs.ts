@@ -57,7 +57,7 @@ export class Syncs {
   /** Begins the syncs that are due. Call it every second. It never rejects, and does not wait for a sync. */
   poll(): Promise<void> {
     this.#polling ??= this.#beginAll()
-      .catch((err: unknown) => this.#place?.log.warn({ err }, 'a sync could not begin'))
+      .catch((err: unknown) => this.#place?.log.warn({ err }, 'could not start a sync'))
       .finally(() => {
         this.#polling = undefined;
         this.follow();
@@ -160,7 +160,7 @@ export class Syncs {
         if (accounts.length === 0) await sleep(1000, signal); // in case it does not wait by itself
       } catch (err) {
         if (err === signal.reason) return;
-        if (!isFailing) this.#place?.log.warn({ err, provider: spec.provider }, 'notices of changes cannot be read');
+        if (!isFailing) this.#place?.log.warn({ err, provider: spec.provider }, 'cannot read change notifications');
         isFailing = true;
         await sleep(RETRY_MS, signal);
       }

@@ -112,7 +112,7 @@ export class AddressRemedy {
       { owner, attributes: attributesOf(resource), force: true },
       origin,
     );
-    return { events, result: `Give ${ip} to ${owner.vm_id} with ${mac}` };
+    return { events, result: `Reassign ${ip} to ${owner.vm_id} with ${mac}` };
   }
 
   /** An exclusion also holds an address that is allocated: its owner keeps it, and nobody gets it afterwards. */

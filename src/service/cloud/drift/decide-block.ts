@@ -129,11 +129,11 @@ export class BlockRemedies {
         );
         const labels = Object.fromEntries([...own, ...labelsOf(observation.resource)]);
         if (Object.keys(labels).length > MAX_LABELS) {
-          const text = `The tags and the labels of ${nameOf(block)} are more than ${MAX_LABELS}: remove some labels`;
+          const text = `The tags and labels of ${nameOf(block)} together exceed the limit of ${MAX_LABELS}: remove some labels`;
           throw new PoolError('invalid_request', text, { field: 'labels', network: block.id });
         }
         const events = this.#update(block, { meta: { labels } });
-        const result = `Take the labels of ${nameOf(block)} from the tags`;
+        const result = `Update the labels of ${nameOf(block)} from the tags`;
         return events.length === 0 ? undefined : { events, also: relinked(), result };
       }
     }
@@ -197,7 +197,7 @@ function refuseClash(events: readonly PoolEvent[]): void {
   for (const event of events) {
     if (event.type !== 'network_added' && event.type !== 'container_added') continue;
     if (violation(added, event) !== undefined) {
-      const text = `${event.cidr} overlaps another part of its network: map that to a VRF (ippool mapping set), and import each part`;
+      const text = `${event.cidr} overlaps another part of its observed network: map that network to a VRF (ippool mapping set), and import each part`;
       throw new PoolError('network_overlap', text, { cidr: event.cidr });
     }
     added.apply(event);

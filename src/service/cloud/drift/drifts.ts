@@ -79,9 +79,13 @@ export class Drifts {
     const found = drifts.find((drift) => drift.id === id);
     if (found && this.#canSee(scope, found)) return found;
     const drift = id.slice(0, 64);
-    throw new PoolError('drift_not_found', `There is no drift ${drift}, or no longer: see ippool drift list`, {
-      drift,
-    });
+    throw new PoolError(
+      'drift_not_found',
+      `Drift ${drift} not found; it may have been resolved: see ippool drift list`,
+      {
+        drift,
+      },
+    );
   }
 
   /** Why a drift is ignored; undefined: it is open. */
@@ -99,7 +103,7 @@ export class Drifts {
     const drift = await this.get(scope, id);
     await this.#options.changes.run(scope, (origin) => {
       if (until <= origin.at)
-        throw new PoolError('invalid_request', 'until is invalid: it is not in the future', { field: 'until' });
+        throw new PoolError('invalid_request', 'until is invalid: it must be in the future', { field: 'until' });
       const known = this.findIgnored(drift);
       if (known?.reason === reason && known.until === until) return [];
       return [{ type: 'drift_ignored', drift: id, reason, until, ...origin }];

@@ -58,14 +58,14 @@ export class Links {
           .linksOf(key)
           .filter((link) => link.block !== found.id && isAlike(desired.find(link.block)?.cidr.family));
         if (others.length >= cidrs.length) {
-          const text = `observation is invalid: ${key} has no IPv${found.cidr.family} CIDR that is not linked yet; see ippool link list`;
+          const text = `observation is invalid: ${key} has no unlinked IPv${found.cidr.family} CIDR; see ippool link list`;
           throw new PoolError('invalid_request', text, { field: 'observation' });
         }
         return { ...decideLink(this.#options, observation, found, origin), result: found };
       },
     );
     const link = records.linksOf(key).find((each) => each.block === block.id);
-    if (!link) throw new PoolError('conflict', 'Somebody has removed the link at the same moment: try again');
+    if (!link) throw new PoolError('conflict', 'The link was removed by a concurrent request: try again');
     return { block, link };
   }
 
@@ -98,7 +98,7 @@ export class Links {
     const { changes, records } = this.#options;
     const before = await this.#mappingOf(scope, key);
     if (before.mappedBy === 'link' && (vrf ?? before.vrf) !== before.vrf) {
-      const text = `vrf is invalid: ${key} is linked into ${before.vrf}; move its networks (ippool network move), or unlink them`;
+      const text = `vrf is invalid: ${key} is linked to networks in the VRF ${before.vrf}; move those networks (ippool network move), or unlink them`;
       throw new PoolError('invalid_request', text, { field: 'vrf' });
     }
     await changes.run(scope, (origin) => {

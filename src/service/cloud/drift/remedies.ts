@@ -180,7 +180,7 @@ function isOfAddress({ kind, observation }: Drift): boolean {
 }
 
 function unchanged({ id, subject }: Pick<RemedyResult, 'id' | 'subject'>): RemedyResult {
-  return { id, subject, outcome: 'unchanged', description: 'There is no such drift, or no longer' };
+  return { id, subject, outcome: 'unchanged', description: 'Drift not found; it may have been resolved' };
 }
 
 /** @throws an error that is not the refusal of this one drift */
@@ -190,7 +190,8 @@ function failure({ id, subject }: Drift, error: unknown): RemedyResult {
 }
 
 function inapplicableError(remedy: Remedy, { kind, remedies }: Drift): PoolError {
-  const instead = remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for what helps';
+  const instead =
+    remedies.length > 0 ? `use ${remedies.join(' or ')}` : 'see docs/concepts/drift.md for how to resolve it';
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
 }
 

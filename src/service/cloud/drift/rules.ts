@@ -33,7 +33,10 @@ export class DriftRules {
     await changes.run(scope, (origin): DriftRule[] => {
       const known = records.rules.find(({ name }) => name === spec.name);
       if (!known && records.rules.length >= MAX_RULES)
-        throw new PoolError('quota_exceeded', `There are ${MAX_RULES} rules: remove one first (ippool rule list)`);
+        throw new PoolError(
+          'quota_exceeded',
+          `The limit of ${MAX_RULES} drift rules is reached: remove one first (ippool rule list)`,
+        );
       return known && textOf(toSpec(known)) === textOf(spec) ? [] : [{ type: 'drift_rule_set', ...spec, ...origin }];
     });
   }
@@ -46,7 +49,7 @@ export class DriftRules {
       if (records.rules.some(({ name }) => name === text))
         return [{ type: 'drift_rule_removed', name: text, ...origin }];
       const rule = text.slice(0, 64);
-      throw new PoolError('rule_not_found', `There is no rule ${rule}: see ippool rule list`, { rule });
+      throw new PoolError('rule_not_found', `Rule ${rule} not found: see ippool rule list`, { rule });
     });
   }
 }
@@ -58,7 +61,7 @@ function refuseIdle({ kind, to_vrf, severity, unseen_days }: RuleSpec): void {
     throw new PoolError('invalid_request', text, { field: 'severity' });
   }
   if (kind === undefined || (to_vrf === undefined && (unseen_days === undefined || kind === 'unseen'))) return;
-  const text = `kind is invalid: ${to_vrf === undefined ? 'unseen_days' : 'to_vrf'} does not depend on it; leave it out, or make two rules`;
+  const text = `kind is invalid: it cannot be combined with ${to_vrf === undefined ? 'unseen_days' : 'to_vrf'}; omit it, or create two rules`;
   throw new PoolError('invalid_request', text, { field: 'kind' });
 }
 

@@ -69,7 +69,7 @@ export class Executor {
   findWait(proposal: Proposal): string | undefined {
     const { table, clock } = this.#options;
     if (!['approved', 'running'].includes(statusAt(proposal, clock.now()))) return undefined;
-    if (!isAtProvider(proposal)) return 'It happens when its request is repeated';
+    if (!isAtProvider(proposal)) return 'It takes effect when the original request is repeated';
     if (!this.#shown) queueMicrotask(() => (this.#shown = undefined));
     this.#shown ??= new Holds(table, clock.now());
     const last = attemptsOf(proposal).at(-1);
@@ -101,7 +101,8 @@ export class Executor {
         await run.step();
       } catch (err) {
         run.postpone(RETRY_MS);
-        if (err !== this.#reads.signal.reason) this.#place?.log.warn({ err, provider }, 'a proposal will be continued');
+        if (err !== this.#reads.signal.reason)
+          this.#place?.log.warn({ err, provider }, 'could not execute a step of a proposal; will retry');
       }
     }
   }

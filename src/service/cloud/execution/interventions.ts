@@ -96,7 +96,7 @@ export class Interventions {
     const conflict = (text: string) => new PoolError('proposal_conflict', text, { proposal: id });
     const status = statusOf(proposal);
     if (action.provider === undefined || (status !== 'failed' && status !== 'half_done')) {
-      throw conflict(`The proposal ${id} is ${status}: only one that has failed or is half done can be retried`);
+      throw conflict(`The proposal ${id} is ${status}: only a failed or half-done proposal can be retried`);
     }
     // A network follows only a proposal of its own.
     if (action.kind !== 'tag_subnet' && action.block !== undefined && table.realizations.all.has(action.block)) {

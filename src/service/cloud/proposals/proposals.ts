@@ -69,7 +69,7 @@ export class Proposals {
       const { action } = request;
       if (action.provider !== provider) throw new Error(`A draft for ${action.provider} was requested of ${provider}`);
       if (!writer?.actions.includes(action.kind)) {
-        const text = `ippool cannot ${action.kind} through the provider ${provider}: its type ${provider_type} has ${writer?.actions.join(', ') ?? 'no actions'}`;
+        const text = `The provider ${provider} does not support ${action.kind}: its type ${provider_type} supports ${writer?.actions.join(', ') ?? 'no actions'}`;
         throw new PoolError('provider_conflict', text, { provider });
       }
       refuseMark(action);
@@ -92,6 +92,6 @@ function refuseMark(action: Action): void {
   const isSet = 'tags' in action && Object.keys(action.tags ?? {}).some(isMark);
   if (!isSet && !('untags' in action && action.untags.some(isMark))) return;
   const field = isSet ? 'tags' : 'untags';
-  const text = `${field} is invalid: the tag ${MARK_TAG} marks the subnets that ippool has created; leave it out`;
+  const text = `${field} is invalid: the tag ${MARK_TAG} is reserved to mark the subnets that ippool created; omit it`;
   throw new PoolError('invalid_request', text, { field });
 }

@@ -93,7 +93,7 @@ export class Reviews {
     const origin = { at: this.#options.transactions.now(), actor: scope.actor, request_id: scope.requestId };
     try {
       if (this.#decideApprove(scope, proposal, origin).length > 0) return undefined;
-      return 'It has your approval already, or all that it can take';
+      return 'You have already approved it, or it cannot take more approvals';
     } catch (error) {
       if (error instanceof PoolError) return error.message;
       throw error;

@@ -22,7 +22,7 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   const { kind, observation: key, tags = {}, untags = [] } = change;
   const found = options.observed.find(key);
   if (found?.resource.kind !== 'subnet' || found.stale_since !== undefined) {
-    const text = `No subnet has the key ${key}, or no longer: see ippool resource list --kind subnet`;
+    const text = `Subnet ${key} not found; it may have been deleted: see ippool resource list --kind subnet`;
     throw new PoolError('resource_not_found', text, { resource: key });
   }
   const { provider, account, region, resource } = found;
@@ -31,10 +31,10 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   const subnet = { ...id, cidr: mainPrefixOf(resource), ...(mark !== undefined && { mark }) };
   const [hasTags, hasUntags] = [Object.keys(tags).length > 0, untags.length > 0];
   if (kind === 'delete_subnet') {
-    if (hasTags || hasUntags) throw invalid(hasTags ? 'tags' : 'untags', 'a deletion has none; leave it out');
+    if (hasTags || hasUntags) throw invalid(hasTags ? 'tags' : 'untags', 'it does not apply to delete_subnet; omit it');
     return requireDeletable(options, { kind, ...subnet });
   }
-  if (!hasTags && !hasUntags) throw invalid('tags', 'name a tag to set, or one to remove in untags');
+  if (!hasTags && !hasUntags) throw invalid('tags', 'specify a tag to set, or a tag to remove in untags');
   const both = untags.find((name) => Object.hasOwn(tags, name));
   if (both !== undefined) throw invalid('untags', `${both} is also in tags; either set it or remove it`);
   return { kind, ...subnet, ...(hasTags && { tags }), ...(hasUntags && { untags: [...new Set(untags)].sort() }) };
@@ -58,6 +58,8 @@ function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): Del
     throw new PoolError('proposal_conflict', text, { subnet });
   }
   if (mark !== undefined || findPermit(table.policies, action)) return action;
-  const text = `ippool has not created the subnet ${subnet}, and deletes it only if a policy names it: ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
+  const text =
+    `ippool did not create the subnet ${subnet}, and deletes it only if a policy lists it in may_delete: ` +
+    `ippool policy set NAME --provider ${provider} --may-delete ${subnet}`;
   throw new PoolError('proposal_conflict', text, { subnet });
 }

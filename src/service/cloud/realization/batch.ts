@@ -49,7 +49,11 @@ export async function loadProviders(
     const draft = await options.proposals.drafter(scope, provider);
     const { writer } = await options.connections.of(resolveSource(options.observed, provider).spec);
     if (!writer)
-      throw new PoolError('provider_conflict', `ippool can only read the provider ${provider}`, { provider });
+      throw new PoolError(
+        'provider_conflict',
+        `The provider ${provider} is read-only: ippool cannot make changes through it`,
+        { provider },
+      );
     loaded.set(provider, { draft, writer, destinations: new Destinations(options, provider, domains) });
   }
   return loaded;
@@ -72,7 +76,7 @@ export class Batch {
   provider(name: string): LoadedProvider {
     const loaded = this.#providers.get(name);
     if (loaded) return loaded;
-    throw new PoolError('conflict', 'Somebody has changed the network at the same moment: try again');
+    throw new PoolError('conflict', 'The network was changed by a concurrent request: try again');
   }
 
   /** @throws PoolError `invalid_request` for what the provider would refuse; `provider_conflict` */

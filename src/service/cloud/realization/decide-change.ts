@@ -85,7 +85,8 @@ export class RealizationChange {
   decommission(batch: Batch): Step {
     const { observed, table, renumberings } = this.#options;
     const [{ id, count, cidrText: cidr }, known] = [this.#network, this.#known];
-    if (!known) throw invalid('network', `${id} is not realized; delete it as any other (ippool network delete ${id})`);
+    if (!known)
+      throw invalid('network', `${id} is not realized; delete it like any other network (ippool network delete ${id})`);
     if (known.phase === 'deleting' && isUnderWay(known)) return { events: [], also: [] };
     if (count > 0) {
       const text = `Network ${id} has ${count} ${count === 1 ? 'allocation' : 'allocations'}: release them first`;
@@ -100,7 +101,7 @@ export class RealizationChange {
     }
     const subnet = subnetOf(known);
     if (!subnet)
-      throw this.#refusal('may have a subnet whose id is not known: realize it again first, or let go of it');
+      throw this.#refusal('may have a subnet whose ID is unknown: realize it again first, or stop managing the subnet');
     if (known.range_of === undefined) this.#refuseShared(subnet);
     const mark = table.realizations.findMark(subnet);
     const kind = known.range_of === undefined ? 'delete_subnet' : 'remove_range';
@@ -155,24 +156,28 @@ export class RealizationChange {
     if (!id || (resource && (resource.kind !== 'subnet' || !resource.cidrs.includes(cidrText)))) return undefined;
     const mark = this.#options.table.realizations.findMark(id);
     if (mark === undefined)
-      throw invalid('realize', `network ${block} has the subnet ${id.subnet} already, which ippool has not created`);
+      throw invalid('realize', `network ${block} already has the subnet ${id.subnet}, which ippool did not create`);
     if (!resource)
       throw invalid('realize', `no sync has reported the subnet ${id.subnet} yet; sync ${id.provider} first`);
     if (resource.cidrs.length > 1)
-      throw invalid('realize', `the subnet ${id.subnet} exists already, with several CIDRs`);
+      throw invalid('realize', `the subnet ${id.subnet} already exists with several CIDRs`);
     if (changed.cidrText !== cidrText) throw this.#refusal(`has the subnet ${id.subnet}, and cannot change its CIDR`);
     const { zone } = resource;
     const reserved = [resource.gateway ?? [], resource.reserved ?? []].flat();
     const settings = { ...changed.settings, gateway: changed.gatewayText };
     const free = reserved.filter((ip) => hostOf(changed, ip) && !isWithheld(ip, settings));
-    if (free.length > 0) throw this.#refusal(`would allocate what the provider reserves: exclude ${free.join(', ')}`);
+    if (free.length > 0)
+      throw this.#refusal(`would allocate addresses that the provider reserves: exclude ${free.join(', ')}`);
     return { block, ...id, mark, phase: 'realized', reserved, ...(zone !== undefined && { zone }) };
   }
 
   #refuseElsewhere(known: Realization, request: RealizationRequest): void {
     const field = (['provider', 'zone'] as const).find((name) => (request[name] ?? known[name]) !== known[name]);
     if (field)
-      throw invalid(field, `the subnet of network ${known.block} has ${known[field] ?? 'none'}, and cannot move`);
+      throw invalid(
+        field,
+        `it is ${known[field] ?? 'none'} for the existing subnet of network ${known.block}, and cannot be changed`,
+      );
   }
 
   /** Ranges go before their subnet. */

@@ -40,7 +40,7 @@ export function decideCreation(
 ): NetworkSpec {
   const { id, settings } = network;
   if (id === DEFAULT_NETWORK_ID)
-    throw invalid('realize', 'the flags of the server decide about the network default; add another');
+    throw invalid('realize', "the default network is managed by the server's flags; add another network");
   refuseRenumbering(options.renumberings, [id]);
   const known = options.table.realizations.all.get(id);
   // What is half done must be continued where it is.
@@ -84,7 +84,7 @@ function decideSubnet(
   request: RealizationRequest,
   known: Realization | undefined,
 ): NetworkSpec {
-  if (request.provider === undefined) throw missing('provider', 'ippool provider list shows all');
+  if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
   const { id: block, cidr, cidrText, gatewayText, settings } = network;
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);
@@ -104,7 +104,7 @@ function decideSubnet(
   const own = [...new Set([gateway ?? [], reserved].flat())].filter((ip) => hostOf(network, ip));
   const taken = own.find((ip) => pool.find(block)?.byOffset((parseAddress(ip)?.value ?? 0n) - network.origin));
   if (taken !== undefined) {
-    const text = `${request.provider} reserves ${taken} for itself, and that is allocated: release it first`;
+    const text = `${request.provider} reserves ${taken} for itself, but that address is allocated: release it first`;
     throw new PoolError('network_in_use', text, { network: block });
   }
   const facts = {

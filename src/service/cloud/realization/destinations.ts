@@ -66,9 +66,11 @@ export class Destinations {
         `no sync has listed the subnets of ${provider} yet; run ippool provider sync ${provider}`,
       );
     const ofAccount = all.filter(({ account }) => account === (meta?.account ?? account));
-    if (ofAccount.length === 0) throw invalid('account', `${provider} has ${named(all.map((each) => each.account))}`);
+    if (ofAccount.length === 0)
+      throw invalid('account', `the accounts of ${provider} are ${named(all.map((each) => each.account))}`);
     const found = ofAccount.filter(({ region }) => region === '' || region === (meta?.region ?? region));
-    if (found.length === 0) throw invalid('region', `${provider} has ${named(ofAccount.map((each) => each.region))}`);
+    if (found.length === 0)
+      throw invalid('region', `the regions of ${provider} are ${named(ofAccount.map((each) => each.region))}`);
     return found;
   }
 
@@ -84,9 +86,13 @@ export class Destinations {
     const byId = domains.filter(({ id }) => id === name);
     const found = byId.length > 0 ? byId : domains.filter((domain) => domain.network?.resource.name === name);
     const [parent] = found;
-    if (!parent) throw invalid('provider_network', `${this.#provider} has ${named(domains.map(({ id }) => id))} there`);
+    if (!parent)
+      throw invalid(
+        'provider_network',
+        `the networks of ${this.#provider} in this location are ${named(domains.map(({ id }) => id))}`,
+      );
     if (found.length > 1)
-      throw invalid('provider_network', `several are called ${name}; set account and region, or use an id`);
+      throw invalid('provider_network', `several networks are named ${name}; set account and region, or use an ID`);
     if (!hasRoom(parent, network))
       throw invalid('provider_network', `${network.cidrText} is not inside ${named(cidrsOf(parent))}`);
     if (parent.vrf === network.vrf) return parent;
@@ -104,7 +110,10 @@ export class Destinations {
     }
     if (found.length === 0) found = domains.filter((domain) => domain.vrf === network.vrf && hasRoom(domain, network));
     if (found.length <= 1) return found[0];
-    throw missing('provider_network', `${network.cidrText} may be in ${named(found.map(({ id }) => id))}`);
+    throw missing(
+      'provider_network',
+      `${network.cidrText} fits in several networks: ${named(found.map(({ id }) => id))}`,
+    );
   }
 }
 
@@ -129,5 +138,5 @@ function named(values: readonly string[]): string {
 }
 
 export function missing(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', `${field} is missing: ${text}; name one`, { field });
+  return new PoolError('invalid_request', `${field} is missing: ${text}; specify one`, { field });
 }

@@ -146,7 +146,7 @@ export class DriftProposals {
     if (providers.length === 1) return { provider: providers[0]?.[0] };
     throw invalid(
       'action',
-      `${providers.length} providers can create it; name one (ippool network update ${block?.id} --realize --provider)`,
+      `${providers.length} providers could create the subnet; choose one (ippool network update ${block?.id} --realize --provider)`,
     );
   }
 
@@ -155,9 +155,9 @@ export class DriftProposals {
     const action = { kind: 'delete_subnet', ...this.#subjectOf(drift) } as const;
     const resource = drift.observation?.resource;
     if (resource?.kind === 'subnet' && resource.cidrs.length > 1)
-      return invalid('action', `${action.subnet} has further CIDRs, which would be deleted with ${action.cidr}`);
+      return invalid('action', `${action.subnet} has other CIDRs, which would be deleted along with ${action.cidr}`);
     if (action.mark !== undefined || findPermit(this.#options.table.policies, action)) return action;
-    const text = `ippool has not created the subnet ${action.subnet}: import it, or name it in may_delete of a policy`;
+    const text = `ippool did not create the subnet ${action.subnet}: import it, or list it in may_delete of a policy`;
     return new PoolError('forbidden', text);
   }
 

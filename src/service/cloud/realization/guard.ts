@@ -90,7 +90,7 @@ export class RealizationGuard implements NetworkGuard {
         realization.phase === 'creating' && isUnderWay(realization)
           ? `it becomes active when the proposal ${realization.proposed_in} is done`
           : `realize it again ("realize":true, or ippool network update ${id} --realize), or ${letGo(id)}`;
-      return ['be active now', remedy];
+      return ['be made active yet', remedy];
     }
     if (!mayExist(this.#options.observed, realization, cidrText)) return undefined;
     const { cidr = cidrText } = event;
@@ -105,7 +105,9 @@ export class RealizationGuard implements NetworkGuard {
     const now = { ...settings, gateway: network.gatewayText };
     const next = { ...event, gateway: event.gateway === undefined ? now.gateway : event.gateway };
     const freed = realization.reserved.filter((ip) => isWithheld(ip, now) && !isWithheld(ip, next));
-    return freed.length === 0 ? undefined : ['allocate what the provider reserves', `exclude ${freed.join(', ')}`];
+    return freed.length === 0
+      ? undefined
+      : ['allocate addresses that the provider reserves', `exclude ${freed.join(', ')}`];
   }
 
   /** Whether somebody has given the subnet this CIDR, so that the plan only follows. */
@@ -135,13 +137,13 @@ export function isWithheld(ip: string, settings: { excluded: readonly string[]; 
 }
 
 function letGo(id: string): string {
-  return `let go of the subnet ("realize":false, or ippool network update ${id} --no-realize)`;
+  return `stop managing the subnet ("realize":false, or ippool network update ${id} --no-realize)`;
 }
 
 /** A limited scope learns nothing of providers and proposals. */
 function refused(scope: Scope, network: string, fact: string, [change, remedy]: Refusal): PoolError {
   const text = isLimited(scope)
-    ? `Network ${network} is managed by the operators of this site, and this change needs one of them`
+    ? `Network ${network} is managed by the operators of this site; ask one of them to make this change`
     : `Network ${network} ${fact}, and cannot ${change}: ${remedy}`;
   return new PoolError('network_realized', text, { network });
 }
