@@ -77,10 +77,10 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
         permitted,
       );
     }
-    if (secret === undefined) throw unauthorized('The request has no token');
+    if (secret === undefined) throw unauthorized('missing', 'The request has no token');
     const digest = digestOf(secret);
     const ofToken = (token: Token | undefined) => {
-      if (!token) throw unauthorized('The token is unknown, expired, or revoked');
+      if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
       const { name: actor, role, networks, tenant, own, people: behind } = token;
       return permitted({ actor, behind, role, networks, tenant, host: own ? actor : undefined });
     };
@@ -89,6 +89,8 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
   };
 }
 
-function unauthorized(problem: string): PoolError {
-  return new PoolError('unauthorized', `${problem}: send Authorization: Bearer, or set --token or IPPOOL_TOKEN`);
+function unauthorized(reason: 'missing' | 'invalid', problem: string): PoolError {
+  return new PoolError('unauthorized', `${problem}: send Authorization: Bearer, or set --token or IPPOOL_TOKEN`, {
+    reason,
+  });
 }

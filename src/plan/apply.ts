@@ -35,5 +35,8 @@ export function decideApply(pool: AddressSpace, plan: PlanSet, origin: Origin): 
 
 function outdatedError({ plan }: PlanSet, what: string): PoolError {
   const remedy = `recompute it for the current free space (POST /api/v1/plans/${plan}/rebase, or ippool plan rebase ${plan})`;
-  return new PoolError('plan_outdated', `Plan ${plan} cannot be applied, because ${what}: ${remedy}`, { plan });
+  return new PoolError('plan_outdated', `Plan ${plan} cannot be applied, because ${what}: ${remedy}`, {
+    plan,
+    reason: what,
+  });
 }

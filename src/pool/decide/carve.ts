@@ -131,7 +131,7 @@ function takenError(pool: AddressSpace, container: Container, cidr: Cidr): PoolE
   return new PoolError(
     'network_overlap',
     `cidr ${formatCidr(cidr)} ${what} in ${cidrText}: choose a free block (GET /api/v1/networks/${id}/blocks)`,
-    { field: 'cidr', ...(other && { network: other.id, cidr: other.cidrText }) },
+    { field: 'cidr', container: id, ...(other && { network: other.id, cidr: other.cidrText }) },
   );
 }
 

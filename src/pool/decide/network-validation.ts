@@ -81,5 +81,5 @@ export function refuseUnreachable(cidr: Cidr): void {
   if (!use?.isUnreachable) return;
   const what = `cidr ${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}), which VMs cannot use`;
   const text = `${what}: choose another, or add it with "special": true (ippool network add --special)`;
-  throw new PoolError('invalid_request', text, { field: 'cidr' });
+  throw new PoolError('invalid_request', text, { field: 'cidr', special_use: use.name });
 }

@@ -4,7 +4,7 @@ import type { Container } from '../../pool/tree/container.ts';
 /** For a request that needs addresses. */
 export function containerError({ id, cidrText }: Container): PoolError {
   const text = `${cidrText} is a container; use one of its networks (GET /api/v1/networks?tree=true or ippool network tree)`;
-  return new PoolError('network_not_found', text, { network: id });
+  return new PoolError('network_not_found', text, { network: id, kind: 'container' });
 }
 
 /** @param network as requested */

@@ -107,7 +107,7 @@ export class Connections {
 export function requirePolled({ provider, provider_type }: ProviderSpec): void {
   if (provider_type !== PUSH) return;
   const text = `ippool does not poll the push provider ${provider}: send its resources to POST /api/v1/discovery/observations`;
-  throw new PoolError('provider_conflict', text, { provider });
+  throw new PoolError('provider_conflict', text, { provider, provider_type });
 }
 
 function checkSettings(type: TypeFacts, { settings }: ProviderSpec): void {
