@@ -22,15 +22,15 @@ describe('parseTime', () => {
   for (const [text, at] of times) it(`reads ${text}`, () => assert.equal(parseTime(text), at));
 
   const problems: readonly (readonly [text: string, message: RegExp])[] = [
-    ['2026-02-30', /no 2026-02-30/],
-    ['2026-02-30T12:00:00Z', /no 2026-02-30/],
-    ['2027-02-29T12:00:00Z', /no 2027-02-29/],
-    ['2026-13-01', /no 2026-13-01/],
+    ['2026-02-30', /2026-02-30 does not exist/],
+    ['2026-02-30T12:00:00Z', /2026-02-30 does not exist/],
+    ['2027-02-29T12:00:00Z', /2027-02-29 does not exist/],
+    ['2026-13-01', /2026-13-01 does not exist/],
     ['2026-01-31T24:00:00Z', /00:00 of the next day/],
     ['2026-01-31T12:60:00Z', /00 to 59/],
-    ['2026-01-31T12:00:00', /no offset: add Z/],
-    ['2026-01-31 12:00', /no offset: add Z/],
-    ['2026-01-31T12:00:00+24:00', /no offset \+24:00/],
+    ['2026-01-31T12:00:00', /offset is missing; add Z/],
+    ['2026-01-31 12:00', /offset is missing; add Z/],
+    ['2026-01-31T12:00:00+24:00', /\+24:00 is not a valid offset/],
     ['2026-01-31T12:00:00 01:00', /%2B/],
     ['9999-12-31T23:59:59-01:00', /year 9999/],
     ['01/02/2027', /RFC 3339/],

@@ -10,7 +10,7 @@ import { startServer } from '../support/server.ts';
 const dir = mkdtempSync(join(tmpdir(), 'ippool-callers-'));
 after(() => rmSync(dir, { recursive: true }));
 
-const DANGER = /everybody who can connect to 0\.0\.0\.0 may change everything/;
+const DANGER = /anyone who can connect to 0\.0\.0\.0 can change everything/;
 const ALL = ['--host', '0.0.0.0'];
 
 describe('a service without a token that others can reach', () => {

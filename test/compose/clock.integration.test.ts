@@ -39,10 +39,10 @@ describe('a server on a machine that boots in 1970', () => {
     };
     const first = await post(url, { network: 'default', vm_id: 'vm-1', ttl: 3600 });
     const reserved = await post(reservations, { range: '172.16.0.9', reason: 'printer', ttl: 3600 });
-    assert.match(server.stdout(), /the clock of this machine is not set/);
+    assert.match(server.stdout(), /the system clock is not set/);
 
     writeFileSync(isSet, '');
-    await logged(server, 'the clock is set: 2 ');
+    await logged(server, 'the system clock was set; 2 ');
     const lists = await Promise.all(urls.map(async (each) => (await (await fetch(each)).json()) as Lease[]));
     const now = lists.flat();
     assert.deepEqual(

@@ -44,7 +44,7 @@ describe('the OpenID Connect provider', () => {
   });
 
   const refused: readonly (readonly [string, Record<string, string>, RegExp])[] = [
-    ['an audience alone', { 'oidc-audience': 'a' }, /--oidc-issuer is missing: --oidc-audience needs it/],
+    ['an audience alone', { 'oidc-audience': 'a' }, /--oidc-issuer is missing: --oidc-audience requires it/],
     ['an issuer alone', { 'oidc-issuer': 'https://a' }, /--oidc-audience is missing/],
     ['a client without a URL', { ...API, 'oidc-client-id': 'web' }, /--public-url is missing/],
     ['a provider whose answers anybody on the way can change', { ...API, 'oidc-issuer': 'http://login.test' }, /https/],

@@ -192,7 +192,7 @@ describe('the image of the Dockerfile', { skip }, () => {
       environmentOf(image),
     );
     assert.equal(code, 74);
-    assert.match(stderr, /no \/dev\/null/);
+    assert.match(stderr, /\/dev\/null does not exist/);
   });
 
   /** An empty folder that belongs to the user of the image, as Docker makes a named volume. */

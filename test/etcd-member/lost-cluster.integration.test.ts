@@ -24,7 +24,7 @@ describe('a cluster of which one data folder is left', { skip: missingEtcd() }, 
     const words = ['backup', file, '--node-data', left, '--etcd-binary', etcdBinary(), '--json'];
     const early = await runCli(words);
     assert.equal(early.code, 75, early.stderr);
-    assert.match(early.stderr, /The etcd member in .*node3-data runs: stop its node/);
+    assert.match(early.stderr, /The etcd member in .*node3-data is running; stop its node first/);
 
     // The one that is left may lag: let it have everything before all of them end.
     await new Client({ server: members.node(3).url }).ip.get('vm-1');

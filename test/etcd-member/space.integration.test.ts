@@ -47,7 +47,7 @@ describe('a database that is nearly full', { skip: missingEtcd() }, () => {
   });
 
   it('is in the log, before changes are refused', async () => {
-    await until('the log says it', () => /has [89]\d % of its quota: /.test(node.stdout()));
+    await until('the log says it', () => /has reached [89]\d% of its quota: /.test(node.stdout()));
     const body = JSON.stringify({ vm_id: 'vm1' });
     const headers = { 'Content-Type': 'application/json' };
     const { status } = await fetch(`${node.url}/api/v1/ip/allocate`, { method: 'POST', headers, body });

@@ -9,7 +9,7 @@ describe('the message of an error has the problem and the remedy, for', () => {
     ['a list of the sidecar by the same', '/ip/allocations?ip=x', /"x" is not an IP address/, /10\.0\.0\.1/],
     ['a list by an address of another network', '/ip/allocations?ip=10.0.0.1', /10\.0\.0\.1 /, /172\.16\.0\.0\/24/],
     ['a history of what is no address', '/history?ip=bad', /"bad" is not an IP address/],
-    ['a network that nobody knows', '/networks/nowhere', /nowhere: GET \/api\/v1\/networks .*ippool network list/],
+    ['a network that nobody knows', '/networks/nowhere', /nowhere: see GET \/api\/v1\/networks .*ippool network list/],
     ['what has ended, of what is no address', '/allocations?all=true&ip=bad', /"bad" is not an IP address/],
   ];
   for (const [what, path, ...says] of wrong) {

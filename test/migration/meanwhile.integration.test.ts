@@ -57,7 +57,7 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
       await late.open(() => undefined);
       await late.commit([allocated('vm2', '10.0.0.2')]);
     };
-    await assert.rejects(moving(t, 'late', start), { code: 'data_locked', message: /runs as node late/ });
+    await assert.rejects(moving(t, 'late', start), { code: 'data_locked', message: /running as node late/ });
     assert.equal(existsSync(join(folder, 'late')), false);
   });
 
@@ -65,6 +65,6 @@ describe('a migration from etcd', { skip: missingEtcd() }, () => {
     const start = async (prefix: string) => {
       await new EtcdEngine(site.client(t), prefix).change({ put: [['node/n9', '{}']] });
     };
-    await assert.rejects(moving(t, 'told', start), { code: 'data_locked', message: /runs as node n9/ });
+    await assert.rejects(moving(t, 'told', start), { code: 'data_locked', message: /running as node n9/ });
   });
 });

@@ -139,7 +139,7 @@ describe('the OpenID Connect provider', () => {
   it('is named in the log, with the reason, but the reason is in no response', async () => {
     const provider = providerOf(`${site.issuer}/mispelled`);
     await assert.rejects(provider.configuration(), ({ message }: Error) => !message.includes('404'));
-    assert.match(warnings.join('\n'), /mispelled cannot be used: .*404.*--oidc-issuer/);
+    assert.match(warnings.join('\n'), /mispelled is unavailable: .*404.*--oidc-issuer/);
     await assert.rejects(provider.configuration(), { code: 'login_unavailable' });
     assert.equal(warnings.length, 1);
     assert.equal(site.requests.length, 1, 'one request for each attempt in the background');

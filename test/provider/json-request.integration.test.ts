@@ -33,7 +33,7 @@ describe('requestJson', () => {
 
   const rows: [string, RequestListener, object][] = [
     ['429', (_, r) => r.writeHead(429, { 'retry-after': '2' }).end(), { failure: 'throttled', retryAfterMs: 2000 }],
-    ['403', (_, r) => r.writeHead(403).end('secret'), { failure: 'denied', message: /\/path responds with 403$/ }],
+    ['403', (_, r) => r.writeHead(403).end('secret'), { failure: 'denied', message: /\/path responded with 403$/ }],
     ['404', (_, r) => r.writeHead(404).end(), { failure: 'gone' }],
     ['503', (_, r) => r.writeHead(503).end(), { failure: 'transient' }],
     ['a redirect', (_, r) => r.writeHead(302, { location: '/' }).end(), { failure: 'denied', message: /redirect/ }],

@@ -51,7 +51,7 @@ describe('a proposal', () => {
     await bob.form.submit('Approve');
     await own.heading('Approvals: 1 of 2').waitFor();
     await bob.pressIn(SUBNET, 'Approve');
-    await bob.form.says('It has your approval already');
+    await bob.form.says('You have already approved it');
     assert.equal(await bob.form.button('Approve').isDisabled(), true);
     assert.equal(await own.sent.count(), 0);
 

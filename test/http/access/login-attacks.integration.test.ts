@@ -74,6 +74,6 @@ describe('attacks on people who sign in', () => {
     server = await start('--oidc-client-secret', 'wrong');
     const { response } = await signInAt(server.url, 'alice');
     assert.deepEqual([response.status, response.headers.get('Retry-After')], [503, '10']);
-    assert.match(server.stdout(), /cannot be used: .*WWW-Authenticate.*--oidc-client-secret/);
+    assert.match(server.stdout(), /is unavailable: .*WWW-Authenticate.*--oidc-client-secret/);
   });
 });

@@ -235,7 +235,7 @@ describe('a scope that is limited to one network', () => {
       networks: [{ id: 'net_own', vrf: 'green', cidr: '10.8.0.0/24', ...settings, created_at: AT, updated_at: AT }],
       allocations: [{ network: 'net_own', ip: '10.8.0.9', id: 'stored-1', allocated_at: AT }],
     });
-    assert.match(text, /id stored-1 is that of another allocation/);
+    assert.match(text, /id stored-1 is already used by another allocation/);
     assert.doesNotMatch(text, /10\.6\.0\.7/);
   });
 

@@ -128,7 +128,7 @@ describe('a network with a quota', () => {
     assert.match(await refusal('all', 4), /The tenant acme has 2 of at most 5 .*"allocated":2/);
     assert.match(await refusal('some', 3), /The network \S+ has 1 of at most 3 .*"allocated":1/);
     for (const text of [await refusal('some', 4), await refusal('host', 4), await refusal('host', 3)]) {
-      assert.match(text, /The (tenant|network) \S+ may not have so many addresses.*quota_exceeded/);
+      assert.match(text, /The (tenant|network) \S+ would exceed its quota of addresses.*quota_exceeded/);
       assert.doesNotMatch(text, /"allocated"/);
     }
   });

@@ -22,7 +22,7 @@ describe('a MAC that another VM of the network has', () => {
     assert.equal((await ask('a')).get('Warning'), undefined);
     const second = await ask('b');
     assert.equal(second.status, 201);
-    assert.equal(second.get('Warning'), `299 - "MAC ${MAC} of b is also that of a (10.1.0.1)"`);
+    assert.equal(second.get('Warning'), `299 - "MAC ${MAC} of b is also used by a (10.1.0.1)"`);
     const [line] = log.filter(({ level }) => level === 'warn');
     assert.deepEqual(
       [line?.facts.mac, line?.facts.vm_id, line?.facts.other_vm_id, line?.facts.other_ip],
@@ -34,7 +34,7 @@ describe('a MAC that another VM of the network has', () => {
     const { ask, patch, post } = await start(false);
     await ask('a');
     const { id } = (await ask('b', { mac: OTHER })).body;
-    assert.match((await patch(`/allocations/${id}`, { mac: MAC })).get('Warning') ?? '', /of b is also that of a/);
+    assert.match((await patch(`/allocations/${id}`, { mac: MAC })).get('Warning') ?? '', /of b is also used by a/);
     const loose = (await ask(undefined)).body;
     assert.match((await patch(`/allocations/${loose.id}`, { vm_id: 'c' })).get('Warning') ?? '', /of c is also/);
     const requests = Array.from({ length: 12 }, (_, i) => ({ network: 'vms', vm_id: `vm-${i}`, mac: MAC }));
@@ -48,12 +48,12 @@ describe('a MAC that another VM of the network has', () => {
     await ask('a');
     const allocations = [{ network: 'vms', ip: '10.1.0.9', vm_id: 'b', mac: MAC }];
     assert.equal((await post('/import?dry_run', { allocations })).get('Warning'), undefined);
-    assert.match((await post('/import', { allocations })).get('Warning') ?? '', /of b is also that of a/);
+    assert.match((await post('/import', { allocations })).get('Warning') ?? '', /of b is also used by a/);
     assert.equal((await post('/import', { allocations })).get('Warning'), undefined, 'nothing has changed');
     const restored = await (await startSite()).post('/import', (await get<object>('/export')).body);
     assert.match(
       restored.get('Warning') ?? '',
-      /of a is also that of b \(10\.1\.0\.9\); MAC .* of b is also that of a/,
+      /of a is also used by b \(10\.1\.0\.9\); MAC .* of b is also used by a/,
     );
   });
 
@@ -82,7 +82,7 @@ describe('a MAC that another VM of the network has', () => {
     assert.equal(restored.status, 200, restored.text);
     const response = await ask('b', { network: 'old' });
     assert.equal(response.status, 201, response.text);
-    assert.match(response.get('Warning') ?? '', /also that of \?\?\? \(10\.3\.0\.1\)/);
+    assert.match(response.get('Warning') ?? '', /also used by \?\?\? \(10\.3\.0\.1\)/);
   });
 });
 

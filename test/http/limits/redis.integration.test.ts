@@ -62,7 +62,7 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
     await redis.stop();
     for (let at = 0; at < MOST; at++) assert.ok((await bulk()) !== 429);
     assert.equal(await bulk(), 429);
-    assert.deepEqual(logged, ['Redis fails: every node counts requests in its own memory']);
+    assert.deepEqual(logged, ['Redis is unavailable: each node counts requests in its own memory']);
   });
 
   it('delay only one request a second while Redis does not respond', async (t) => {
@@ -84,8 +84,8 @@ describe('limits in Redis', { skip: missingRedis() }, () => {
       await bulk();
     }
     assert.deepEqual(logged, [
-      'Redis fails: every node counts requests in its own memory',
-      'Redis responds again: requests are counted there',
+      'Redis is unavailable: each node counts requests in its own memory',
+      'Redis is available again: counting requests in Redis',
     ]);
   });
 

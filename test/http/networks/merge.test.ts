@@ -48,7 +48,7 @@ describe('networks that merge', () => {
     await patch('/networks/more', { strategy: 'lowest', vlan: 7 });
     const refused = await change('merge', { prefix_length: 24 });
     assertError(refused, 409, 'network_in_use');
-    assert.match(refused.text, /another strategy, vlan: make them equal/);
+    assert.match(refused.text, /differs in strategy, vlan: make the settings equal/);
     await patch('/networks/more', { strategy: 'round-robin', vlan: null });
     assertError(await change('merge', { prefix_length: 26 }), 400, 'invalid_request', 'prefix_length');
     const gap = await change('merge', { prefix_length: 23 });

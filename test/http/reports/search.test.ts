@@ -88,7 +88,7 @@ describe('GET /api/v1/networks/{network}/addresses/{ip}', () => {
       [1, 'excluded', /gateway/],
       [2, 'excluded', /excludes/],
       [3, 'reserved', /reserved: router/],
-      [4, 'cooling', /only old gets it before 20/],
+      [4, 'cooling', /only old can get it before 20/],
       [5, 'allocated', /allocated to vm-5/],
       [6, 'free', null],
       [15, 'excluded', /broadcast/],

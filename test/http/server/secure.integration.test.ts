@@ -149,7 +149,7 @@ describe('http.secure: new certificate files', () => {
     const { port, put, until } = await start(t);
     const before = await certificateOf(port);
     put('cert', others.cert);
-    await until(/not used: --tls-key does not match --tls-cert/);
+    await until(/keeping the previous one: --tls-key does not match --tls-cert/);
     assert.equal(await certificateOf(port), before);
     put('key', others.key);
     await until(/new connections use them/);
@@ -160,9 +160,9 @@ describe('http.secure: new certificate files', () => {
     const { port, files, logged, until, next } = await start(t);
     const before = await certificateOf(port);
     writeFileSync(files.cert, 'nonsense');
-    await until(/not used: --tls-cert must contain a certificate/);
+    await until(/keeping the previous one: --tls-cert must contain a certificate/);
     rmSync(files.cert);
-    await until(/not used: --tls-cert must be a readable file/);
+    await until(/keeping the previous one: --tls-cert must be a readable file/);
     for (let check = 0; check < 5; check++) await next('checked');
     assert.equal(logged.length, 2, logged.join());
     assert.equal(await certificateOf(port), before);

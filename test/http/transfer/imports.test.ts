@@ -19,7 +19,10 @@ describe('POST /api/v1/import', () => {
     const restored = await api.post('/api/v1/import').type('json').send(text);
     assert.deepEqual([restored.status, restored.get('Warning')], [200, expected]);
     const many = Array.from({ length: 14 }, (_, i) => ({ cidr: `239.${i}.0.0/24` }));
-    assert.match((await take({ networks: many })).get('Warning') ?? '', /"4 more networks have a special use"$/);
+    assert.match(
+      (await take({ networks: many })).get('Warning') ?? '',
+      /"4 more networks overlap special-use ranges"$/,
+    );
   });
 
   it('imports networks and their allocations, of both families, at once', async () => {

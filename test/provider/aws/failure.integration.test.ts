@@ -83,7 +83,7 @@ describe('credentials of AWS', () => {
     secrets.key = JSON.stringify({ ...KEY, AccessKeyId: `ASIA${SHOP}`, SessionToken: SESSION_TOKEN });
     await assert.rejects(pagesOf(provider, 'subnet', IRELAND), {
       failure: 'denied',
-      message: /credentials are not of/,
+      message: /credentials do not belong to/,
     });
   });
 

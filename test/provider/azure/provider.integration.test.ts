@@ -47,7 +47,7 @@ describe('listings of Azure', () => {
   it('follow no link to another origin, neither from a page nor from a checkpoint', async (t) => {
     const [{ provider, fake }, other] = [await providerOfFake(t), await providerOfFake(t)];
     fake.origin = other.fake.origin;
-    const refusal = { failure: 'denied', message: /leads away/ };
+    const refusal = { failure: 'denied', message: /points outside/ };
     await assert.rejects(pagesOf(provider, 'network', EUROPE), refusal);
     await assert.rejects(pagesOf(provider, 'network', EUROPE, `virtualNetworks:${fake.origin}/`), refusal);
   });
@@ -73,7 +73,7 @@ describe('tokens of Azure', () => {
     };
     assert.deepEqual([await issuedBy(0), await issuedBy(54), await issuedBy(56)], [1, 1, 2]);
     fake.token = 'another';
-    await assert.rejects(issuedBy(57), { failure: 'denied', message: /refused \(InvalidAuthenticationToken\)$/ });
+    await assert.rejects(issuedBy(57), { failure: 'denied', message: /rejected \(InvalidAuthenticationToken\)$/ });
     assert.equal(await issuedBy(57), 3);
   });
 
@@ -81,7 +81,10 @@ describe('tokens of Azure', () => {
     const { provider, secrets, fake } = await providerOfFake(t);
     assert.equal(await provider.validate(never()), `service principal ${PRINCIPAL.clientId}`);
     secrets.principal = secrets.principal.replace(PRINCIPAL.clientSecret, 'outdated');
-    await assert.rejects(provider.validate(never()), { failure: 'denied', message: /no token \(AADSTS7000215\)$/ });
+    await assert.rejects(provider.validate(never()), {
+      failure: 'denied',
+      message: /could not get a token for the service principal \(AADSTS7000215\)$/,
+    });
     secrets.principal = secrets.principal.replace(fake.origin, fake.origin.replace('https', 'http'));
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /must begin with https/ });
   });

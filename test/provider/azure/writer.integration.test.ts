@@ -55,7 +55,7 @@ describe('the writer of Azure', () => {
   it('does not follow an operation to another origin', async (t) => {
     const [{ writer, fake, creation }, other] = [await open(t), await open(t)];
     fake.origin = other.fake.origin;
-    await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /leads away/ });
+    await assert.rejects(carryOut(writer, creation), { failure: 'transient', message: /points outside/ });
   });
 
   it('counts interfaces and services as users, and finds no subnet in a network that is deleted', async (t) => {

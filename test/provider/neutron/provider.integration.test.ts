@@ -104,8 +104,8 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
   it('is denied with a wrong password, project, region, or interface', async () => {
     for (const [settings, variables, message] of [
       [{}, { OS_PASSWORD: 'wrong' }, /401: check/],
-      [{ projects: 'shop,admin' }, {}, /no project admin/],
-      [{ regions: 'Three' }, {}, /Three has no Neutron: use (One or Two|Two or One)/],
+      [{ projects: 'shop,admin' }, {}, /project admin is not visible/],
+      [{ regions: 'Three' }, {}, /Three has no Neutron endpoint: use (One or Two|Two or One)/],
       [{}, { OS_INTERFACE: 'internalURL' }, /no internal endpoint/],
     ] as const) {
       const provider = NEUTRON.create(settings, as('reader', 'shop', variables));

@@ -106,7 +106,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       for (const [refused, as, message] of [
         [{ ...action, account }, admin, /has no network/],
         [{ ...deletion, account }, admin, /has no network/],
-        [deletion, { ...site, environment: openStack.variablesOf('reader', 'shop') }, /role member/],
+        [deletion, { ...site, environment: openStack.variablesOf('reader', 'shop') }, /member role/],
         [deletion, { ...admin, settings: { projects: 'shop' } }, /settings/],
         [deletion, { ...admin, settings: { regions: 'Two' } }, /settings/],
       ] as const)
@@ -139,7 +139,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       await readSite(NEUTRON.create(limited.settings, testContext(limited)));
       const url = `${openStack.neutron}/networks/${site.place.parent}`;
       const deleting = new Keystone(undefined, testContext(limited)).send({ method: 'DELETE', url, signal: never() });
-      await assert.rejects(deleting, { message: /responds with 401/ });
+      await assert.rejects(deleting, { message: /responded with 401/ });
     });
 
     it('creates and deletes each subnet with one request, at whichever point the executor is killed', async () => {

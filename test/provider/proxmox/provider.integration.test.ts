@@ -151,7 +151,7 @@ describe('Proxmox VE, against a fake', () => {
     });
     await assert.rejects(PROXMOX.create({ url, token: ca, ca }, context).validate(never()), {
       failure: 'denied',
-      message: /no API token/,
+      message: /not an API token/,
     });
   });
 

@@ -56,7 +56,7 @@ describe('export and import of random states in two VRFs', () => {
     const service = await serviceOn(store, new AddressSpace(), state.now, 5);
     await assert.rejects(restore(service, expected), {
       code: 'store_unavailable',
-      message: /^\d+ of \d+ rows are imported/,
+      message: /^\d+ of \d+ rows were imported/,
     });
     assert.notEqual(await exportFrom(service), expected);
     assert.deepEqual((await restore(service, expected)).refused, []);

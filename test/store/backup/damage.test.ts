@@ -80,9 +80,12 @@ describe('a damaged backup', () => {
     const lines = text.toString().split('\n');
     const without = (n: number) => Buffer.from(lines.filter((_, index) => index !== n).join('\n'));
     assert.match(messageOf(await read(without(1))), /backup\.gz is damaged at line 2: .* checksum\. .*earlier backup$/);
-    assert.match(messageOf(await read(without(3))), /line 3: the rest is missing/);
+    assert.match(messageOf(await read(without(3))), /line 3: the file is truncated/);
     assert.match(messageOf(await read(resealed((all) => all.toSpliced(1, 1)))), /line 3: lines before it are missing/);
-    assert.match(messageOf(await read(resealed((all) => [...all, '{"state":[]']))), /line 5: something follows/);
+    assert.match(
+      messageOf(await read(resealed((all) => [...all, '{"state":[]']))),
+      /line 5: there is data after the end/,
+    );
     const failed = resealed((all) => [...all.slice(0, 2), '{"failed":"the disk failed"']);
     assert.match(messageOf(await read(failed)), /incomplete, because the backup failed: the disk failed\./);
   });
@@ -90,7 +93,7 @@ describe('a damaged backup', () => {
   it('is not taken for one that it is not, nor read by a version that does not know it', async () => {
     assert.match(messageOf(await read(Buffer.from(''))), /it is empty/);
     assert.match(messageOf(await read(Buffer.from('{"format":"ippool","version":1,"networks":[\n'))), /ippool import/);
-    assert.match(messageOf(await read(gzipSync('PGDMP'))), /ippool backup did not write it/);
+    assert.match(messageOf(await read(gzipSync('PGDMP'))), /it was not written by ippool backup/);
     for (const later of ['"v":2', '"events":99']) {
       const [name = ''] = later.split(':');
       const bytes = resealed(([head = '', ...rest]) => [head.replace(new RegExp(`${name}:\\d+`), later), ...rest]);

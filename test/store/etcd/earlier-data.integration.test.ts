@@ -29,7 +29,7 @@ describe('etcd with data of the time before the log', { skip: missingEtcd() }, (
       const { gateway } = site;
       await gateway.change(Object.entries(keys).map(([key, value]) => ({ put: [prefix + key, value] })));
       const expected = await gateway.range(prefix);
-      const refusal = { code: 'data_mismatch', message: /an earlier ippool.*migrate --from-etcd.*--etcd-prefix/ };
+      const refusal = { code: 'data_mismatch', message: /an older ippool.*migrate --from-etcd.*--etcd-prefix/ };
       await assert.rejects(
         site.store(t, { prefix }).open(() => undefined),
         refusal,

@@ -49,7 +49,7 @@ describe('a node that comes to another state than the others', () => {
   it('ends when most have another one, and these go on', async (t) => {
     const { first, wrong, others, compareUntil } = await nodes(t, ['a', 'b', 'c']);
     await compareUntil('the wrong node has ended', () => wrong.errors.length > 0);
-    assert.match(wrong.errors[0]!.message, /another state than most others/);
+    assert.match(wrong.errors[0]!.message, /state differs from that of most other nodes/);
     assert.deepEqual(
       [first, ...others].flatMap(({ errors }) => errors),
       [],
@@ -61,7 +61,7 @@ describe('a node that comes to another state than the others', () => {
     const { first, wrong, compareUntil } = await nodes(t, ['a', 'b']);
     for (const { store } of [first, wrong]) {
       await compareUntil('it says so', () => !store.health().writable);
-      assert.match(store.health().reason, /two nodes came to different states/);
+      assert.match(store.health().reason, /two nodes have different states/);
       await assert.rejects(store.commit([allocated('vm2', '10.0.0.10')]), { code: 'store_unavailable' });
     }
     assert.deepEqual([...first.errors, ...wrong.errors], []);

@@ -105,7 +105,7 @@ describe('Follower', () => {
     put('log/1');
     await follower.catchUp();
     shelf.position = first;
-    await assert.rejects(follower.catchUp(), { code: 'store_unavailable', message: /went back/ });
+    await assert.rejects(follower.catchUp(), { code: 'store_unavailable', message: /reverted to an older copy/ });
     assert.deepEqual(
       deaths.map(({ code }) => code),
       ['store_unavailable'],
@@ -148,7 +148,7 @@ describe('Follower', () => {
     await once(events, 'refused');
     state.isAway = false;
     await once(events, 'died');
-    assert.match(deaths[0]?.message ?? '', /went back/);
+    assert.match(deaths[0]?.message ?? '', /reverted to an older copy/);
   });
 
   it('reads on, which compares the data, when the newest record is gone', async (t) => {

@@ -81,7 +81,7 @@ describe('the limits of a provider', () => {
     for (const n of [1, 2, 3, 4, 5]) ids.push(await propose(creation(n, TAGGED)));
     await propose(creation(6, { provider: 'other' }));
     await workFor(0);
-    assert.equal(waiting(ids[2] ?? ''), 'The provider test has reached its limit of changes per hour, 2');
+    assert.equal(waiting(ids[2] ?? ''), 'The provider test has reached its limit of 2 changes per hour');
     assert.deepEqual(await interventions.limits(SCOPE, 'test'), {
       provider: 'test',
       changes_per_hour: 2,

@@ -160,7 +160,7 @@ describe('a purge', () => {
     await remove(FORCE).expect(204);
     const networks = [{ ...row, name: 'other', cidr: '10.7.0.0/24' }];
     const { text } = await post('/import', { ...exported, networks, allocations: [] });
-    assert.match(text, /needs approval/);
+    assert.match(text, /requires approval/);
     assert.ok((await post('/networks/lab/restore')).ok);
     assert.equal(count(), 3);
   });

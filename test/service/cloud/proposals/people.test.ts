@@ -29,7 +29,7 @@ describe('the approval of a proposal', () => {
     );
     const { status, approvals, cannot_approve } = await show(id, bea[1]);
     assert.deepEqual([status, approvals.length], ['pending', 1]);
-    assert.match(cannot_approve ?? '', /your approval already/);
+    assert.match(cannot_approve ?? '', /already approved/);
     assert.deepEqual(await work(), []);
 
     assert.equal((await approve(await session('carl', 'approver'), id)).body.status, 'approved');

@@ -225,6 +225,6 @@ describe('a realized network', () => {
     lab.fake.put(LAB, { kind: 'subnet', id: 'theirs', name: 'web', network: 'vpc', cidrs: [CIDR] });
     await lab.sync();
     await lab.ok(lab.post('/drift/remedies', { remedy: 'import', dry_run: false }));
-    await refused(lab.patch('/networks/web', REALIZE), 'invalid_request', /has not created/);
+    await refused(lab.patch('/networks/web', REALIZE), 'invalid_request', /did not create/);
   });
 });

@@ -65,9 +65,12 @@ describe('the destination of a subnet', async () => {
     [{ cidr: '10.7.0.0/24', region: 'north' }, /^provider_network is missing: no network/],
     [{ cidr: '10.8.0.0/24' }, /^region is missing: .*north, south/],
     [{ cidr: '10.7.0.0/24', provider_network: 'vpc' }, /^provider_network is invalid: .* not inside 10.0.0.0\/16/],
-    [{ cidr: '10.0.9.0/24', provider_network: 'none' }, /^provider_network is invalid: lab has/],
+    [
+      { cidr: '10.0.9.0/24', provider_network: 'none' },
+      /^provider_network is invalid: the networks of lab in this location are/,
+    ],
     [{ cidr: '10.1.9.0/24', provider_network: 'twin', vrf: 'blue' }, /ippool mapping set res-\w+ --to-vrf blue/],
-    [{ cidr: '10.0.9.0/24', account: 'aws:1' }, /^account is invalid: lab has onprem:lab/],
+    [{ cidr: '10.0.9.0/24', account: 'aws:1' }, /^account is invalid: the accounts of lab are onprem:lab/],
     [{ cidr: '10.0.9.0/24', provider: undefined }, /^provider is missing/],
   ] as const;
   for (const [body, message] of unknown)

@@ -72,7 +72,7 @@ describe('a proposal from drift', () => {
       results.map(({ outcome }) => outcome),
       ['proposed', 'failed'],
     );
-    assert.match(results[1]?.description ?? '', /has not created the subnet theirs/);
+    assert.match(results[1]?.description ?? '', /did not create the subnet theirs/);
     await lab.settle();
     assert.deepEqual(
       lab.subnets().map(({ id }) => id),

@@ -112,7 +112,7 @@ describe('history: a segment', () => {
     const keep = new HistoryRetention({ dir: place.dir, now: () => 3001, auditRetentionMs: 1000, log });
     await keep.archive({ base: 6, last_seq: 8, bytes: 1, places: new BlockIndex(), ...new Indexer().index(0) });
     assert.ok(!readdirSync(place.dir).includes('history-0.jsonl'));
-    assert.deepEqual(logs, ['history deleted: it is older than the retention', 'cannot keep the history in order']);
+    assert.deepEqual(logs, ['deleted history older than the retention period', 'cannot maintain the history files']);
   });
 
   it('has no index while it is a journal: an existing one belongs to another folder', async (t) => {
@@ -190,7 +190,7 @@ describe('history: a segment', () => {
     const start = async (now: number) => {
       const deleted: string[] = [];
       const log = (_level: string, { file }: Record<string, unknown>, message: string) => {
-        if (message.startsWith('history deleted')) deleted.push(String(file));
+        if (message.startsWith('deleted history')) deleted.push(String(file));
       };
       await new HistoryRetention({ dir: place.dir, now: () => now, log }).tidy();
       return deleted;
