@@ -13,7 +13,7 @@ interface Records {
   last(record: number): bigint;
 }
 
-/** Chooses the allocations that are worth reading. It must not keep the glance, which moves on to the next record. */
+/** Chooses the allocations that are worth reading. It must not keep the cursor, which moves on to the next record. */
 export type RecordPredicate = (cursor: RecordCursor) => boolean;
 
 /** Some facts as one number, for {@link RecordCursor.facts}. */
@@ -30,7 +30,7 @@ export class RecordCursor {
   work = 0;
   readonly #slabs: SlabAllocator;
   readonly #records: Records;
-  #sieve: object = {};
+  #predicate: object = {};
   #record = 0;
   #facts = UNKNOWN;
   #bytes = new Uint8Array(0);
@@ -44,10 +44,10 @@ export class RecordCursor {
     this.#records = records;
   }
 
-  /** The index of the first record that passes a sieve, from an index on; -1: none does. */
+  /** The index of the first record that passes a predicate, from an index on; -1: none does. */
   find(records: readonly number[], from: number, predicate: RecordPredicate): number {
     const slabs = this.#slabs;
-    this.#sieve = predicate;
+    this.#predicate = predicate;
     this.work = 0;
     let at = slabs.firstFor(predicate, records, from);
     for (; at < records.length; at = slabs.firstFor(predicate, records, at + 1)) {
@@ -114,9 +114,9 @@ export class RecordCursor {
     return isNear ?? true;
   }
 
-  /** Spares the sieve the records nearby, when {@link factsNearby} or {@link isNear} show that none of them can pass. */
+  /** Spares the predicate the records nearby, when {@link factsNearby} or {@link isNear} show that none of them can pass. */
   skipNearby(): false {
-    this.#slabs.skip(this.#record, this.#sieve);
+    this.#slabs.skip(this.#record, this.#predicate);
     return false;
   }
 

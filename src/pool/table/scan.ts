@@ -21,7 +21,7 @@ interface Table {
 }
 
 /**
- * The allocations of a span that pass a sieve, which sees each at most once. The table may change between two steps: it continues
+ * The allocations of a span that match a predicate, which sees each at most once. The table may change between two steps: it continues
  * with the first allocation that begins behind the previous one.
  */
 export function* scan(

@@ -1,6 +1,6 @@
 import { type InNetwork, TenantTable } from '../../access/tenant-table.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { PoolError } from '../../errors.ts';
+import { type ErrorCode, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Attributes, Owner, PoolEvent } from '../../pool/events.ts';
@@ -14,14 +14,24 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { findById } from '../../pool/allocation-id.ts';
-import { CONCEALED, TAKEN } from './concealed-errors.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { containerError, networkNotFoundError } from './network-errors.ts';
-import { onlyNetwork } from './only-network.ts';
+import { containerError, networkNotFoundError, onlyNetwork } from './network-errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
 import { orderedNetworks, ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
 import { isLimited, type Scope } from './scope.ts';
+
+/** What a conflict with a network outside the scope says. */
+const CONCEALED: Readonly<Partial<Record<ErrorCode, string>>> = {
+  network_overlap: 'cidr overlaps a network that is not visible to the caller: choose another CIDR, or another VRF',
+  network_exists: 'name is already in use: choose another',
+};
+
+/** Of conflicts with an allocation, for a scope that does not see all of them. */
+const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
+  address_taken: 'ip is not free: choose another',
+  mac_taken: 'mac is in use: choose another',
+};
 
 /** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {

@@ -18,7 +18,7 @@ import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
 import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
-import { onlyNetwork } from '../core/only-network.ts';
+import { onlyNetwork } from '../core/network-errors.ts';
 import { Visibility } from '../core/visibility.ts';
 
 /** A network to import; it gets a new id. */
