@@ -2,6 +2,7 @@ import type { BulkItem, BulkResponse } from '../api/schemas/allocations.ts';
 import { BULK_LIMIT } from '../api/limits.ts';
 import { ApiError } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
+import { messageOf } from './advice.ts';
 import { addressesOf, ALLOCATIONS } from './allocation.ts';
 import type { Context } from './command.ts';
 import { warnOfColumns } from './exchange/headings.ts';
@@ -68,7 +69,7 @@ async function send({ client, out }: Context, rows: readonly Row[], atomic: bool
     // All or none: one refused row refuses them all.
     const row = atomic && error instanceof ApiError ? rows[Number(error.details.index)] : undefined;
     if (!row || !(error instanceof ApiError)) throw error;
-    return [{ line: row.line, refusal: `${error.message} (${error.code}). Nothing was allocated` }];
+    return [{ line: row.line, refusal: `${refusalOf(error)}. Nothing was allocated` }];
   } finally {
     progress.stop();
   }
@@ -88,11 +89,16 @@ async function report(
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
   const refused = outcomes.filter(({ allocation }) => !allocation);
   for (const { line, refusal, error } of refused) {
-    const why = refusal ?? (error ? `${error.error} (${error.code})` : 'no response');
+    const why = refusal ?? (error ? refusalOf(new ApiError(error)) : 'no response');
     const vm = printable(vms.get(line) ?? '');
     out.note(`${file}: line ${line}${vm && ` (${vm})`}: ${why}`);
   }
   return refused.length > 0 ? EXIT_REFUSED : 0;
+}
+
+/** The fields of a row come from the file, so the message names no flag for them. */
+function refusalOf(error: ApiError): string {
+  return `${messageOf(error, { words: 'allocate', flags: [] })} (${error.code})`;
 }
 
 /** Adds what the flags say about the network to a row that does not say it. */

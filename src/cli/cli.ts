@@ -12,11 +12,13 @@ import { runCommand } from './run-command.ts';
 
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
 export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
+  let command: Command | undefined;
   try {
-    const { command, input } = invocationOf(argv);
-    return await runCommand(command, input, COMMANDS, io);
+    const invocation = invocationOf(argv);
+    command = invocation.command;
+    return await runCommand(command, invocation.input, COMMANDS, io);
   } catch (error) {
-    printError(io.stderr, error, { isJson: wantsJson(argv) });
+    printError(io.stderr, error, { isJson: wantsJson(argv), command });
     return exitCodeOf(error);
   }
 }

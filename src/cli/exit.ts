@@ -1,5 +1,7 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
+import { messageOf } from './advice.ts';
+import type { Command } from './command.ts';
 import type { Sink } from './output/output.ts';
 import { oneLine } from './output/printable.ts';
 
@@ -37,9 +39,15 @@ export function exitCodeOf(error: unknown): number {
   return EXIT[code as ErrorCode] ?? EXIT_REFUSED;
 }
 
+interface ErrorFormat {
+  readonly isJson: boolean;
+  /** The command that failed; undefined if the line could not be parsed. */
+  readonly command: Command | undefined;
+}
+
 /** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
-export function printError(stderr: Sink, error: unknown, { isJson }: { readonly isJson: boolean }): void {
-  stderr.write(isJson ? `${JSON.stringify(toBody(error))}\n` : `ippool: ${lineOf(error)}\n`);
+export function printError(stderr: Sink, error: unknown, { isJson, command }: ErrorFormat): void {
+  stderr.write(isJson ? `${JSON.stringify(toBody(error))}\n` : `ippool: ${lineOf(error, command)}\n`);
 }
 
 function toBody(error: unknown): object {
@@ -53,12 +61,13 @@ function toBody(error: unknown): object {
   return { error: error instanceof Error ? error.message : String(error), code: 'internal', details: {} };
 }
 
-function lineOf(error: unknown): string {
-  if (error instanceof ApiError) return `${oneLine(error.message)} (${error.code})`;
+function lineOf(error: unknown, command?: Command): string {
+  if (error instanceof ApiError)
+    return `${oneLine(command ? messageOf(error, command) : error.message)} (${error.code})`;
   if (error instanceof Unreachable) {
     const remedy = / certificate/.test(error.message)
-      ? 'name a file with its authority with --cacert or IPPOOL_CACERT'
-      : 'start it (ippool serve), or name another with --server or IPPOOL_SERVER';
+      ? 'pass its CA certificate with --cacert or IPPOOL_CACERT'
+      : 'start it with ippool serve, or set its address with --server or IPPOOL_SERVER';
     return `${oneLine(error.message)}: ${remedy}`;
   }
   if (error instanceof PoolError) return oneLine(error.message);

@@ -15,7 +15,7 @@ export async function runCommand(
 ): Promise<number> {
   const view = viewOf(input, command.flags);
   const out = new Output(io, view);
-  const report = (error: unknown) => printError(io.stderr, error, { isJson: out.isJson });
+  const report = (error: unknown) => printError(io.stderr, error, { isJson: out.isJson, command });
   const fatal = (error: unknown) => {
     report(error);
     process.exit(exitCodeOf(error));

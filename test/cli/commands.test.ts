@@ -117,7 +117,7 @@ describe('ippool reconcile', () => {
     const dry = await ippool(empty, { cwd: dir });
     assert.equal(dry.code, 0, dry.stderr);
     assert.match(dry.stdout, / 0 released\n$/);
-    assert.match(dry.stderr, /^Nothing was recorded: live is empty: .*--force/);
+    assert.match(dry.stderr, /^Nothing was recorded\. The --live list is empty .*--force/);
     const { code, stderr } = await ippool([...empty, '--apply'], { cwd: dir });
     assert.equal(code, 1);
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);

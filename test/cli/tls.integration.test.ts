@@ -44,7 +44,7 @@ describe('ippool --server https://…', () => {
     for (const more of [[], ['--cacert', others.ca]]) {
       const { code, stderr } = await runCli(['stats', '--server', server.url, ...more]);
       assert.equal(code, 3);
-      assert.match(stderr, /certificate.*: name a file with its authority with --cacert/);
+      assert.match(stderr, /certificate.*: pass its CA certificate with --cacert/);
     }
   });
 

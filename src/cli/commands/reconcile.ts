@@ -1,4 +1,5 @@
 import type { ReconcileResponse } from '../../client/client.ts';
+import { incompleteListMessage } from '../advice.ts';
 import { ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { readText } from '../file.ts';
@@ -66,7 +67,7 @@ export const reconcile: Command = {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
     if (response.unsafe !== undefined && !out.isJson) {
-      out.note(`Nothing was recorded: ${response.unsafe}`);
+      out.note(`Nothing was recorded. ${incompleteListMessage(response.missing.length, response.checked)}`);
     }
     return 0;
   },

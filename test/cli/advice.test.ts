@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, it } from 'node:test';
+import { served } from './served.ts';
+
+const { dir, server, run, output } = served();
+
+const ROUTE_OR_JSON = /\b(?:GET|POST|PATCH|DELETE)\b|\/api\/|"\w+": ?\S|\?\w+=|If-Match|Authorization/;
+
+async function assertAdvice(line: string, advice: RegExp): Promise<void> {
+  const { code, stderr } = await run(...line.split(' '));
+  assert.notEqual(code, 0);
+  assert.match(stderr, advice);
+  assert.doesNotMatch(stderr, ROUTE_OR_JSON);
+}
+
+describe('an error of the service advises commands and flags:', () => {
+  before(async () => {
+    writeFileSync(join(dir, 'empty'), '');
+    writeFileSync(join(dir, 'vms.csv'), 'vm_id,network\nvm-9,none\n');
+    writeFileSync(join(dir, 'plan.yaml'), 'container: site\nrequirements: [{ name: db, min_hosts: 20 }]');
+    for (const line of [
+      'allocate --vm vm-1 --ip 10.50.0.7',
+      'network add 10.1.0.0/16 --name site --container',
+      'network add 10.1.9.0/24 --name old --drain',
+      'network add 10.1.32.0/20 --container',
+      'network add 10.2.0.0/24 --vrf red',
+      'network add 10.2.0.0/24 --vrf blue',
+      'observe --name dhcp empty',
+    ])
+      await output(...line.split(' '));
+  });
+
+  const lines: readonly [line: string, advice: RegExp][] = [
+    ['allocate -n none', /CIDR none: see ippool network list \(network_not_found\)/],
+    ['allocate --from vms.csv', /line 2 .* see ippool network list/],
+    ['allocate -n site', /is a container: .* ippool network tree net-/],
+    ['allocate -n old', /is deprecated.* ippool network update net-\w+ --status active/],
+    ['allocate --vm a=b,c', /; see --vm \(invalid_request\)/],
+    ['stats 10.2.0.0/24', /several VRFs \((?:red, blue|blue, red)\): .*--vrf/],
+    ['network add 127.0.0.0/24', /loopback.* --special/],
+    ['network carve site --cidr 10.1.32.0/24', /10\.1\.32\.0\/20.* ippool network blocks net-\w+ --status free/],
+    ['network delete default', /1 allocation: .* ippool network update default --drain .* --force/],
+    ['network update default -d new --if-match 0', /--if-match/],
+    ['claim 10.50.0.7 --vm vm-2', /belongs to vm-1: add --force/],
+    ['reconcile --live empty --apply', /1 of 1 allocation.* --force/],
+    ['provider sync dhcp', /ippool observe --name dhcp/],
+    ['cluster status', /not part of a cluster/],
+  ];
+  for (const [line, advice] of lines) it(line, () => assertAdvice(line, advice));
+
+  it('a URL with a wrong path', () => assertAdvice(`list --server ${server.url}/elsewhere`, /URL in --server/));
+
+  it('a plan whose space has been taken', async () => {
+    await output('plan', 'plan.yaml', '--save');
+    await output('network', 'carve', 'site', '--length', '27');
+    const id = (await output('plan', 'list', '-o', 'name')).trim();
+    await assertAdvice(`plan apply ${id}`, new RegExp(`because .* ippool plan rebase ${id}`));
+  });
+
+  it('but with --json it is printed as the service sent it', async () => {
+    const sent = (await (await fetch(`${server.url}/api/v1/networks/none`)).json()) as { error: string };
+    const printed = JSON.parse((await run('network', 'show', 'none', '--json')).stderr) as { error: string };
+    assert.equal(printed.error, sent.error);
+  });
+
+  it('a token that is missing, unknown, or not permitted', async () => {
+    const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
+    const viewer = (await output('token', 'create', 'ada', '--role', 'viewer', '-q', '--token', admin)).trim();
+    await assertAdvice('list', /requires a token: set IPPOOL_TOKEN/);
+    await assertAdvice('list --token wrong', /unknown, expired, or revoked: check IPPOOL_TOKEN/);
+    await assertAdvice(`audit --token ${viewer}`, /role viewer\) may not run ippool audit/);
+  });
+});
