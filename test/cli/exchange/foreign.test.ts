@@ -190,7 +190,7 @@ describe('ippool import of a spreadsheet', () => {
     ['more.json', '{"networks":[],"vms":[]}', /unknown field "vms"/],
     ['latin.csv', Buffer.from('ip,description\n10.60.0.50,Stra\xdfe\n', 'latin1'), /neither UTF-8 nor UTF-16/],
     ['time.csv', 'ip,expires_at\n10.60.0.50,01/02/2027\n', /line 2: expires_at is invalid/],
-    ['local.csv', 'ip,expires_at\n10.60.0.50,2027-02-01T12:00:00\n', /line 2: expires_at .*no offset/],
+    ['local.csv', 'ip,expires_at\n10.60.0.50,2027-02-01T12:00:00\n', /line 2: expires_at .*offset is missing/],
   ];
   for (const [name, content, message] of refusals) {
     it(`refuses ${name} with exit code 1`, async () => {
