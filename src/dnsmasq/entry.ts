@@ -1,0 +1,25 @@
+import type { Cidr } from '../net/cidr.ts';
+
+/** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */
+export interface Subnet {
+  readonly cidr: Cidr;
+  readonly gateway?: string | undefined;
+  /** None: dnsmasq announces itself. */
+  readonly dnsServers?: readonly string[] | undefined;
+  readonly domain?: string | undefined;
+  readonly mtu?: number | undefined;
+  readonly routes?: readonly { readonly to: string; readonly via: string }[] | undefined;
+}
+
+/** An address that dnsmasq serves. No two entries of a subnet may have the same MAC. */
+export interface Entry {
+  /** In the form of `formatAddress`. */
+  readonly ip: string;
+  readonly subnet: Subnet;
+  /** Undefined: the address is not served by DHCP. */
+  readonly mac?: string | undefined;
+  /** Any text. Only a valid host name is served by DNS. */
+  readonly name?: string | undefined;
+  /** The address may go to another guest at any time, so it gets the shortest lease that dnsmasq allows. */
+  readonly isTemporary?: boolean | undefined;
+}

@@ -1,0 +1,135 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { formatCidr } from '../net/cidr.ts';
+import type { Entry, Subnet } from './entry.ts';
+import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
+import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+
+/** A change of the files that dnsmasq must follow. */
+export interface Change {
+  /** The address whose lease is out of date, if there is one. */
+  readonly ip?: string;
+  /** The MAC that was served the address until now. */
+  readonly formerMac?: string | undefined;
+  /** dnsmasq reads a new file by itself, but forgets DHCP lines and options only when it reloads. */
+  readonly needsReload: boolean;
+}
+
+/**
+ * What dnsmasq should serve, and the files that say so.
+ *
+ *     DIR/ippool.conf    the subnets, and the paths below
+ *     DIR/options/       a file for each subnet
+ *     DIR/dhcp/          a file for each address with a MAC
+ *     DIR/hosts/         a file for each address with a name
+ */
+export class Files {
+  readonly configPath: string;
+  readonly #dir: string;
+  readonly #dhcp: Folder;
+  readonly #hosts: Folder;
+  readonly #options: Folder;
+  #subnets: readonly Subnet[] = [];
+  #entries = new Map<string, Entry>();
+  /** The addresses whose files may be out of date. */
+  readonly #dirty = new Set<string>();
+  #isAllDirty = false;
+  #needsScan = true;
+
+  /** @param dir absolute */
+  constructor(dir: string) {
+    this.#dir = dir;
+    this.configPath = join(dir, 'ippool.conf');
+    this.#dhcp = new Folder(join(dir, 'dhcp'));
+    this.#hosts = new Folder(join(dir, 'hosts'));
+    this.#options = new Folder(join(dir, 'options'));
+  }
+
+  get subnets(): readonly Subnet[] {
+    return this.#subnets;
+  }
+
+  /** Whether dnsmasq started before its configuration file was last written. */
+  get needsRestart(): boolean {
+    return statSync(this.configPath).mtimeMs > statSync(join(this.#dir, 'pid')).mtimeMs;
+  }
+
+  get(ip: string): Entry | undefined {
+    return this.#entries.get(ip);
+  }
+
+  /** @param entry undefined: the address is not served */
+  set(ip: string, entry: Entry | undefined): void {
+    if (entry) this.#entries.set(ip, entry);
+    else this.#entries.delete(ip);
+    this.#dirty.add(ip);
+  }
+
+  /** Replaces everything. @param subnets must not overlap */
+  replace(subnets: readonly Subnet[], entries: readonly Entry[]): void {
+    this.#subnets = subnets;
+    this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
+    this.#isAllDirty = true;
+  }
+
+  /** Makes the next {@link write} compare with what is really on disk. */
+  distrust(): void {
+    this.#needsScan = true;
+  }
+
+  /** Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time. */
+  async write(onChange: (change: Change) => void): Promise<void> {
+    try {
+      if (this.#needsScan) await this.#scan();
+      if (this.#isAllDirty) this.#writeSubnets(onChange);
+      for (const [index, ip] of [...this.#dirty].entries()) {
+        this.#writeEntry(ip, onChange);
+        if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+      }
+    } catch (cause) {
+      this.#needsScan = true; // a folder may have been removed
+      throw new Error(unwritable(this.#dir, cause), { cause });
+    }
+  }
+
+  async #scan(): Promise<void> {
+    createFolder(this.#dir);
+    for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
+      // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
+      if (folder.create()) writeAtomically(this.configPath, configText(this.#dir, this.#subnets));
+      await folder.scan();
+    }
+    this.#needsScan = false;
+    this.#isAllDirty = true;
+  }
+
+  #writeSubnets(onChange: (change: Change) => void): void {
+    const config = configText(this.#dir, this.#subnets);
+    if (readIfExists(this.configPath) !== config) writeAtomically(this.configPath, config);
+    const options = new Map(this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]));
+    for (const key of new Set([...this.#options.keys, ...options.keys()])) {
+      if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
+    }
+    for (const ip of [...this.#dhcp.keys, ...this.#hosts.keys, ...this.#entries.keys()]) this.#dirty.add(ip);
+    this.#isAllDirty = false;
+  }
+
+  #writeEntry(ip: string, onChange: (change: Change) => void): void {
+    const entry = this.#entries.get(ip);
+    const former = this.#dhcp.get(ip);
+    const formerMac = macIn(former);
+    if (this.#dhcp.set(ip, entry && dhcpLine(entry))) onChange({ ip, formerMac, needsReload: former !== undefined });
+    if (this.#hosts.set(ip, entry && hostsLine(entry))) {
+      // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
+      onChange(ip.includes(':') ? { needsReload: false } : { ip, formerMac, needsReload: false });
+    }
+    this.#dirty.delete(ip);
+  }
+}
+
+/** The message for an error of the file system. */
+export function unwritable(dir: string, cause: unknown): string {
+  const remedy = 'Make sure that the user who runs ippool can write to this folder, and that its disk is not full';
+  return `Cannot write the files for dnsmasq in ${dir} (${(cause as Error).message}). ${remedy}`;
+}

@@ -1,0 +1,93 @@
+import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { parseAddress } from '../net/address.ts';
+import { parseCidr } from '../net/cidr.ts';
+
+const PREFIX = 'ippool-';
+/** The files are tiny, so synchronous calls are cheapest. Other work gets a turn after this many. */
+export const FILES_PER_TURN = 32;
+
+/**
+ * Our files in a folder that dnsmasq watches. Each has an address or a CIDR as its key, and is named after it: `ippool-10.0.0.2`,
+ * `ippool-10.0.0.0_24`. Files with other names are never read, changed, or removed.
+ */
+export class Folder {
+  readonly #path: string;
+  #texts = new Map<string, string>();
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  get keys(): Iterable<string> {
+    return this.#texts.keys();
+  }
+
+  /** The text of a file when it was last read or written. */
+  get(key: string): string | undefined {
+    return this.#texts.get(key);
+  }
+
+  /** Creates the folder if it is missing. @returns whether it was */
+  create(): boolean {
+    return createFolder(this.#path);
+  }
+
+  /** Reads what is really on disk. */
+  async scan(): Promise<void> {
+    const texts = new Map<string, string>();
+    for (const [index, name] of readdirSync(this.#path).entries()) {
+      const key = name.slice(PREFIX.length).replace('_', '/');
+      const isOurs = name.startsWith(PREFIX) && (parseAddress(key) ?? parseCidr(key)) !== undefined;
+      const text = isOurs ? readIfExists(join(this.#path, name)) : undefined;
+      if (text !== undefined) texts.set(key, text);
+      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+    }
+    this.#texts = texts;
+  }
+
+  /** @param text undefined: remove the file @returns whether the file has changed */
+  set(key: string, text: string | undefined): boolean {
+    if (text === this.#texts.get(key)) return false;
+    const path = join(this.#path, PREFIX + key.replace('/', '_'));
+    if (text === undefined) {
+      rmSync(path, { force: true });
+      this.#texts.delete(key);
+    } else {
+      writeAtomically(path, text);
+      this.#texts.set(key, text);
+    }
+    return true;
+  }
+}
+
+/** Creates a folder that dnsmasq can read after it has dropped its privileges, whatever our umask is. @returns whether it is new */
+export function createFolder(path: string): boolean {
+  const isNew = mkdirSync(path, { recursive: true }) !== undefined;
+  if (isNew) chmodSync(path, 0o755);
+  return isNew;
+}
+
+/** Writes a file that dnsmasq can read. It is not synced, because every start repairs the files. */
+export function writeAtomically(path: string, text: string): void {
+  // dnsmasq ignores names that begin with a dot.
+  const temporary = join(dirname(path), `.${basename(path)}.tmp`);
+  try {
+    writeFileSync(temporary, text);
+    chmodSync(temporary, 0o644);
+    renameSync(temporary, path);
+  } catch (error) {
+    rmSync(temporary, { force: true });
+    throw error;
+  }
+}
+
+export function readIfExists(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}

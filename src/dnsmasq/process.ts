@@ -1,0 +1,22 @@
+import { join } from 'node:path';
+import { readIfExists } from './folder.ts';
+
+/** The process ID in `DIR/pid`; undefined unless it belongs to a running dnsmasq. The file outlives a crash, and IDs are reused. */
+export function findDnsmasq(dir: string): number | undefined {
+  const pid = readIfExists(join(dir, 'pid'))?.trim() ?? '';
+  if (!/^[1-9]\d{0,8}$/.test(pid)) return undefined;
+  // The name of the program and its state, where Z and X mean that it has ended; see proc_pid_stat(5).
+  return /^\d+ \(dnsmasq\) [^ZX] /.test(readIfExists(`/proc/${pid}/stat`) ?? '') ? Number(pid) : undefined;
+}
+
+/** Makes dnsmasq read all its folders again, soon. @throws Error with the remedy */
+export function reload(pid: number): void {
+  try {
+    process.kill(pid, 'SIGHUP');
+  } catch (cause) {
+    const remedy = 'Run ippool as root, with CAP_KILL, or as the same user as dnsmasq';
+    throw new Error(`Cannot send SIGHUP to dnsmasq, process ${pid} (${(cause as Error).message}). ${remedy}`, {
+      cause,
+    });
+  }
+}

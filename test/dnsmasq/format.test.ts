@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { configText, dhcpLine, hostsLine, optionLines } from '../../src/dnsmasq/format.ts';
+import { parseLeases } from '../../src/dnsmasq/leases.ts';
+import { parseCidr } from '../../src/net/cidr.ts';
+
+const subnetOf = (cidr: string) => ({ cidr: parseCidr(cidr) ?? assert.fail(cidr) });
+const SUBNET = subnetOf('10.0.0.0/24');
+const MAC = '52:54:00:00:00:01';
+
+describe('the files of dnsmasq', () => {
+  const NAMES: readonly [name: string, domain: string | undefined, written: string | undefined][] = [
+    ['Web1', 'VM.test', 'web1.vm.test'],
+    ['web1.vm.test.', 'vm.test', 'web1.vm.test'],
+    ['www.example.com', 'vm.test', 'www.example.com.vm.test'],
+    ['ignore', undefined, 'ignore'],
+    ['4711', undefined, '4711'],
+    ['12h', 'vm.test', '12h.vm.test'],
+    ['localhost', undefined, undefined],
+    ['a,b', 'vm.test', undefined],
+    ['a b', 'vm.test', undefined],
+    ['a\n10.0.0.9 b', undefined, undefined],
+    ['a'.repeat(64), undefined, undefined],
+    ['', 'vm.test', undefined],
+  ];
+  for (const [name, domain, written] of NAMES) {
+    it(`serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
+      const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
+      assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
+      assert.equal(hostsLine(entry), written && `10.0.0.2 ${written}\n`);
+    });
+  }
+
+  it('leave out options that are invalid or of the other family', () => {
+    const routes = [{ to: 'fd00::/8', via: 'fd00::1' }];
+    const lines = optionLines({ ...SUBNET, dnsServers: ['fd00::53', '10.0.0.53'], domain: 'a,b', routes });
+    assert.equal(lines, 'tag:ippool-10.0.0.0_24,option:router\ntag:ippool-10.0.0.0_24,option:dns-server,10.0.0.53\n');
+  });
+
+  it('add no second default route', () => {
+    const lines = optionLines({ ...SUBNET, gateway: '10.0.0.1', routes: [{ to: '0.0.0.0/0', via: '10.0.0.9' }] });
+    assert.match(lines, /classless-static-route,0\.0\.0\.0\/0,10\.0\.0\.9\n/);
+  });
+
+  it('have only static ranges, and none that would keep dnsmasq from starting', () => {
+    const text = configText('/a "b"', ['10.0.0.0/23', 'fd00::/64', 'fd01::/48'].map(subnetOf));
+    assert.deepEqual(text.match(/^(?:dhcp-range|dhcp-ignore|pid-file)=.*/gm), [
+      'pid-file="/a \\"b\\"/pid"',
+      'dhcp-ignore=tag:!known',
+      'dhcp-range=set:ippool-10.0.0.0_23,10.0.0.0,static,255.255.254.0,1h',
+      'dhcp-range=set:ippool-fd00___64,fd00::,static,64,1h',
+    ]);
+  });
+
+  it('have leases of both families, and perhaps a line that is cut off', () => {
+    const text = `1 ${MAC} 10.0.0.2 * *\nduid 00:01\n1 7 fd00::2 * 00:03\n1 8 fd00::3 * 00:0`;
+    assert.deepEqual(parseLeases(text), [
+      { ip: '10.0.0.2', mac: MAC },
+      { ip: 'fd00::2', iaid: 7, client: '00:03', server: '00:01' },
+    ]);
+  });
+});
