@@ -182,6 +182,9 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
       : await (await import('./limits.ts')).rateLimits({ ...config.limits, profile }, tokens, log);
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
   const tell = backgroundWorkers({ cases, system, store, cluster: node?.cluster, config, log, now: time });
+  const dnsmasq =
+    config.dnsmasq &&
+    (await (await import('./dnsmasq-sync.ts')).openDnsmasqSync(config.dnsmasq, pool, states.plans.renumberings, log));
   const http: AppOptions = {
     useCases: cases,
     deliveries: tell.deliveries,
@@ -198,6 +201,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     load: limited && { ...LOAD_BOUNDS, callerOf: (request) => limited.limits.senderOf(request, time()) },
     logRequests: config.logLevel === 'trace',
     revisions: cluster,
+    published: dnsmasq?.served,
     // Whoever has the data folder needs no token.
     identify: origin ? byToken({ tokens, now: time, authenticator: signIn?.authenticator, store }) : anonymous,
     login: signIn?.login,
@@ -212,6 +216,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     await store.open((delivered) => {
       applier.apply(delivered);
       changes.add(delivered);
+      dnsmasq?.add(delivered);
       feed.publish(delivered);
     });
     searchOrigin?.moveAll();
@@ -225,6 +230,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
         () => applier.isEmpty,
       );
     if (!origin) return;
+    await dnsmasq?.start();
     const levels = new FillLevels(pool, log);
     levels.start();
     feed.subscribe(levels);
@@ -237,6 +243,7 @@ async function build(config: Config, log: Logger, fatal: (error: PoolError) => v
     limited?.close();
     await spans?.close();
     await store.close();
+    await dnsmasq?.close();
     await node?.close();
   };
   return { handle, http, cluster, node, health, feed, tell, sweep, pool, defaultNetwork, open, close };

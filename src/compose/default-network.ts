@@ -4,6 +4,7 @@ import { type Config, DEFAULT_STICKY, DEFAULT_STRATEGY } from '../config/config.
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { formatAddress } from '../net/address.ts';
 import { contains, firstHost, formatCidr } from '../net/cidr.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../pool/decide/network.ts';
 import { PoolError } from '../errors.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
@@ -109,6 +110,7 @@ export class DefaultNetwork {
       strategy: start.isUnchanged('strategy') ? undefined : strategy,
       sticky_seconds: start.isUnchanged('sticky') ? undefined : sticky,
       cooldown_seconds: start.isUnchanged('cooldown') ? undefined : cooldown,
+      unique_mac: this.#needsUniqueMacs(known.vrf),
       flags: start.flags,
     };
     return asFlags(() => decideUpdateNetwork(this.#pool, known, settings, origin));
@@ -132,9 +134,15 @@ export class DefaultNetwork {
       strategy,
       sticky_seconds: sticky,
       cooldown_seconds: cooldown,
+      unique_mac: this.#needsUniqueMacs(DEFAULT_VRF),
       flags: new StartSettings(this.#config).flags,
     };
     return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
+  }
+
+  /** dnsmasq serves only networks with unique MACs. @returns undefined: leave the network as it is */
+  #needsUniqueMacs(vrf: string): true | undefined {
+    return this.#config.dnsmasq?.vrf === vrf || undefined;
   }
 }
 

@@ -3,6 +3,7 @@ import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
 import type { StrategyName } from '../pool/space/strategy.ts';
 import { type CallerSettings, LOCAL_CALLERS } from './callers.ts';
+import type { DnsmasqSettings } from './dnsmasq-settings.ts';
 import type { LimitSettings } from './limit-settings.ts';
 import type { MemberSettings } from './member-settings.ts';
 import { type MonitoringSettings, UNWATCHED } from './monitoring-settings.ts';
@@ -45,6 +46,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly hasConsole: boolean;
   /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */
   readonly hasOvn: boolean;
+  /** Undefined: no dnsmasq is kept in step with the pool. */
+  readonly dnsmasq: DnsmasqSettings | undefined;
   readonly allowedHosts: readonly string[];
   readonly allowedOrigins: readonly string[];
   /** Host names, addresses, and CIDRs outside the public internet that webhooks may reach. */
@@ -102,6 +105,7 @@ export const OFFLINE: Config = {
   lockWaitMs: 10_000,
   hasConsole: false,
   hasOvn: false,
+  dnsmasq: undefined,
   allowedHosts: [],
   allowedOrigins: [],
   webhookAllow: [],

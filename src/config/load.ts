@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { callerSettings } from './callers.ts';
 import { type Config, DEFAULT_NETWORK } from './config.ts';
+import { dnsmasqSettings } from './dnsmasq-settings.ts';
 import { checkedTls } from './tls.ts';
 import { ServerTls, certificateFiles } from './server-tls.ts';
 import { environment, setIn, withoutEffect } from './environment.ts';
@@ -129,6 +130,7 @@ export function loadConfig(
     lockWaitMs: 0,
     hasConsole: values.valueOf('console') === undefined || flag('console'),
     hasOvn: flag('ovn'),
+    dnsmasq: dnsmasqSettings(values, postgres === undefined ? place : 'postgres'),
     allowedHosts: [
       hostname(),
       ...(oidc?.browser ? [new URL(oidc.browser.publicUrl).hostname] : []),

@@ -105,6 +105,8 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Serve the web console at /; --no-console turns it off',
   },
   { name: 'ovn', kind: 'switch', help: 'Serve the external IPAM API of OVN-Kubernetes at /ovn (experimental)' },
+  { name: 'dnsmasq', kind: 'text', help: 'Folder in which to keep DHCP and DNS files for a dnsmasq on this host' },
+  { name: 'dnsmasq-vrf', kind: 'text', fallback: 'default', help: 'VRF whose networks that dnsmasq serves' },
   { name: 'require-existing', kind: 'switch', help: 'Refuse to start with an empty data folder' },
   {
     name: 'allow-host',

@@ -26,6 +26,9 @@ export interface MountedApi {
   readonly routes: Middleware;
 }
 
+/** Waits a limited time until DHCP and DNS reflect every durable change. Resolves with a warning if they do not. */
+export type Published = () => Promise<string | undefined>;
+
 /** The dependencies and settings of the application. */
 export interface AppOptions {
   readonly useCases: UseCases;
@@ -49,6 +52,8 @@ export interface AppOptions {
   readonly logRequests: boolean;
   /** How far this replica has caught up; absent: a single node. */
   readonly revisions?: Revisions | undefined;
+  /** Absent: a change is complete when it is durable. */
+  readonly published?: Published | undefined;
   /** Absent: every caller may do everything. */
   readonly identify?: Identify | undefined;
   /** The pages that sign people in; absent: none. */

@@ -7,6 +7,7 @@ import { PoolError } from '../errors.ts';
 import { memberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { type Identify, scopeOf } from './access.ts';
+import type { Published } from './app-options.ts';
 import { bodyReader } from './requests/body.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import type { IgnoredNames } from './ignored-names.ts';
@@ -15,6 +16,7 @@ import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision, type Revisions } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
+import { warningOf } from './warning.ts';
 
 type Handler<Input> = (ctx: Context, input: Input) => unknown;
 
@@ -26,6 +28,7 @@ interface RouterOptions {
   readonly limits: RateLimits | undefined;
   readonly ignoredNames: IgnoredNames;
   readonly revisions?: Revisions | undefined;
+  readonly published?: Published | undefined;
   /** What to add to the response for clients of other products. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
 }
@@ -34,7 +37,7 @@ interface RouterOptions {
 export function routerOf<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
-  { identify, limits, ignoredNames, revisions, addNames }: RouterOptions,
+  { identify, limits, ignoredNames, revisions, published, addNames }: RouterOptions,
 ): Router {
   const router = new Router({ sensitive: true });
   for (const { id, method, path, operation } of listEndpoints(table)) {
@@ -72,6 +75,8 @@ export function routerOf<Table extends Operations>(
       const recheck = () => endWhenRefused(ctx.res, scopeOf(ctx), scopeNow);
       if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
+      const warning = published && method !== 'GET' ? await published() : undefined;
+      if (warning !== undefined) ctx.append('Warning', warningOf(warning));
       if (ctx.body instanceof Readable && needsCaller) recheck();
     });
   }

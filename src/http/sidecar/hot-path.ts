@@ -22,6 +22,7 @@ import { REVISION_HEADER, revisionHeaders } from '../revision.ts';
 import { endWhenRefused } from '../revocation.ts';
 import { JSON_TYPE, sendJson } from '../send.ts';
 import { WAITS, waitOf } from '../wait.ts';
+import { warningOf } from '../warning.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
@@ -56,6 +57,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     logRequests,
     ignoredNames,
     revisions,
+    published,
     allowedHosts,
     allowedOrigins = [],
     identify = anonymous,
@@ -147,6 +149,8 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       // Only a body takes time, in which the caller may lose its rights.
       const scope = admitted && request.method !== 'POST' ? () => admitted : scopeNow;
       const { status, body } = await reply(request, scope, headers, response);
+      const warning = published && request.method !== 'GET' ? await published() : undefined;
+      if (warning !== undefined) headers.Warning = [headers.Warning ?? [], warningOf(warning)].flat().map(String);
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // its place: sendJson knows the value
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller));

@@ -1,0 +1,139 @@
+import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import type { Entry, Subnet } from '../dnsmasq/entry.ts';
+import type { RenumberingTable } from '../plan/renumbering/table.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import { type Allocation, ownerOf } from '../pool/allocation.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/events.ts';
+import type { Network } from '../pool/network.ts';
+import { storedOwner } from '../pool/normalize.ts';
+import type { DomainEvent } from '../store/reducers.ts';
+
+type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
+
+const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
+const NETWORK_EVENTS = /^(?:networks?|renumbering)_/;
+
+export interface DnsmasqEntriesOptions {
+  readonly pool: AddressSpace;
+  readonly renumberings: RenumberingTable;
+  readonly vrf: string;
+}
+
+/**
+ * Decides what dnsmasq serves: the single addresses of those networks of one VRF that enforce unique MACs. Within a VRF, no two
+ * networks overlap.
+ */
+export class DnsmasqEntries {
+  readonly #options: DnsmasqEntriesOptions;
+  readonly #files: Dnsmasq['files'];
+  #subnets = new Map<Network, Subnet>();
+  #pending: AddressEvent[] = [];
+  #needsRebuild = true;
+
+  constructor(options: DnsmasqEntriesOptions, files: Dnsmasq['files']) {
+    this.#options = options;
+    this.#files = files;
+  }
+
+  /** The CIDRs of the networks that are served. */
+  get served(): string[] {
+    return [...this.#subnets.keys()].map(({ cidrText }) => cidrText);
+  }
+
+  /** Remembers events that have been applied. @returns whether there is something to {@link update} */
+  note(events: readonly DomainEvent[]): boolean {
+    for (const event of events) {
+      if (this.#needsRebuild) break;
+      if (ADDRESS_EVENTS.has(event.type)) this.#pending.push(event as AddressEvent);
+      else this.#needsRebuild = NETWORK_EVENTS.test(event.type);
+    }
+    return this.#needsRebuild || this.#pending.length > 0;
+  }
+
+  /** Brings the entries up to date with the pool. */
+  update(): void {
+    if (this.#needsRebuild) this.#rebuild();
+    else for (const event of this.#pending) this.#follow(event);
+    this.#needsRebuild = false;
+    this.#pending = [];
+  }
+
+  #rebuild(): void {
+    const { pool, vrf } = this.#options;
+    const networks = pool.inVrf(vrf).filter(({ settings }) => settings.unique_mac);
+    this.#subnets = new Map(networks.map((network) => [network, subnetOf(network)]));
+    const entries = networks.flatMap((network) =>
+      [...network.allocations()].flatMap((allocation) => this.#entryOf(network, allocation) ?? []),
+    );
+    this.#files.replace([...this.#subnets.values()], entries);
+  }
+
+  /** Updates the address of an event, and the other addresses that may take its place or give way to it. */
+  #follow(event: AddressEvent): void {
+    const network = this.#options.pool.find(event.network);
+    if (!network || !this.#subnets.has(network)) return;
+    const offset = network.offsetOf(event.ip);
+    if (offset !== undefined) this.#refresh(network, offset);
+    const partner = this.#partnerOf(network);
+    if (!partner) return;
+    for (const owner of event.type === 'ip_adopted' ? [event, event.from] : [event]) {
+      const other = partner.byOwner(storedOwner(partner, ownerOf(owner)));
+      if (other) this.#refresh(partner, other.offset);
+    }
+  }
+
+  #refresh(network: Network, offset: bigint): void {
+    const macs = new Set([this.#files.get(network.ipAt(offset))?.mac, network.byOffset(offset)?.attributes.mac]);
+    const sharing = [...macs].flatMap((mac) => (mac === undefined ? [] : network.byMac(mac)));
+    for (const each of new Set([offset, ...sharing.map((allocation) => allocation.offset)])) {
+      const allocation = network.byOffset(each);
+      this.#files.set(network.ipAt(each), allocation && this.#entryOf(network, allocation));
+    }
+  }
+
+  #entryOf(network: Network, allocation: Allocation): Entry | undefined {
+    const subnet = this.#subnets.get(network);
+    if (!subnet || allocation.size > 1n || this.#awaitsConfirmation(network, allocation)) return undefined;
+    const { hostname, mac, floating, expires_at } = allocation.attributes;
+    const [first] =
+      mac === undefined
+        ? []
+        : network
+            .byMac(mac)
+            .filter(({ size }) => size === 1n)
+            .sort(byPrecedence);
+    return {
+      ip: network.ipAt(allocation.offset),
+      subnet,
+      mac: first?.offset === allocation.offset ? mac : undefined,
+      name: hostname,
+      isTemporary: floating ?? expires_at !== undefined,
+    };
+  }
+
+  /** Whether this is the new address of a renumbered VM that still has its old one, which is what its hook gets, too. */
+  #awaitsConfirmation(network: Network, allocation: Allocation): boolean {
+    const source = this.#partnerOf(network);
+    if (!source || this.#options.renumberings.all.get(source.id)?.target !== network.id) return false;
+    return source.byOwner(storedOwner(source, ownerOf(allocation))) !== undefined;
+  }
+
+  /** The other network of a renumbering that is under way, if it is served. */
+  #partnerOf(network: Network): Network | undefined {
+    const { pool, renumberings } = this.#options;
+    const id = renumberings.partners.get(network.id);
+    const partner = id === undefined ? undefined : pool.find(id);
+    return partner && this.#subnets.has(partner) ? partner : undefined;
+  }
+}
+
+function subnetOf({ cidr, gatewayText, settings }: Network): Subnet {
+  const { dns_servers, domain, mtu, routes } = settings.meta ?? {};
+  return { cidr, gateway: gatewayText, dnsServers: dns_servers, domain, mtu, routes };
+}
+
+/** A MAC gets one address in a network: a fixed one before a floating one, and then the oldest, which its guest may be using. */
+function byPrecedence(a: Allocation, b: Allocation): number {
+  const floats = ({ attributes }: Allocation) => (attributes.floating ? 1 : 0);
+  return floats(a) - floats(b) || a.allocated_at - b.allocated_at || Number(a.offset - b.offset);
+}

@@ -1,0 +1,38 @@
+import { PoolError } from '../errors.ts';
+import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../net/vrf.ts';
+import type { BackendSetting } from './cluster-backend.ts';
+import type { SettingValues } from './setting-values.ts';
+
+export interface DnsmasqSettings {
+  /** The folder that ippool shares with dnsmasq. */
+  readonly dir: string;
+  /** One dnsmasq serves one VRF, because the subnets of two may overlap. */
+  readonly vrf: string;
+}
+
+/**
+ * @param backend undefined: a data folder
+ * @returns undefined without `--dnsmasq`
+ * @throws PoolError `usage`, also for a backend with which two guests could get the same address
+ */
+export function dnsmasqSettings(
+  values: SettingValues,
+  backend: BackendSetting | undefined,
+): DnsmasqSettings | undefined {
+  const dir = values.text('dnsmasq', (text) => (/^\P{Cc}+$/u.test(text) ? text : undefined), 'must be a folder');
+  const vrf = values.text('dnsmasq-vrf', (text) => (isVrfName(text) ? text : undefined), `must be ${VRF_RULE}`);
+  if (dir === undefined) {
+    if (vrf === undefined) return undefined;
+    throw refusal('--dnsmasq-vrf has no effect without --dnsmasq. Add --dnsmasq DIR, or omit it');
+  }
+  if (backend === undefined) return { dir, vrf: vrf ?? DEFAULT_VRF };
+  const [mode, danger] =
+    backend === 'memory'
+      ? ['with --memory', 'after a restart, ippool would allocate the addresses of running guests again']
+      : ['in cluster mode', "another node could reallocate an address that this node's dnsmasq still serves"];
+  throw refusal(`--dnsmasq cannot be used ${mode}: ${danger}. Use a single server with --data, or omit --dnsmasq`);
+}
+
+function refusal(message: string): PoolError {
+  return new PoolError('usage', message, { field: '--dnsmasq' });
+}

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { openDnsmasqSync } from '../../src/compose/dnsmasq-sync.ts';
+import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
+import { AddressSpace } from '../../src/pool/address-space.ts';
+import type { PoolEvent } from '../../src/pool/events.ts';
+
+const ORIGIN = { at: 1, actor: 'test', request_id: 'r-1' };
+const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
+
+const added = (network: string, cidr: string, more: object = {}): PoolEvent => {
+  return {
+    type: 'network_added',
+    network,
+    cidr,
+    excluded: [],
+    strategy: 'lowest',
+    unique_mac: true,
+    ...ORIGIN,
+    ...more,
+  };
+};
+const address = (type: 'ip_allocated' | 'ip_updated' | 'ip_released', ip: string, more: object): PoolEvent => {
+  return { type, network: 'lan', ip, vm_id: 'a', nic: '', ...ORIGIN, ...more };
+};
+
+async function open(t: TestContext) {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-dnsmasq-'));
+  const pool = new AddressSpace();
+  const warnings: unknown[] = [];
+  const log = { info: () => undefined, warn: (text: unknown) => void warnings.push(text) };
+  const sync = await openDnsmasqSync({ dir, vrf: 'default' }, pool, new RenumberingTable(), log);
+  t.after(async () => {
+    await sync.close();
+    rmSync(dir, { recursive: true });
+  });
+  const deliver = (...events: PoolEvent[]) => {
+    for (const event of events) pool.apply(event);
+    sync.add({ position: '1', source: 'own', events });
+  };
+  deliver(added('lan', '10.0.0.0/24'));
+  /** Delivers events, waits as a request does, and returns the DHCP lines. */
+  const commit = async (...events: PoolEvent[]) => {
+    deliver(...events);
+    await sync.served();
+    return readdirSync(join(dir, 'dhcp')).map((name) => readFileSync(join(dir, 'dhcp', name), 'utf8').trim());
+  };
+  return { dir, sync, warnings, commit };
+}
+
+describe('DnsmasqSync', () => {
+  it('touches no file until the pool is loaded', async (t) => {
+    const { dir, sync } = await open(t);
+    await sync.served();
+    assert.deepEqual(readdirSync(dir), []);
+  });
+
+  it('serves a shared MAC the oldest address, and the next one when that is gone', async (t) => {
+    const { sync, commit } = await open(t);
+    await sync.start();
+    await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
+    const clones = ['10.0.0.3', '10.0.0.2'].map((ip, index) =>
+      address('ip_allocated', ip, { vm_id: ip, mac: A, at: 2 + index }),
+    );
+    assert.deepEqual(await commit(...clones), [`${A},id:*,10.0.0.9`]);
+    assert.deepEqual(await commit(address('ip_updated', '10.0.0.9', { mac: B })), [
+      `${A},id:*,10.0.0.3`,
+      `${B},id:*,10.0.0.9`,
+    ]);
+    const released = address('ip_released', '10.0.0.3', { vm_id: '10.0.0.3' });
+    assert.deepEqual(await commit(released), [`${A},id:*,10.0.0.2`, `${B},id:*,10.0.0.9`]);
+  });
+
+  it('leaves out ranges, other VRFs, and networks that accept duplicate MACs', async (t) => {
+    const { sync, commit } = await open(t);
+    await sync.start();
+    await commit(
+      added('twin', '10.0.0.0/24', { vrf: 'blue' }),
+      added('loose', '10.1.0.0/24', { unique_mac: undefined }),
+    );
+    const lines = await commit(
+      address('ip_allocated', '10.0.0.2', { mac: A }),
+      address('ip_allocated', '10.0.0.2', { mac: B, network: 'twin', vrf: 'blue' }),
+      address('ip_allocated', '10.1.0.2', { mac: B, network: 'loose' }),
+      address('ip_allocated', '10.0.0.8', { mac: B, vm_id: 'b', end_ip: '10.0.0.9' }),
+    );
+    assert.deepEqual(lines, [`${A},id:*,10.0.0.2`]);
+  });
+
+  it('removes its stale files at the start, and no others', async (t) => {
+    const { dir, sync, commit } = await open(t);
+    await sync.start();
+    await commit(address('ip_allocated', '10.0.0.2', { mac: A }));
+    writeFileSync(join(dir, 'dhcp/ippool-notes'), 'mine');
+    const restarted = await open(t);
+    rmSync(restarted.dir, { recursive: true });
+    cpSync(dir, restarted.dir, { recursive: true });
+    await restarted.sync.start();
+    assert.deepEqual(await restarted.commit(), ['mine']);
+  });
+
+  it('returns a problem to every caller, and logs it once', async (t) => {
+    const { sync, warnings } = await open(t);
+    await sync.start();
+    for (const warning of await Promise.all([sync.served(), sync.served()]))
+      assert.match(String(warning), /not running/);
+    assert.equal(warnings.length, 1);
+  });
+});

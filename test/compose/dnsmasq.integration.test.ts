@@ -1,0 +1,172 @@
+// What `serve --dnsmasq` writes, without a dnsmasq. test/dnsmasq/ has the tests with one.
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import request from 'supertest';
+import { type Running, start } from '../../src/compose/compose.ts';
+import { loadConfig, type Raw } from '../../src/config/load.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+
+const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
+
+/** A service on 10.0.0.0/24. Its intervals run only when the test advances them. */
+async function serve(t: TestContext, flags: Raw = {}) {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-dnsmasq-'));
+  const dir = join(folder, 'dnsmasq');
+  const settings = { network: '10.0.0.0/24', port: '0', jobs: 'off', 'log-level': 'error', dnsmasq: dir, ...flags };
+  const run = (data = 'data') =>
+    start(loadConfig({ ...settings, data: join(folder, data) }, undefined, {}), (error) => assert.fail(error));
+  let running: Running = await run();
+  t.after(async () => {
+    await running.stop();
+    rmSync(folder, { recursive: true });
+  });
+  const send = (method: 'post' | 'patch' | 'delete' | 'get', path: string, body?: object) =>
+    request(running.url)[method](`/api/v1/${path}`).send(body);
+  const lines = (name: string) =>
+    readdirSync(join(dir, name)).map((file) => readFileSync(join(dir, name, file), 'utf8').trim());
+  return {
+    dir,
+    run,
+    send,
+    allocate: (body: object) => send('post', 'allocations', { network: 'default', ...body }),
+    restart: async (meanwhile: () => void) => {
+      await running.stop();
+      meanwhile();
+      running = await run();
+    },
+    /** Without the fields that all lines have. */
+    dhcp: () => lines('dhcp').map((line) => line.replace(',id:*,', ' ')),
+    hosts: () => lines('hosts'),
+    /** Runs the background work until a condition holds. */
+    until: async (condition: () => boolean) => {
+      for (const end = Date.now() + LIMIT_MS; !condition(); await nextTurn()) {
+        assert.ok(Date.now() < end);
+        t.mock.timers.tick(1000);
+      }
+    },
+  };
+}
+
+describe('serve --dnsmasq', () => {
+  it('has written the files when it responds, and warns that dnsmasq is not running', async (t) => {
+    const { send, allocate, dhcp, hosts } = await serve(t);
+    const { headers } = await send('post', 'ip/allocate', { vm_id: 'a', hostname: 'web' }).expect(201);
+    assert.match(String(headers.warning), /dnsmasq is not running.*Start it with --conf-file=/);
+    assert.deepEqual([dhcp(), hosts()], [[], ['10.0.0.2 web']]);
+    await allocate({ vm_id: 'a', mac: A })
+      .expect(200)
+      .expect('Warning', /not running/);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2`]);
+    const requests = Array.from({ length: 100 }, (_, index) => ({
+      network: 'default',
+      vm_id: `vm-${index}`,
+      mac: 'auto',
+    }));
+    await send('post', 'allocations/bulk', { requests }).expect('Warning', /not running/);
+    assert.equal(dhcp().length, 101);
+    await send('patch', 'networks/default', { domain: 'vm.test' }).expect(200);
+    assert.deepEqual(hosts(), ['10.0.0.2 web.vm.test']);
+    await send('delete', 'ip/release/a').expect(200);
+    assert.deepEqual([dhcp().length, hosts()], [100, []]);
+  });
+
+  it('serves a MAC one address, and refuses it to a second VM', async (t) => {
+    const { send, allocate, dhcp } = await serve(t);
+    await allocate({ vm_id: 'a', nic: 'vip', mac: A, floating: true, ip: '10.0.0.2' }).expect(201);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
+    await allocate({ vm_id: 'a', mac: A }).expect(201);
+    await allocate({ vm_id: 'a', nic: 'alias', mac: A }).expect(201);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.3`]);
+    await allocate({ vm_id: 'b', mac: A }).expect(409, /mac_taken/);
+    await allocate({ vm_id: 'a', mac: B }).expect(200);
+    assert.deepEqual(dhcp(), [`${B} 10.0.0.3`, `${A} 10.0.0.4`]);
+    await send('delete', 'ip/release/a?network=*').expect(200);
+    assert.deepEqual(dhcp(), []);
+  });
+
+  it('serves only the networks of its VRF that have unique MACs', async (t) => {
+    const { send, allocate, dhcp } = await serve(t, { 'dnsmasq-vrf': 'blue' });
+    await send('patch', 'networks/default', { unique_mac: true }).expect(200);
+    await send('post', 'networks', { name: 'twin', vrf: 'blue', cidr: '10.0.0.0/24', gateway: 'first' }).expect(201);
+    await allocate({ vm_id: 'a', mac: A }).expect(201);
+    for (const vm_id of ['b', 'clone']) await allocate({ network: 'twin', vm_id, mac: B }).expect(201);
+    assert.deepEqual(dhcp(), []);
+    await send('patch', 'networks/twin', { unique_mac: true }).expect(200);
+    assert.deepEqual(dhcp(), [`${B} 10.0.0.2`]);
+  });
+
+  it('serves the old address of a renumbered VM until it is released', async (t) => {
+    const { send, allocate, dhcp, hosts } = await serve(t);
+    await allocate({ vm_id: 'a', mac: A, hostname: 'web' }).expect(201);
+    await send('post', 'networks', { name: 'new', cidr: '10.1.0.0/24', gateway: 'first', unique_mac: true });
+    await send('post', 'networks/default/renumbering', { to: 'new' }).expect(200);
+    await allocate({ network: 'new', vm_id: 'a', mac: A, hostname: 'web' }).expect(201);
+    assert.deepEqual([dhcp(), hosts()], [[`${A} 10.0.0.2`], ['10.0.0.2 web']]);
+    await send('delete', 'ip/release-by-ip/10.0.0.2').expect(200);
+    assert.deepEqual([dhcp(), hosts()], [[`${A} 10.1.0.2`], ['10.1.0.2 web']]);
+  });
+
+  it('removes an allocation that has expired', async (t) => {
+    const { allocate, dhcp, dir, until } = await serve(t);
+    await allocate({ vm_id: 'a', mac: A, ttl: 60 }).expect(201);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2,2m`]);
+    const later = Date.now() + 61_000;
+    const clock = t.mock.method(Date, 'now', () => later + performance.now());
+    await until(() => readdirSync(join(dir, 'dhcp')).length === 0);
+    clock.mock.restore();
+  });
+
+  it('repairs its files at the start and periodically, readable under any umask, and leaves other files alone', async (t) => {
+    const umask = process.umask(0o077);
+    t.after(() => process.umask(umask));
+    const { allocate, dhcp, dir, restart, until } = await serve(t);
+    await allocate({ vm_id: 'a', mac: A }).expect(201);
+    const damage = () => {
+      for (const name of ['ippool-10.0.0.2', 'ippool-10.0.0.9', 'ippool-notes', 'printer'])
+        writeFileSync(join(dir, 'dhcp', name), 'text');
+    };
+    await restart(damage);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2`, 'text', 'text']);
+    damage();
+    await until(() => dhcp().join() === `${A} 10.0.0.2,text,text`);
+    const modes = ['', 'dhcp', 'dhcp/ippool-10.0.0.2'].map((name) => statSync(join(dir, name)).mode & 0o777);
+    assert.deepEqual(modes, [0o755, 0o755, 0o644]);
+  });
+
+  it('keeps an allocation whose file cannot be written, and writes it later', async (t) => {
+    const { allocate, dhcp, dir } = await serve(t);
+    rmSync(join(dir, 'dhcp'), { recursive: true });
+    writeFileSync(join(dir, 'dhcp'), '');
+    await allocate({ vm_id: 'a', mac: A })
+      .expect(201)
+      .expect('Warning', /Cannot write the files.*can write to this folder/);
+    rmSync(join(dir, 'dhcp'));
+    mkdirSync(join(dir, 'dhcp'));
+    await allocate({ vm_id: 'a', mac: A }).expect(200);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.2`]);
+  });
+
+  it('signals no process but a dnsmasq, and shares its folder with no other ippool', async (t) => {
+    const { allocate, dir, run } = await serve(t);
+    const kill = t.mock.method(process, 'kill', () => true);
+    for (const pid of [process.pid, 0, -1, '']) {
+      writeFileSync(join(dir, 'pid'), `${pid}\n`);
+      await allocate({ vm_id: 'a', mac: A }).expect('Warning', /does not name a dnsmasq process/);
+    }
+    assert.equal(kill.mock.callCount(), 0);
+    await assert.rejects(run('other'), { code: 'data_locked' });
+  });
+
+  it('does not start with a folder that it cannot create', async () => {
+    const config = loadConfig({ dnsmasq: '/dev/null/dnsmasq', port: '0', data: '/dev/null/data' }, undefined, {});
+    await assert.rejects(start(config, assert.ifError), {
+      code: 'usage',
+      message: /Cannot write the files for dnsmasq/,
+    });
+  });
+});

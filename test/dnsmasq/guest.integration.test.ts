@@ -1,0 +1,66 @@
+// Runs the commands of docs/guides/dhcp-dns.md with a real guest. QEMU boots Debian's kernel and busybox instead of the disk image.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { pageText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
+import { quoted } from '../support/programs/machine.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { Host, missingHost, withLibrariesOf } from './host.ts';
+
+const MODULES =
+  'virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci failover net_failover virtio_net';
+const INIT = `#!/bin/busybox sh
+/bin/busybox --install -s /bin
+for module in ${MODULES}; do insmod /$module.ko; done
+ip link set eth0 up
+exec udhcpc -f -i eth0 -s /configure
+`;
+const CONFIGURE = '#!/bin/sh\n[ "$1" != bound ] || ip address add $ip/$mask dev eth0\n';
+const KERNEL_FLAGS = 'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests tsc=reliable no_timer_check';
+
+const skip = missingHost() || missingProgram(() => [cached('chroot-libvirt'), cached('guest-kernel')]);
+
+describe('the guide to DHCP and DNS', { skip }, () => {
+  it('ends with a VM that answers a ping, and that boots with its address after ippool has been killed', async (t) => {
+    const blocks = pageText('docs/guides/dhcp-dns.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
+    const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'));
+    assert.ok(commands.length <= 10);
+    const [boot = '', ping = ''] = commands.slice(-2);
+    const host = await Host.make();
+    t.after(() => host.machine.stop());
+    await installGuest(host);
+
+    for (const command of commands.slice(0, -2)) {
+      await (command.startsWith('ippool serve') ? host.serve(command) : host.run(command));
+    }
+    assert.deepEqual(await host.resolve('A', 'web1.vm.test'), ['10.88.0.2']);
+    await host.run(boot);
+    await host.machine.until(ping);
+
+    await host.crash();
+    await host.run('kill -9 $(cat qemu.pid)');
+    await host.machine.until('! kill -0 $(cat qemu.pid)');
+    assert.notEqual((await host.machine.run(`${ping} -W 1`)).code, 0);
+    await host.run(boot);
+    await host.machine.until(ping);
+    assert.deepEqual(await host.resolve('A', 'web1.vm.test'), ['10.88.0.2']);
+  });
+});
+
+async function installGuest(host: Host): Promise<void> {
+  const [root, kernel] = [cached('chroot-libvirt'), quoted(cached('guest-kernel'))];
+  await host.run('mkdir -p initrd/bin; truncate --size 1M web1.img');
+  writeFileSync(join(host.machine.folder, 'initrd/init'), INIT, { mode: 0o755 });
+  writeFileSync(join(host.machine.folder, 'initrd/configure'), CONFIGURE, { mode: 0o755 });
+  await host.run(`cp ${kernel}/boot/vmlinuz-* vmlinuz; cd initrd; cp "$(command -v busybox)" bin
+    for module in ${MODULES}; do find ${kernel} -name $module.ko -exec cp {} . ';'; done
+    find . | busybox cpio -o -H newc > ../initrd.cpio`);
+  const firmware = ['share/qemu', 'share/seabios', 'lib/ipxe/qemu'].map(
+    (path) => `-L ${quoted(join(root, 'usr', path))}`,
+  );
+  const guest = `-kernel vmlinuz -initrd initrd.cpio -append '${KERNEL_FLAGS}' -serial file:console.log -pidfile qemu.pid`;
+  const qemu = quoted(join(root, 'usr/bin/qemu-system-x86_64'));
+  host.install('qemu-system-x86_64', `${withLibrariesOf(root)} ${qemu} ${firmware.join(' ')} ${guest}`);
+}
