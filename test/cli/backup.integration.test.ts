@@ -90,7 +90,7 @@ describe('ippool restore', () => {
     const before = readdirSync(db);
     const refused = await ippool(['restore', FIXTURE, '--db', db]);
     assert.equal(refused.code, 78);
-    assert.match(refused.stderr, /^ippool: \S+used already contains data: nothing was changed\. .*--replace\n$/);
+    assert.match(refused.stderr, /^ippool: \S+used already contains data: nothing was changed\. .*--replace.*\n$/);
     assert.deepEqual(readdirSync(db), before);
     assert.equal((await ippool(['restore', FIXTURE, '--db', db, '--replace'])).code, 0);
     const kept = readdirSync(db).find((name) => name.startsWith('before-restore-')) ?? assert.fail();
@@ -116,7 +116,7 @@ describe('ippool restore', () => {
     assert.deepEqual([code, stdout, existsSync(db)], [65, '', false]);
     assert.match(
       stderr,
-      /^ippool: \S+cut\.gz is damaged at line \d: the rest is missing\. Nothing was changed\. .+\n$/,
+      /^ippool: \S+cut\.gz is damaged at line \d: the file is truncated\. Nothing was changed\. .+\n$/,
     );
   });
 });

@@ -43,8 +43,9 @@ describe('ippool', () => {
       const { code, stdout, stderr } = await runCli(args);
       assert.equal(code, 0);
       assert.equal(stderr, '');
+      const unwrapped = stdout.replaceAll(/\n {8,}/g, ' ').split('\n');
       for (const { name, short, help, fallback } of SETTINGS) {
-        const line = stdout.split('\n').find((text) => text.includes(` --${name} `)) ?? '';
+        const line = unwrapped.find((text) => new RegExp(`^ {4}(?:-\\w, )?--${name} `).test(text)) ?? '';
         assert.ok(line.includes(help), `--${name}: ${line}`);
         if (short !== undefined) assert.ok(line.includes(`-${short}, `), `-${short}: ${line}`);
         if (fallback !== undefined) assert.ok(line.includes(`(default ${fallback})`), `--${name}: ${line}`);

@@ -82,14 +82,14 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     await accepts(`${url}?sslmode=require`);
     await refuses(`${url}?sslmode=verify-full`, /sslrootcert=/);
     const other = url.replace('localhost', '127.0.0.1');
-    await refuses(`${other}?${full}`, /as its certificate does/);
+    await refuses(`${other}?${full}`, /host name from the server's certificate/);
     await accepts(`${other}?${full.replace('full', 'ca')}`);
     await refuses(url, /no encryption/);
   });
 
   it('ends a server that cannot log in', async () => {
     const url = `postgresql://secure@127.0.0.1:${postgres.port}/postgres?sslmode=verify-full&sslrootcert=${files.ca}`;
-    await assert.rejects(startServer({ args: ['--postgres', url] }), /75[^]*as its certificate does/);
+    await assert.rejects(startServer({ args: ['--postgres', url] }), /75[^]*host name from the server's certificate/);
   });
 
   it('finds the server that accepts changes behind one that is away and a standby', async (t) => {

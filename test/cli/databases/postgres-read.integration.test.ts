@@ -36,7 +36,7 @@ it('answers reads from a standby, also after that has become the server', { skip
   assert.equal(((await history.json()) as unknown[]).length, 1);
   const refused = await allocate(reader, 'vm99');
   assert.equal(refused.status, 503);
-  assert.match(await refused.text(), /only reads/);
+  assert.match(await refused.text(), /is read-only/);
   const unknown = await fetch(new URL('/api/v1/allocations', reader.url), { headers: { [REVISION]: '999999999' } });
   assert.equal(unknown.status, 503);
 

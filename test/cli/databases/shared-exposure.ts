@@ -26,7 +26,7 @@ export function exposedNode(flags: () => string[]): void {
     t.after(() => rmSync(folder, { recursive: true }));
     const { ca, cert, key } = makeCertificates(folder);
     const server = await start(...EXPOSED, '--tls-cert', cert, '--tls-key', key);
-    assert.match(server.stdout(), /may change everything, because there is no token/);
+    assert.match(server.stdout(), /no token exists, so anyone who can connect to .* can change everything/);
     const get = (scheme: string) =>
       request(`${scheme}://127.0.0.1:${new URL(server.url).port}`)
         .get('/api/v1/networks')
