@@ -1,4 +1,4 @@
-import sade, { type LazyOutput, type Sade } from 'sade';
+import sade, { type Sade } from 'sade';
 import type { Raw } from '../../config/setting-values.ts';
 import { type Command, flagsOf } from '../command.ts';
 import { wrap } from '../help/wrap.ts';
@@ -22,7 +22,7 @@ export function inputOf(command: Command, args: readonly string[]): Input {
     lazy: true,
     string: flags.filter(({ kind }) => kind !== 'switch').map(({ name }) => name),
     boolean: flags.filter(({ kind }) => kind === 'switch').map(({ name }) => name),
-  }) as LazyOutput;
+  });
   const { _: others, ...values } = parsed.args.at(-1) as unknown as Raw & { _: string[] };
   // sade takes one word for each declared operand, and undefined for a missing one.
   const declared = (parsed.args.slice(0, -1) as (string | undefined)[]).flatMap((word) => word ?? []);
@@ -44,8 +44,9 @@ export function helpPage(command: Command, available: number): string {
   return captureLog(() => program.help(command.words));
 }
 
-/** sade prints its help with `console.log`, and has no function that returns the text. */
+/** Returns what a function logs. */
 function captureLog(print: () => void): string {
+  /* eslint-disable ippool/no-console -- sade prints its help with console.log, and has no function that returns the text */
   const log = console.log;
   let text = '';
   console.log = (line: string) => (text += `${line}\n`);
@@ -54,6 +55,7 @@ function captureLog(print: () => void): string {
   } finally {
     console.log = log;
   }
+  /* eslint-enable ippool/no-console */
   return text;
 }
 
