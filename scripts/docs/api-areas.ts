@@ -22,6 +22,12 @@ export const AREAS: readonly Area[] = [
     paths: /^ip\//,
   },
   {
+    name: 'vms',
+    title: 'VMs',
+    intro: '[The model](../../concepts/model.md#vms) explains what a PUT keeps and releases.',
+    paths: /^vms/,
+  },
+  {
     name: 'allocations',
     title: 'Allocations and reservations',
     intro: '[Allocation rules](../allocations.md) explains ranges, leases, waiting, adoption, and floating addresses.',

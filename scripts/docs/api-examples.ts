@@ -45,6 +45,12 @@ export const EXAMPLES: readonly Example[] = [
     path: '/api/v1/networks/vms/reservations',
     body: { range: '10.1.0.200-10.1.0.209', reason: 'switches' },
   },
+  {
+    call: 'PUT /api/v1/vms/{vm_id}',
+    path: '/api/v1/vms/vm-3',
+    body: { hostname: 'web-3', nics: [{ name: 'eth0', networks: ['vms'], mac: 'auto' }] },
+  },
+  { call: 'GET /api/v1/vms', path: '/api/v1/vms?network=vms' },
   { call: 'POST /api/v1/reconcile', body: { live: ['vm-2', 'vm-3'] } },
   {
     call: 'POST /api/v1/networks/{network}/renumbering',

@@ -25,6 +25,7 @@ import { SERVICE_OPERATIONS } from './operations/service.ts';
 import { SUMMARY_OPERATIONS } from './operations/summary.ts';
 import { TOKEN_OPERATIONS } from './operations/tokens.ts';
 import { USAGE_OPERATIONS } from './operations/usage.ts';
+import { VM_OPERATIONS } from './operations/vms.ts';
 import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
 
 // The table of endpoints: the single source of the router, access control, rate limits, the parsing of parameters, the
@@ -43,6 +44,7 @@ export const NODE_ENDPOINTS = {
   ...SEARCH_OPERATIONS,
   ...RESERVATION_OPERATIONS,
   ...ALLOCATION_OPERATIONS,
+  ...VM_OPERATIONS,
   ...HISTORY_OPERATIONS,
   ...SUMMARY_OPERATIONS,
   ...USAGE_OPERATIONS,

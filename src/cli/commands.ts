@@ -56,6 +56,7 @@ import { networkBlocks, networkCarve } from './commands/carve.ts';
 import { networkDecommission, networkDelete, networkRestore } from './commands/deleted.ts';
 import { networkTree } from './commands/tree.ts';
 import { tokenCreate, tokenList, tokenRevoke, tokenRotate } from './commands/token.ts';
+import { VM_COMMANDS } from './commands/vm.ts';
 import { watchEvents } from './commands/watch.ts';
 import { verify } from './commands/operate/verify.ts';
 import {
@@ -78,6 +79,7 @@ export const COMMANDS: readonly Command[] = [
   allocationEdit,
   allocationRenew,
   allocationClaim,
+  ...VM_COMMANDS,
   history,
   reconcile,
   networkAdd,

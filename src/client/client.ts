@@ -24,6 +24,7 @@ import { WebhooksClient } from './webhooks.ts';
 import { JobsClient } from './jobs.ts';
 import { RecommendationsClient } from './recommendations.ts';
 import { TokensClient } from './tokens.ts';
+import { VmsClient } from './vms.ts';
 import { type ClientOptions, LINES_TYPE, type Page, Transport } from './transport.ts';
 
 export { ApiError, Unreachable } from './errors.ts';
@@ -85,6 +86,7 @@ export type { DiscoveredResource, ObservationRequest, Resource } from '../api/sc
 export type { ResourceFilter } from './discovery.ts';
 export type { AddressReport, SearchResult } from '../api/schemas/search.ts';
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
+export type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
 export type { FailedEvent, Webhook } from '../api/schemas/webhooks.ts';
 export type { Allocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';
 
@@ -106,6 +108,7 @@ export class Client {
   readonly ip: Addresses;
   readonly networks: NetworksClient;
   readonly allocations: AllocationsClient;
+  readonly vms: VmsClient;
   readonly plans: PlansClient;
   readonly renumberings: RenumberingsClient;
   readonly drift: DriftClient;
@@ -128,6 +131,7 @@ export class Client {
     this.ip = new Addresses(transport);
     this.networks = new NetworksClient(transport);
     this.allocations = new AllocationsClient(transport);
+    this.vms = new VmsClient(transport);
     this.plans = new PlansClient(transport);
     this.renumberings = new RenumberingsClient(transport);
     this.drift = new DriftClient(transport);

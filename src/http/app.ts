@@ -47,6 +47,7 @@ import { summaryHandlers } from './routes/summary.ts';
 import { tokenHandlers } from './routes/tokens.ts';
 import { checkHandlers } from './routes/checks.ts';
 import { usageHandlers } from './routes/usage.ts';
+import { vmHandlers } from './routes/vms.ts';
 import { webhookHandlers } from './routes/webhooks.ts';
 import { type Refuse, refusal } from './send.ts';
 import { Templates } from './requests/templates.ts';
@@ -136,6 +137,7 @@ function nodeHandlers({
     ...searchHandlers(useCases),
     ...reservationHandlers(useCases),
     ...allocationHandlers(useCases, log, callerIds),
+    ...vmHandlers(useCases, log),
     ...historyHandlers(useCases, callerIds),
     ...summaryHandlers(useCases, health, cluster),
     ...usageHandlers(useCases),

@@ -9,12 +9,14 @@ import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } f
 import { settingsOf } from './network-settings.ts';
 import type { MetadataFilter } from './tree/metadata-index.ts';
 import { Network } from './network.ts';
+import { spellingsOf } from './normalize.ts';
 import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
 import { moveContents } from './reshape.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
+import { VmIndex } from './table/vm-index.ts';
 import { TimedNetworks } from './timed-networks.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
 
@@ -108,6 +110,22 @@ export class AddressSpace {
     const found = this.#records.withId(id);
     const network = found && this.#networks.get(found.network);
     return network && { network, allocation: found.allocation };
+  }
+
+  /** The allocations of a VM in all networks, in no particular order. The first call builds the index, which visits all allocations. */
+  ofVm(vmId: string): LocatedAllocation[] {
+    const index = (this.#records.vms ??= this.#indexVms());
+    return index.networksOf(vmId).flatMap((id) => {
+      const network = this.#networks.get(id);
+      if (!network) return [];
+      return spellingsOf(vmId).flatMap((each) => network.ofVm(each).map((allocation) => ({ network, allocation })));
+    });
+  }
+
+  #indexVms(): VmIndex {
+    const index = new VmIndex(this.#seed);
+    for (const network of this.networks) for (const vmId of network.vmIds()) index.add(vmId, network.id);
+    return index;
   }
 
   /** Whether an allocation of a VRF has a MAC. */

@@ -174,6 +174,10 @@ export class Network {
     return this.#allocations.ofVm(vmId);
   }
 
+  /** See {@link AllocationTable.vmIds}. */
+  vmIds(): Iterable<string> {
+    return this.#allocations.vmIds(this.assignable.space.first);
+  }
   get hasOddSpelling(): boolean {
     return this.#allocations.hasOddSpelling;
   }

@@ -60,6 +60,7 @@ import { Summaries } from './reports/summaries.ts';
 import { Tokens } from './access/tokens.ts';
 import { Usage } from './reports/usage.ts';
 import { VmAddresses } from './allocations/vm-addresses.ts';
+import { type VmUseCases, vmUseCases } from './vms/use-cases.ts';
 import { Webhooks } from './history/webhooks.ts';
 import { SerialChanges } from './core/serial-changes.ts';
 import { SystemState } from '../system/state.ts';
@@ -71,7 +72,7 @@ export { RuleSwitches } from '../plan/check/switches.ts';
 
 /** All use cases of the service, for HTTP and other protocols. */
 export interface UseCases
-  extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases {
+  extends DiscoveryUseCases, DriftUseCases, ExecutionUseCases, ProposalUseCases, RealizationUseCases, VmUseCases {
   readonly allocations: Allocations;
   /** Says what these changes would do, and does nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
@@ -197,6 +198,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     listing,
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ transactions, visibility }),
+    ...vmUseCases({ ...renumbering, listing, counters }),
     bulk: new Bulk({ ...allocating, allocations, atOnce }),
     networks,
     containers,

@@ -12,6 +12,7 @@ import { EXECUTION_CALLS, EXECUTION_CALLS_WHEN_FULL } from './execution-calls.ts
 import { PROPOSAL_CALLS, PROPOSAL_CALLS_WHEN_FULL, PROPOSAL_NAMES, PROPOSAL_STATE } from './proposal-calls.ts';
 import { DRIFT_CALLS, DRIFT_CALLS_WHEN_FULL, DRIFT_NAMES, DRIFT_STATE } from './drift-calls.ts';
 import { REALIZATION_CALLS, REALIZATION_CALLS_WHEN_FULL, REALIZATION_STATE } from './realization-calls.ts';
+import { VM_CALLS, VM_CALLS_WHEN_FULL } from './vm-calls.ts';
 
 const allocationIdOf = (ip: string, allocated_at: number) =>
   new AllocationIds().ofDerived({ vrf: 'default', ip, allocated_at });
@@ -149,6 +150,7 @@ export const RUNNING: readonly Call[] = [
   ...REALIZATION_CALLS,
   ...PROPOSAL_CALLS,
   ...EXECUTION_CALLS,
+  ...VM_CALLS,
   ['get /api/v1/health', 200],
   ['get /api/v1/openapi.json', 200],
   ['get /metrics', 200],
@@ -434,6 +436,7 @@ export const FULL: readonly Call[] = [
   ...REALIZATION_CALLS_WHEN_FULL,
   ...PROPOSAL_CALLS_WHEN_FULL,
   ...EXECUTION_CALLS_WHEN_FULL,
+  ...VM_CALLS_WHEN_FULL,
   ['post /api/v1/jobs/{job}/run', 507],
   ['post /api/v1/recommendations/{recommendation}/dismiss', 507, '', { reason: 'kept' }],
   [`post ${IP}/allocate`, 507, '', { vm_id: 'vm-1', hostname: 'other' }],

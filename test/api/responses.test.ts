@@ -40,7 +40,7 @@ async function start(store = new MemoryStore(), identify = anybody) {
 }
 
 type Api = ReturnType<typeof request>;
-type Method = 'get' | 'post' | 'patch' | 'delete';
+type Method = 'get' | 'post' | 'put' | 'patch' | 'delete';
 
 /** @param where values of the last path parameters, or a query */
 function ask(api: Api, operation: string, where = '') {
@@ -201,7 +201,9 @@ describe('every response', () => {
     const document = await documentOf(handler);
     for (const [path, methods] of sampled(Object.entries(document.paths), 7)) {
       const [first = ''] = Object.keys(methods);
-      const answer = await api.put(ask(api, `${first} ${path}`).url.replace(/^http:\/\/[^/]+/, ''));
+      const answer = await api['put' in methods ? 'post' : 'put'](
+        ask(api, `${first} ${path}`).url.replace(/^http:\/\/[^/]+/, ''),
+      );
       assertError(answer, 405, 'method_not_allowed');
       const has = Object.keys(methods).map((method) => method.toUpperCase());
       const allowed = (answer.get('Allow') ?? '').split(', ').filter((method) => method !== 'HEAD');

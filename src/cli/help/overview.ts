@@ -23,6 +23,7 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
     ['list', 'List allocations'],
     ['search', 'Find networks and allocations by address, MAC, or text'],
     ['stats', 'Show how full networks are'],
+    ['vm', 'Declare VMs with their NICs, and configure their guests'],
     ['network', 'Add, list, change, and delete networks'],
   ],
   'Addresses and planning': [

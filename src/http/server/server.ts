@@ -153,7 +153,7 @@ function refuse(socket: Socket, id: string, status: number, reason: string, erro
     `${REQUEST_ID_HEADER}: ${id}`,
     ...Object.entries(browserHeaders()).map(([name, value]) => `${name}: ${value}`),
     'Connection: close',
-    ...(status === 405 ? ['Allow: GET, HEAD, POST, PATCH, DELETE'] : []),
+    ...(status === 405 ? ['Allow: GET, HEAD, POST, PUT, PATCH, DELETE'] : []),
   ];
   // Node detaches the socket of a CONNECT request: it no longer handles errors, and no longer closes the socket.
   socket.on('error', () => socket.destroy());

@@ -1,6 +1,7 @@
 import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
-import type { IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
+import { unmarkDeclared } from '../declaration.ts';
+import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
 import { type HostReport, hostChange } from './host.ts';
 import { refuseSameMac } from './mac.ts';
@@ -49,6 +50,32 @@ export function decideAdopt(
     const text = `${owner.vm_id} already has ${has} in network ${network.id}: release it first, or specify another nic`;
     throw new PoolError('address_mismatch', text, { field: 'vm_id', network: network.id, ip: has, vm_id: owner.vm_id });
   }
+  // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
+  const undeclared = merge(allocation.attributes, { meta: unmarkDeclared(allocation.attributes) });
+  // The new owner exists, even if the previous one was missing from a list of live VMs.
+  const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null };
+  return [adoptionOf(network, allocation, owner, merge(undeclared, change), origin)];
+}
+
+/** Gives an allocation to another NIC of its VM, which must have none in this network. @throws PoolError `mac_taken` */
+export function decideRename(
+  network: Network,
+  allocation: Allocation,
+  nic: string,
+  change: AttributesSpec,
+  origin: Origin,
+): PoolEvent[] {
+  const owner = { vm_id: allocation.vm_id, nic };
+  return [adoptionOf(network, allocation, owner, merge(allocation.attributes, change), origin)];
+}
+
+function adoptionOf(
+  network: Network,
+  allocation: Allocation,
+  owner: Owner,
+  attributes: Attributes,
+  origin: Origin,
+): IpAdopted {
   const event: IpAdopted = {
     type: 'ip_adopted',
     network: network.id,
@@ -57,16 +84,10 @@ export function decideAdopt(
     ...identityOf(allocation),
     ...owner,
     from: ownerOf(allocation),
-    // The new owner exists, even if the previous one was missing from a list of live VMs.
-    ...merge(allocation.attributes, {
-      ...attributes,
-      missing_since: null,
-      host: report?.host ?? null,
-      migrating_to: null,
-    }),
+    ...attributes,
     allocated_at: allocation.allocated_at,
     ...origin,
   };
   refuseSameMac(network, event);
-  return [event];
+  return event;
 }

@@ -19,11 +19,20 @@ import {
 } from './claim-keys.ts';
 import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
-import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
+import type {
+  Attributes,
+  IpAdopted,
+  IpAllocated,
+  IpReleased,
+  IpUpdated,
+  NetworkUpdated,
+  PoolEvent,
+} from '../events.ts';
 import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
-import { foldCapitals } from '../normalize.ts';
+import { declaredPosition } from '../declaration.ts';
+import { foldCapitals, foldVm } from '../normalize.ts';
 
 /** What a change of the pool requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
@@ -32,6 +41,10 @@ export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[],
   const draft = new Draft(pool, limitsOf);
   for (const event of events) draft.add(event);
   return { claims: draft.claims, changes: [...draft.changes] };
+}
+
+function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdopted | IpReleased {
+  return 'meta' in event && 'vm_id' in event && declaredPosition(event as Attributes) !== undefined;
 }
 
 class Draft {
@@ -69,6 +82,8 @@ class Draft {
       if (event.type === 'ip_allocated') this.#own(IDS, event.id);
       return;
     }
+    // Two declarations of one VM may name different networks, so that no other claim makes them conflict.
+    if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
     switch (event.type) {
       case 'ip_allocated':
         this.#allocate(event);

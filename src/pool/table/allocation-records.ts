@@ -17,6 +17,7 @@ import {
   WIDE,
 } from './record-format.ts';
 import { Tally } from './tally.ts';
+import type { VmIndex } from './vm-index.ts';
 
 const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missing_since'] satisfies Fact[];
 const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
@@ -37,6 +38,8 @@ const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
 export class AllocationRecords implements Bounds<number> {
   /** Of the records in a table, which maintains it. */
   readonly tally = new Tally();
+  /** Undefined until a VM is first looked up; from then on, the tables maintain it. */
+  vms: VmIndex | undefined;
   readonly #slabs = new SlabAllocator();
   /** Shared by all lists, because a test of a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);
@@ -167,8 +170,14 @@ export class AllocationRecords implements Bounds<number> {
     return key !== '' && reader.isText(key);
   }
 
+  vmId(record: number): string {
+    const reader = this.#open(record);
+    reader.skip(reader.byte() & OFFSET_LENGTH);
+    return reader.text();
+  }
+
   isOfVm(record: number, vmId: string): boolean {
-    return this.read(record).vm_id === vmId;
+    return this.vmId(record) === vmId;
   }
 
   hasMac(record: number, mac: string): boolean {

@@ -108,6 +108,11 @@ export class AllocationTable {
     return first ? [first, ...others] : others;
   }
 
+  /** The VM of each allocation from an offset on. The table must not change between two steps. */
+  *vmIds(offset: bigint): Generator<string, void, void> {
+    for (const record of this.#byAddress.from(offset)) yield this.#records.vmId(record);
+  }
+
   /** The allocations from an offset on, in the order of their addresses. The table may change between two steps. */
   *from(offset: bigint): Generator<Allocation, void, void> {
     for (const record of this.#recordsFrom(offset)) yield this.#records.read(record);
@@ -160,6 +165,7 @@ export class AllocationTable {
     if (key !== undefined) this.#byOwner.add(key, after);
     if (attributes.mac !== undefined) this.macs.add(attributes.mac, allocation.vm_id, after);
     if (allocation.nic !== '') this.#byVm.add(allocation.vm_id, after);
+    this.#records.vms?.add(allocation.vm_id, this.#network);
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
     return !before;
@@ -223,6 +229,7 @@ export class AllocationTable {
     if (key !== undefined) this.#byOwner.delete(key, record);
     if (mac !== undefined) this.macs.delete(mac, record);
     if (allocation.nic !== '') this.#byVm.delete(allocation.vm_id, record);
+    this.#records.vms?.delete(allocation.vm_id, this.#network);
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
   }

@@ -279,6 +279,18 @@ export const SCOPED_REQUESTS: Table = {
         requests: networks.flatMap((network) => VRFS.map((vrf) => ({ network, vm_id: 'bulk', ...vrf }))),
       },
     })),
+  'GET /api/v1/vms': ({ networks }) => lists('/vms', { network: networks, hostname: ['host-web'], limit: ['1'] }),
+  'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
+  'PUT /api/v1/vms/{vm_id}': ({ networks, vms }) => [
+    ...networks.map((network) => ({ at: '/vms/web', body: { nics: [{ name: 'eth0', networks: [network] }] } })),
+    ...vms.flatMap((vm) =>
+      [[{ name: 'eth0', networks: ['vms'], mac: 'auto' }], []].map((nics) => ({
+        at: `/vms/${vm}`,
+        body: { nics, host: 'hv' },
+      })),
+    ),
+  ],
+  'DELETE /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, { all_vrfs: ['true'] })),
   'GET /api/v1/allocations/{id}': (targets) => ['', '?names=dotmac'].flatMap((query) => ofAllocations(query)(targets)),
   'PATCH /api/v1/allocations/{id}': (targets) => [
     ...ofAllocations('', { description: 'changed' })(targets),

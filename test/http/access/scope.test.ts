@@ -100,6 +100,8 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations'> {
     ...more,
     ...health,
     deletions: cases.deletions,
+    vmDirectory: cases.vmDirectory,
+    vmChanges: cases.vmChanges,
   };
 }
 

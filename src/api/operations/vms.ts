@@ -1,0 +1,66 @@
+import { DeclaredVm, DeletedVm, Vm, VmList, VmRequest } from '../schemas/vms.ts';
+import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
+import { FLAG, ID_TEXT, NAME, path, query, VM_ID, VRF } from './parameter.ts';
+
+const vmId = path('vm_id', 'the ID of the VM', VM_ID);
+const vrf = query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF);
+const dryRun = query('dry_run', 'report the result without changing anything', FLAG);
+
+/** VMs, each with all its NICs and addresses. */
+export const VM_OPERATIONS = {
+  '/api/v1/vms': {
+    get: {
+      summary: 'List VMs in the order of their first matching address',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
+      parameters: [
+        query('host', 'only VMs that run on this host, or migrate to it', ID_TEXT),
+        query('network', 'only VMs with an address in this network: its ID, name, or CIDR', NAME),
+        query('hostname', 'only VMs with this host name, in either case', NAME),
+        vrf,
+        ...PAGE,
+      ],
+      responses: { 200: VmList },
+      lines: Vm,
+      errors: [400, 404, 409, 503],
+    },
+  },
+  '/api/v1/vms/{vm_id}': {
+    get: {
+      summary: 'Get a VM with its NICs and addresses',
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
+      parameters: [vmId, vrf],
+      responses: { 200: Vm },
+      errors: [400, 404, 503],
+    },
+    put: {
+      summary: 'Declare all NICs of a VM: allocate what is missing, and release what only an earlier PUT listed',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'allocate',
+      parameters: [vmId, vrf, dryRun, ACTOR],
+      body: VmRequest,
+      responses: { 200: DeclaredVm, 201: DeclaredVm },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+    delete: {
+      summary: 'Release all addresses of a VM',
+      permission: 'allocate',
+      allowsHostTokens: true,
+      rateClass: 'read',
+      parameters: [
+        vmId,
+        vrf,
+        query('all_vrfs', 'required to release addresses in several VRFs at once', FLAG),
+        HOST_QUERY,
+        dryRun,
+        ACTOR,
+      ],
+      responses: { 200: DeletedVm },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;

@@ -1,0 +1,103 @@
+import type { Static } from 'typebox';
+import * as Type from 'typebox';
+import { HOST_REPORT, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
+import { GUEST_METADATA } from './metadata.ts';
+import { Vrf } from './networks.ts';
+
+// A VM with all its NICs: requests and responses.
+
+const Reference = Type.String({ minLength: 1, maxLength: 64 });
+
+const NicRequest = Type.Object(
+  {
+    name: Type.String({
+      pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._:@-]{0,30}[A-Za-z0-9])?$',
+      description: 'a name such as eth0: 1 to 32 of A-Z a-z 0-9 . _ : @ -, with a letter or digit first and last',
+    }),
+    networks: Type.Array(Reference, {
+      minItems: 1,
+      maxItems: 4,
+      description: 'a list of 1 to 4 networks, each by ID, name, or CIDR',
+    }),
+    vrf: Type.Optional(nullable(Vrf)),
+    mac: Type.Optional(
+      nullable(Type.String({ maxLength: 24 }), 'a unicast MAC address such as 52:54:00:12:34:56, or auto'),
+    ),
+    ips: Type.Optional(
+      nullable(
+        Type.Array(Reference, { maxItems: 4 }),
+        "a list of addresses, at most one in each of the NIC's networks",
+      ),
+    ),
+    pool: PoolOfRequest,
+  },
+  { description: 'a JSON object such as {"name":"eth0","networks":["lan"],"mac":"auto"}' },
+);
+
+export const VmRequest = Type.Object(
+  {
+    nics: Type.Array(NicRequest, {
+      maxItems: 16,
+      description: 'a list of all NICs of the VM, at most 16, such as [{"name":"eth0","networks":["lan"]}]',
+    }),
+    hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
+    ...HOST_REPORT,
+    force: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true moves the VM from another host to host without a migration'),
+    ),
+    ttl: Type.Optional(
+      nullable(
+        Type.Integer({ minimum: 1, maximum: 315_360_000 }),
+        'whole seconds from 1 to 315360000, after which the addresses expire',
+      ),
+    ),
+  },
+  { description: 'a JSON object such as {"nics":[{"name":"eth0","networks":["lan"]}]}' },
+);
+export type VmRequest = Static<typeof VmRequest>;
+
+const OptionalText = Type.Union([Type.String(), Type.Null()]);
+
+const VmAddress = Type.Object({
+  ip: Type.String(),
+  prefix_length: Type.Integer({ description: 'the length of the delegated prefix, or else of the network' }),
+  gateway: OptionalText,
+  network: Type.String({ description: 'the CIDR of the network' }),
+  network_id: Type.String(),
+  vrf: Type.String(),
+  ...GUEST_METADATA,
+  allocation_id: Type.String(),
+  declared: Type.Boolean({ description: 'whether a PUT has listed it, so that a later PUT may release it' }),
+  expires_at: Type.Union([Type.String({ format: 'date-time' }), Type.Null()]),
+  end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
+  floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over' })),
+  replaced_by: Type.Optional(Type.String({ description: 'during a renumbering: the address that takes its place' })),
+});
+
+export const Vm = Type.Object({
+  vm_id: Type.String(),
+  hostname: OptionalText,
+  host: OptionalText,
+  migrating_to: OptionalText,
+  nics: Type.Array(
+    Type.Object({
+      name: Type.String({ description: 'empty for an address that was allocated without a NIC name' }),
+      mac: OptionalText,
+      addresses: Type.Array(VmAddress),
+    }),
+  ),
+});
+export type Vm = Static<typeof Vm>;
+export const VmList = Type.Array(Vm);
+
+export const DeclaredVm = Type.Object({
+  ...Vm.properties,
+  released: Type.Array(Type.Object({ nic: Type.String(), ip: Type.String(), network_id: Type.String() }), {
+    description: 'the addresses that this request released',
+  }),
+  dry_run: Type.Boolean(),
+});
+export type DeclaredVm = Static<typeof DeclaredVm>;
+
+export const DeletedVm = Type.Object({ ...Vm.properties, dry_run: Type.Boolean() });
+export type DeletedVm = Static<typeof DeletedVm>;

@@ -1,0 +1,188 @@
+import type { Vm, VmRequest } from '../../client/client.ts';
+import { VM_WIDTH } from '../allocation.ts';
+import { type Command, NETWORK_FLAG } from '../command.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
+import type { Flag } from '../parse/flag.ts';
+import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
+import { IGNORE_FLAG, removeEach } from '../remove.ts';
+
+type NicRequest = VmRequest['nics'][number];
+
+const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
+const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf'];
+
+const VMS: Listed<Vm> = {
+  none: 'No VMs found.',
+  nameOf: ({ vm_id }) => vm_id,
+  columns: [
+    { name: 'vm_id', head: 'VM', rank: 1, shrinksTo: VM_WIDTH, cell: ({ vm_id }) => vm_id },
+    { name: 'hostname', head: 'Hostname', rank: 3, shrinksTo: 16, cell: ({ hostname }) => hostname ?? '' },
+    { name: 'host', head: 'Host', rank: 4, cell: ({ host }) => host ?? '' },
+    {
+      name: 'addresses',
+      head: 'Addresses',
+      rank: 2,
+      shrinksTo: 15,
+      cell: ({ nics }) => nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(','),
+    },
+  ],
+};
+
+const vmSet: Command = {
+  words: 'vm set',
+  group: 'Addresses',
+  operand: '<vm>',
+  help: 'Declare the NICs of a VM and allocate their addresses',
+  flags: [
+    { ...NETWORK_FLAG, kind: 'list', help: 'Networks of a VM whose only NIC is eth0' },
+    { name: 'mac', kind: 'text', help: 'With --network: MAC address, or auto' },
+    { name: 'ip', kind: 'list', help: 'With --network: request these addresses' },
+    { name: 'pool', kind: 'text', help: 'With --network: allocate from this pool' },
+    {
+      name: 'nic',
+      kind: 'list',
+      help: 'A NIC as NAME,network=NET[,mac=MAC,ip=IP,pool=POOL,vrf=VRF]; repeat for each NIC',
+    },
+    { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
+    { name: 'host', kind: 'text', help: 'Hypervisor that runs the VM' },
+    { name: 'migrating', kind: 'switch', help: 'A live migration to --host begins; --no-migrating ends it there' },
+    { name: 'force', kind: 'switch', help: 'Move the VM to --host without a migration' },
+    { name: 'ttl', short: 'T', kind: 'text', help: 'Expire after this long: seconds, 90m, 12h, 7d' },
+    VRF_FLAG,
+    { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' },
+  ],
+  examples: [
+    'vm set web1 --network lan,lan6 --mac auto --hostname web1',
+    'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',
+  ],
+  run: async ({ input, out, client }) => {
+    const request = defined({
+      hostname: input.text('hostname'),
+      host: input.text('host'),
+      migrating: input.switch('migrating'),
+      force: input.switch('force'),
+      ttl: input.seconds('ttl'),
+    });
+    const nics = nicsOf(input);
+    const options = { vrf: input.text('vrf'), dry_run: input.switch('dry-run') };
+    const vm = await (await client()).vms.set(input.operand ?? '', { ...request, nics }, options);
+    const released = vm.released.map(({ ip }) => ip).join(', ');
+    const title = `VM ${vm.vm_id}${vm.dry_run ? ' (dry run, nothing was changed)' : ''}`;
+    await out.value(vm, title, [...factsOf(vm), ['Released', released]]);
+    return 0;
+  },
+};
+
+const vmShow: Command = {
+  words: 'vm show',
+  aliases: ['vm get'],
+  group: 'Addresses',
+  operand: '<vm>',
+  help: 'Show a VM with its NICs and addresses',
+  flags: [VRF_FLAG],
+  examples: ['vm show web1'],
+  run: async ({ input, out, client }) => {
+    const vm = await (await client()).vms.get(input.operand ?? '', { vrf: input.text('vrf') });
+    await out.value(vm, `VM ${vm.vm_id}`, factsOf(vm));
+    return 0;
+  },
+};
+
+const vmList: Command = {
+  words: 'vm list',
+  aliases: ['vm ls'],
+  group: 'Addresses',
+  help: 'List VMs',
+  flags: [
+    { ...NETWORK_FLAG, help: 'Only VMs with an address in this network' },
+    { name: 'host', kind: 'text', help: 'Only VMs on this hypervisor' },
+    { name: 'hostname', kind: 'text', help: 'Only VMs with this host name' },
+    VRF_FLAG,
+    ...viewFlags(VMS.columns),
+  ],
+  examples: ['vm list --host hv1'],
+  missingFolder: 'empty',
+  run: async ({ input, out, client }) => {
+    const [network, host, hostname, vrf] = ['network', 'host', 'hostname', 'vrf'].map((name) => input.text(name));
+    await out.list((await client()).vms.list({ network, host, hostname, vrf }), VMS);
+    return 0;
+  },
+};
+
+const vmDelete: Command = {
+  words: 'vm delete',
+  aliases: ['vm rm', 'vm remove'],
+  group: 'Addresses',
+  operand: '<vm>...',
+  help: 'Release all addresses of VMs',
+  flags: [
+    { name: 'host', kind: 'text', help: 'Release nothing if the VM runs on another hypervisor' },
+    VRF_FLAG,
+    { name: 'all-vrfs', kind: 'switch', help: 'Release addresses in several VRFs at once' },
+    IGNORE_FLAG,
+  ],
+  examples: ['vm delete web1'],
+  run: async (context) => {
+    const { input } = context;
+    const options = { host: input.text('host'), vrf: input.text('vrf'), all_vrfs: input.switch('all-vrfs') };
+    const { vms } = await context.client();
+    const removals = input.operands.map((name) => ({ name, remove: () => vms.delete(name, options) }));
+    return removeEach(context, ['VM', 'deleted'], () => Promise.resolve(removals));
+  },
+};
+
+export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmDelete];
+
+function factsOf({ hostname, host, migrating_to, nics }: Vm): [string, string | undefined][] {
+  return [
+    ['Hostname', hostname ?? undefined],
+    ['Host', host ?? undefined],
+    ['Migrating to', migrating_to ?? undefined],
+    ...nics.map(({ name, mac, addresses }): [string, string] => [
+      name === '' ? 'NIC' : `NIC ${name}`,
+      [...addresses.map(describeAddress), ...(mac === null ? [] : [`MAC ${mac}`])].join(', '),
+    ]),
+  ];
+}
+
+function describeAddress(address: Vm['nics'][number]['addresses'][number]): string {
+  const { ip, end_ip, prefix_length, floating, replaced_by, expires_at } = address;
+  return [
+    end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`,
+    ...(floating ? ['(floating)'] : []),
+    ...(replaced_by === undefined ? [] : [`(replaced by ${replaced_by})`]),
+    ...(expires_at === null ? [] : [`(expires ${expires_at})`]),
+  ].join(' ');
+}
+
+function nicsOf(input: Input): NicRequest[] {
+  const [networks, parts] = [input.list('network'), input.list('nic')];
+  const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
+  if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
+  if (networks) return [{ name: 'eth0', networks, ...details }];
+  if (!parts) throw missingInputError('the NICs of the VM', 'vm set web1 --network lan');
+  if (Object.keys(details).length > 0) throw flagError('nic', 'cannot be combined with --mac, --ip, or --pool');
+  return parseNics(parts);
+}
+
+/** @param parts the values of all --nic flags, split at commas. A part without `=` is a name, and begins the next NIC. */
+function parseNics(parts: readonly string[]): NicRequest[] {
+  const nics: NicRequest[] = [];
+  for (const part of parts) {
+    const [, key, value = ''] = /^([^=]*)=(.*)$/.exec(part) ?? [];
+    const nic = nics.at(-1);
+    if (key === undefined) nics.push({ name: part, networks: [] });
+    else if (!nic) throw flagError('nic', 'must begin with the name of the NIC, such as eth0,network=lan');
+    else if (value === '') throw flagError('nic', `has no value for ${key}`);
+    else if (key === 'network') nic.networks.push(value);
+    else if (key === 'ip') nic.ips = [...(nic.ips ?? []), value];
+    else if (key !== 'mac' && key !== 'pool' && key !== 'vrf')
+      throw flagError('nic', `has the unknown key ${key}: use ${NIC_KEYS.join(', ')}`);
+    else if (key in nic) throw flagError('nic', `has ${key} twice for ${nic.name}`);
+    else nic[key] = value;
+  }
+  const bare = nics.find(({ networks }) => networks.length === 0);
+  if (bare) throw flagError('nic', `needs a network for ${bare.name}, such as ${bare.name},network=lan`);
+  return nics;
+}

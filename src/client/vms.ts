@@ -1,0 +1,62 @@
+import type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
+import type { Transport } from './transport.ts';
+
+interface VmFilter {
+  /** The VM runs there, or migrates there. */
+  readonly host?: string | undefined;
+  /** ID, name, or CIDR. */
+  readonly network?: string | undefined;
+  readonly hostname?: string | undefined;
+  readonly vrf?: string | undefined;
+}
+
+interface VmOptions {
+  /** Only the VM's addresses in this VRF. */
+  readonly vrf?: string | undefined;
+}
+
+interface ChangeOptions extends VmOptions {
+  readonly dry_run?: boolean | undefined;
+}
+
+interface DeleteOptions extends ChangeOptions {
+  /** Release nothing if the VM runs on another host. */
+  readonly host?: string | undefined;
+  /** Required to release addresses in several VRFs at once. */
+  readonly all_vrfs?: boolean | undefined;
+}
+
+/** The number of VMs in a page. */
+const PAGE = 1000;
+
+/** VMs, each with all its NICs and addresses. */
+export class VmsClient {
+  readonly #transport: Transport;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** Lists VMs in the order of their first matching address. */
+  async *list(filter: VmFilter = {}): AsyncGenerator<Vm, void> {
+    for await (const page of this.#transport.pages('/api/v1/vms', { ...filter, limit: PAGE })) yield* page as Vm[];
+  }
+
+  get(vmId: string, options: VmOptions = {}): Promise<Vm> {
+    return this.#transport.json('GET', pathOf(vmId), { query: { ...options } });
+  }
+
+  /** Declares all NICs of a VM: allocates what is missing, and releases what only an earlier call listed. Safe to repeat. */
+  set(vmId: string, request: VmRequest, options: ChangeOptions = {}): Promise<DeclaredVm> {
+    return this.#transport.json('PUT', pathOf(vmId), { query: { ...options }, body: request });
+  }
+
+  /** Releases all addresses of a VM, and returns the VM as it was. */
+  delete(vmId: string, options: DeleteOptions = {}): Promise<DeletedVm> {
+    return this.#transport.json('DELETE', pathOf(vmId), { query: { ...options } });
+  }
+}
+
+function pathOf(vmId: string): string {
+  return `/api/v1/vms/${encodeURIComponent(vmId)}`;
+}

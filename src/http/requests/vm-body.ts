@@ -1,0 +1,34 @@
+import { invalid, macField } from '../../api/fields.ts';
+import type { VmRequest } from '../../api/schemas/vms.ts';
+import type { Declaration, DeclaredNic } from '../../service/vms/declaration.ts';
+import type { VmReference } from '../../service/vms/vm.ts';
+import { hostReportOf } from './allocation-body.ts';
+
+/** Converts the body of a PUT. @throws PoolError `invalid_request` */
+export function declarationOf(reference: VmReference, body: VmRequest): Declaration {
+  const nics = body.nics.map(nicOf);
+  for (const [position, { name }] of nics.entries()) {
+    if (nics.slice(0, position).some((nic) => nic.name === name))
+      throw invalid(`nics[${position}].name`, `another NIC is also named ${name}`);
+  }
+  if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
+  return {
+    ...reference,
+    nics,
+    hostname: body.hostname === '' ? null : body.hostname,
+    report: hostReportOf(body),
+    force: body.force ?? false,
+    ttl: body.ttl ?? undefined,
+  };
+}
+
+function nicOf({ name, networks, vrf, mac, ips, pool }: VmRequest['nics'][number], position: number): DeclaredNic {
+  return {
+    name,
+    networks,
+    vrf: vrf ?? undefined,
+    mac: mac === 'auto' ? mac : mac ? macField(`nics[${position}].mac`, mac) : undefined,
+    ips: ips ?? undefined,
+    pool: pool ?? undefined,
+  };
+}

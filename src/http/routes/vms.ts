@@ -1,0 +1,50 @@
+import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
+import type { DeclaredVm, DeletedVm } from '../../api/schemas/vms.ts';
+import { parseListPosition } from '../../service/allocations/list-position.ts';
+import type { VmUseCases } from '../../service/vms/use-cases.ts';
+import { scopeOf } from '../access.ts';
+import type { Handlers } from '../endpoints.ts';
+import type { Log } from '../error-handler.ts';
+import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
+import { declarationOf } from '../requests/vm-body.ts';
+import { respondJson } from '../respond.ts';
+import { SameMacs } from '../same-macs.ts';
+import { VmViews } from '../views/vm-view.ts';
+
+/** The handlers of VMs. */
+export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Handlers<typeof VM_OPERATIONS> {
+  const view = new VmViews();
+
+  return {
+    'GET /api/v1/vms': async (ctx, { query: { cursor, limit, ...filter } }) => {
+      const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
+      await respondList(
+        ctx,
+        pageRequestOf(ctx, limit),
+        vmDirectory.list(scopeOf(ctx), { ...filter, after }),
+        ({ vm }) => view.vm(vm),
+        ({ position }) => position,
+      );
+    },
+
+    'GET /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf } }) => {
+      respondJson(ctx, 200, view.vm(await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf })));
+    },
+
+    'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+      const scope = scopeOf(ctx);
+      const declaration = declarationOf({ vmId: params.vm_id, vrf }, body);
+      const { vm, created, declared, released } = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
+      // The warning names the other VM, which a host's token may not see.
+      if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
+      const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
+      respondJson(ctx, created && !dry_run ? 201 : 200, response);
+    },
+
+    'DELETE /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, all_vrfs, host, dry_run = false } }) => {
+      const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host };
+      const vm = await vmChanges.remove(scopeOf(ctx), removal, { dryRun: dry_run });
+      respondJson(ctx, 200, { ...view.vm(vm), dry_run } satisfies DeletedVm);
+    },
+  };
+}

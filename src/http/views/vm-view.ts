@@ -1,0 +1,49 @@
+import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Vm, VmAddress } from '../../service/vms/vm.ts';
+
+type AddressResponse = VmResponse['nics'][number]['addresses'][number];
+
+/** Converts VMs to bodies of responses. */
+export class VmViews {
+  readonly #ids = new AllocationIds();
+
+  readonly vm = ({ id, hostname, host, migratingTo, nics }: Vm): VmResponse => ({
+    vm_id: id,
+    hostname: hostname ?? null,
+    host: host ?? null,
+    migrating_to: migratingTo ?? null,
+    nics: nics.map(({ name, mac, addresses }) => ({ name, mac: mac ?? null, addresses: addresses.map(this.#address) })),
+  });
+
+  readonly released = ({ network, allocation }: LocatedAllocation): DeclaredVm['released'][number] => ({
+    nic: allocation.nic,
+    ip: network.ipAt(allocation.offset),
+    network_id: network.id,
+  });
+
+  readonly #address = (address: VmAddress): AddressResponse => {
+    const { network, allocation, isDeclared, replacedBy } = address;
+    const { offset, last, attributes } = allocation;
+    const { dns_servers, domain, mtu, routes } = network.settings.meta ?? {};
+    return {
+      ip: network.ipAt(offset),
+      prefix_length: attributes.prefix_length ?? network.cidr.prefixLength,
+      gateway: network.gatewayText ?? null,
+      network: network.cidrText,
+      network_id: network.id,
+      vrf: network.vrf,
+      ...(dns_servers && { dns_servers }),
+      ...(domain !== undefined && { domain }),
+      ...(mtu !== undefined && { mtu }),
+      ...(routes && { routes }),
+      allocation_id: this.#ids.of(address),
+      declared: isDeclared,
+      expires_at: attributes.expires_at === undefined ? null : new Date(attributes.expires_at).toISOString(),
+      ...(last !== offset && { end_ip: network.ipAt(last) }),
+      ...(attributes.floating && { floating: true }),
+      ...(replacedBy !== undefined && { replaced_by: replacedBy }),
+    };
+  };
+}

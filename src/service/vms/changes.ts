@@ -1,0 +1,216 @@
+import { invalid, PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { decideHostRelease } from '../../pool/decide/host.ts';
+import { declaredPosition } from '../../pool/declaration.ts';
+import type { Origin } from '../../pool/events.ts';
+import { foldVm, storedOwner } from '../../pool/normalize.ts';
+import type { AllocationResult } from '../allocations/allocation-request.ts';
+import type { AllocationCounters } from '../allocations/counters.ts';
+import type { Affected, Decide, Decision, Hold } from '../core/decision.ts';
+import { ownerLockKey } from '../core/inflight.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Quotas } from '../core/quotas.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Declaration, DeclaredNic } from './declaration.ts';
+import { Draft } from './draft.ts';
+import { placementOf } from './placement.ts';
+import type { Slot, SlotMatcher } from './slots.ts';
+import { isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+
+/** The outcome of a declaration. */
+export interface Declared {
+  readonly vm: Vm;
+  /** Whether the VM had no address before, and has one now. */
+  readonly created: boolean;
+  readonly declared: readonly AllocationResult[];
+  readonly released: readonly LocatedAllocation[];
+}
+
+interface Removal extends VmReference {
+  /** Release nothing if the VM runs on another host. */
+  readonly host?: string | undefined;
+  /** Confirms that the allocations in several VRFs belong to one VM. */
+  readonly allVrfs?: boolean | undefined;
+}
+
+interface ChangeOptions {
+  /** Decide, with the same errors, and commit nothing. */
+  readonly dryRun?: boolean | undefined;
+}
+
+interface VmChangesOptions {
+  readonly pool: AddressSpace;
+  readonly finder: VmFinder;
+  readonly matcher: SlotMatcher;
+  readonly transactions: Transactions;
+  readonly quotas: Quotas;
+  readonly counters: AllocationCounters;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+/** What a declaration concerns. */
+interface Subject extends Affected {
+  readonly slots: readonly Slot[];
+  /** The VM's allocations in the VRFs of the declaration, on any host. */
+  readonly existing: readonly LocatedAllocation[];
+}
+
+/**
+ * The use cases that change a VM as a whole, each in one commit. Changes of one VM wait for each other: on one node through a lock
+ * key, and in a cluster through a claim that the events of declared addresses have (see pool/rules/claims.ts).
+ */
+export class VmChanges {
+  readonly #options: VmChangesOptions;
+
+  constructor(options: VmChangesOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Allocates what a declaration lists and the VM lacks, and releases what only an earlier declaration listed. It never releases
+   * a floating address, or one that is being renumbered.
+   *
+   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation
+   */
+  async declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<Declared> {
+    const counters = options.dryRun ? undefined : this.#options.counters;
+    try {
+      const result = await this.#commit(
+        scope,
+        () => this.#subjectOf(scope, declaration),
+        (origin, hold, subject) => this.#decide(scope, declaration, subject, origin, hold),
+        options,
+      );
+      counters?.allocated(result.declared);
+      return result;
+    } catch (error) {
+      counters?.failed(error, declaration.nics.flatMap(({ networks }) => networks).length);
+      throw error;
+    }
+  }
+
+  /**
+   * Releases all allocations of a VM, or none. Returns the VM as it was.
+   *
+   * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
+   */
+  async remove(scope: Scope, removal: Removal, options: ChangeOptions = {}): Promise<Vm> {
+    const { finder } = this.#options;
+    const { vmId } = removal;
+    const affected = () => {
+      const existing = finder.visible(scope, removal);
+      return { ...affectedOf(vmId, existing, []), existing };
+    };
+    const decide = (origin: Origin, _hold: Hold, { existing }: Pick<Subject, 'existing'>) => {
+      if (existing.length === 0) throw vmNotFoundError(vmId);
+      if (!removal.allVrfs) refuseSeveralVrfs(vmId, vrfsOf(existing), 'or all_vrfs to release all of them');
+      const host = scope.host ?? removal.host;
+      const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
+      const refused = releases.filter(({ refusal }) => refusal !== undefined);
+      const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
+      return { events, result: { vm: finder.assemble(vmId, existing), refusal: refused[0]?.refusal } };
+    };
+    const { vm, refusal } = await this.#commit(scope, affected, decide, options);
+    if (refusal) throw refusal;
+    return vm;
+  }
+
+  async #commit<T, A extends Affected>(
+    scope: Scope,
+    affected: () => A,
+    decide: Decide<T, A>,
+    { dryRun }: ChangeOptions,
+  ): Promise<T> {
+    const { transactions, quotas } = this.#options;
+    // No claim covers an address that a hook has just allocated through another node.
+    await transactions.latest();
+    if (!dryRun) return transactions.commit(scope, affected, decide);
+    return transactions.commit(scope, affected, (...all) => {
+      const { events, result } = decide(...all);
+      quotas.charge(scope, events);
+      return { events: [], result };
+    });
+  }
+
+  #subjectOf(scope: Scope, declaration: Declaration): Subject {
+    const { finder, matcher } = this.#options;
+    const { vmId } = declaration;
+    const visible = finder.visible(scope, declaration);
+    const slots = matcher.match(scope, declaration, visible);
+    // Tenants choose IDs independently, so the same ID in another VRF may be another VM.
+    const earlier = vrfsOf(visible.filter(isDeclared));
+    const vrfs = slots.length === 0 ? earlier.slice(0, 1) : vrfsOf(slots);
+    if (earlier.some((vrf) => !vrfs.includes(vrf)))
+      refuseSeveralVrfs(vmId, [...new Set([...vrfs, ...earlier])], 'or first delete the VM in the VRF that it leaves');
+    const existing = finder.onAnyHost(scope, declaration).filter(({ network }) => vrfs.includes(network.vrf));
+    return { ...affectedOf(vmId, existing, slots), slots, existing };
+  }
+
+  #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, hold: Hold): Decision<Declared> {
+    const { pool, finder, random } = this.#options;
+    const { slots, existing } = subject;
+    const placement = placementOf(scope, request, existing);
+    const before = finder.assemble(request.vmId, existing);
+    const draft = new Draft({ pool, random, origin, hold, declaration: request, before, placement });
+    for (const located of existing) {
+      if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
+      const isKept =
+        !isDeclared(located) || located.allocation.attributes.floating || finder.isBeingRenumbered(located);
+      if (isKept) draft.leave(located);
+      else draft.release(located);
+    }
+    const macs = new Set<string | undefined>();
+    for (const [position, nic] of request.nics.entries()) {
+      const own = slots.filter((slot) => slot.nic === nic);
+      const mac = macOf(nic, own, existing);
+      if (macs.has(mac)) throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${String(mac)}`);
+      if (mac !== undefined && mac !== 'auto') macs.add(mac);
+      draft.addNic(own, mac);
+    }
+    const { events, declared, others, released } = draft;
+    const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));
+    const vm = finder.assemble(before.id, [...declared, ...others, ...untouched]);
+    return { events, result: { vm, created: existing.length === 0 && declared.length > 0, declared, released } };
+  }
+}
+
+/** The MAC that a declaration gives a NIC. Unless it names one, the NIC keeps its MAC, even in another network. */
+function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly LocatedAllocation[]): string | undefined {
+  if (nic.mac !== undefined && nic.mac !== 'auto') return nic.mac;
+  const own = [
+    ...slots.flatMap(({ current }) => current ?? []),
+    ...existing.filter(({ allocation }) => allocation.nic === nic.name),
+  ].map(({ allocation }) => allocation.attributes);
+  return own.find(({ mac, floating }) => mac !== undefined && !floating)?.mac ?? nic.mac;
+}
+
+function affectedOf(vm_id: string, existing: readonly LocatedAllocation[], slots: readonly Slot[]): Affected {
+  const owners = [
+    `\0vm/${foldVm(vm_id)}`,
+    ...existing.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []),
+    // Also waits for a hook's allocation without a NIC name, which the slot may then keep.
+    ...slots.flatMap(({ network, nic: { name } }) =>
+      [name, ''].flatMap((nic) => ownerLockKey(network, storedOwner(network, { vm_id, nic })) ?? []),
+    ),
+  ];
+  return {
+    networks: [...new Set([...existing, ...slots].map(({ network }) => network))],
+    owners: [...new Set(owners)],
+  };
+}
+
+function isDeclared({ allocation }: LocatedAllocation): boolean {
+  return declaredPosition(allocation.attributes) !== undefined;
+}
+
+function vrfsOf(all: readonly Pick<LocatedAllocation, 'network'>[]): string[] {
+  return [...new Set(all.map(({ network }) => network.vrf))];
+}
+
+function refuseSeveralVrfs(vm_id: string, vrfs: readonly string[], alternative: string): void {
+  if (vrfs.length < 2) return;
+  const text = `${vm_id} may be a different VM in each of the VRFs ${vrfs.join(', ')}: set vrf to change only one, ${alternative}`;
+  throw new PoolError('ambiguous_vrf', text, { field: 'vrf', vm_id, vrfs });
+}

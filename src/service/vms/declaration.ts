@@ -1,0 +1,29 @@
+import type { HostReport } from '../../pool/decide/host.ts';
+import type { VmReference } from './vm.ts';
+
+/** All NICs that a VM should have. */
+export interface Declaration extends VmReference {
+  readonly nics: readonly DeclaredNic[];
+  /** Undefined: unchanged; null: removed. */
+  readonly hostname?: string | null | undefined;
+  /** Where the VM runs; undefined: unchanged. */
+  readonly report?: HostReport | undefined;
+  /** Takes the VM from the host that has it, without a migration. */
+  readonly force?: boolean | undefined;
+  /** Starts or renews a lease for each address; seconds. Undefined: unchanged, or the default of the pool. */
+  readonly ttl?: number | undefined;
+}
+
+export interface DeclaredNic {
+  readonly name: string;
+  /** Each by ID, name, or CIDR. The NIC has one address in each. */
+  readonly networks: readonly string[];
+  /** The VRF of these networks; undefined: that of the declaration, or the only one that has them. */
+  readonly vrf?: string | undefined;
+  /** Undefined: unchanged; `auto`: unchanged, or derived from the first address if the NIC has no MAC. */
+  readonly mac?: string | undefined;
+  /** At most one address of each network. */
+  readonly ips?: readonly string[] | undefined;
+  /** Where new addresses come from, in those networks that have a pool of this name. */
+  readonly pool?: string | undefined;
+}

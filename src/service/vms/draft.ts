@@ -1,0 +1,133 @@
+import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { decideRename } from '../../pool/decide/adopt.ts';
+import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
+import { leaseWithin } from '../../pool/decide/lease.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
+import { markDeclared } from '../../pool/declaration.ts';
+import { allocationOf } from '../../pool/event-records.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { storedOwner } from '../../pool/normalize.ts';
+import { strategyIn } from '../../pool/space/network-pools.ts';
+import { strategyNamed } from '../../pool/space/strategy.ts';
+import { allocationAfter, type AllocationResult } from '../allocations/allocation-request.ts';
+import type { Hold } from '../core/decision.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Declaration } from './declaration.ts';
+import type { Placement } from './placement.ts';
+import type { Slot } from './slots.ts';
+import type { Vm } from './vm.ts';
+
+interface DraftOptions {
+  readonly pool: AddressSpace;
+  readonly random: () => number;
+  readonly origin: Origin;
+  readonly hold: Hold;
+  readonly declaration: Declaration;
+  /** The VM until now. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
+  readonly before: Vm;
+  readonly placement: Placement;
+}
+
+/** Collects the events of one declaration, and the allocations that the VM has afterwards. */
+export class Draft {
+  readonly events: PoolEvent[] = [];
+  /** The allocations of the slots. */
+  readonly declared: AllocationResult[] = [];
+  /** The allocations that stay although the declaration does not list them. */
+  readonly others: LocatedAllocation[] = [];
+  readonly released: LocatedAllocation[] = [];
+  readonly #options: DraftOptions;
+
+  constructor(options: DraftOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Fills the slots of one NIC. All of them get the same MAC.
+   *
+   * @param mac `auto` derives it from the first address
+   */
+  addNic(slots: readonly Slot[], mac: string | undefined): void {
+    for (const slot of slots) {
+      const result = slot.current ? this.#keep(slot, slot.current, mac) : this.#allocate(slot, mac);
+      this.declared.push(result);
+      if (mac === 'auto') mac = result.allocation.attributes.mac ?? mac;
+    }
+  }
+
+  release(located: LocatedAllocation): void {
+    this.#add(decideRelease(located.network, located.allocation, 'released', this.#options.origin));
+    this.released.push(located);
+  }
+
+  /** Keeps an allocation that is not listed. If it has a host, it moves with the VM, or the old host could release it. */
+  leave({ network, allocation }: LocatedAllocation): void {
+    const change = allocation.attributes.host === undefined ? {} : this.#hostChange();
+    const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
+    this.others.push({ network, allocation: allocationAfter(allocation, event) });
+  }
+
+  #allocate({ nic, position, network, ip }: Slot, mac: string | undefined): AllocationResult {
+    const { pool, random, origin, declaration, before, placement } = this.#options;
+    const { hostname = before.hostname, ttl } = declaration;
+    const { host, migrating_to } = placement;
+    const spec = {
+      owner: storedOwner(network, { vm_id: before.id, nic: nic.name }),
+      attributes: { hostname, mac, host, migrating_to, meta: markDeclared({}, position) },
+      pool: nic.pool !== undefined && network.pools?.named(nic.pool) ? nic.pool : undefined,
+      ip,
+      ttl,
+    };
+    const strategy = strategyNamed(strategyIn(network, spec.pool), random);
+    const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin));
+    if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
+    return { network, allocation: allocationOf(network, event), created: true };
+  }
+
+  #keep(slot: Slot, current: LocatedAllocation, mac: string | undefined): AllocationResult {
+    const { network, allocation } = current;
+    const { origin } = this.#options;
+    refuseOtherAddress(slot, current);
+    // A floating address belongs to a service, so it keeps its own name, MAC, and lease.
+    const change = allocation.attributes.floating ? this.#hostChange() : this.#changeOf(slot, current, mac);
+    const [event] = this.#add(
+      allocation.nic === slot.nic.name
+        ? decideUpdate(network, allocation, change, origin)
+        : decideRename(network, allocation, slot.nic.name, change, origin),
+    );
+    return { network, allocation: allocationAfter(allocation, event), created: false };
+  }
+
+  #changeOf({ position }: Slot, { network, allocation }: LocatedAllocation, mac: string | undefined): AttributesSpec {
+    const { pool, origin, declaration } = this.#options;
+    const { offset, attributes } = allocation;
+    return {
+      hostname: declaration.hostname,
+      mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
+      meta: markDeclared(attributes, position),
+      missing_since: null,
+      ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
+      ...this.#hostChange(),
+    };
+  }
+
+  #hostChange(): AttributesSpec {
+    const { isReported, ...change } = this.#options.placement;
+    return isReported ? change : {};
+  }
+
+  #add(events: PoolEvent[]): PoolEvent[] {
+    this.#options.hold(events);
+    this.events.push(...events);
+    return events;
+  }
+}
+
+function refuseOtherAddress({ nic, position, ip }: Slot, { network, allocation }: LocatedAllocation): void {
+  if (ip === undefined || network.offsetOf(ip) === allocation.offset) return;
+  const current = network.ipAt(allocation.offset);
+  const text = `${nic.name} already has ${current}, not ${ip}: release ${current} once the guest has stopped using it`;
+  throw new PoolError('address_mismatch', text, { field: `nics[${position}].ips`, network: network.id, ip: current });
+}

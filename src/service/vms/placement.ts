@@ -1,0 +1,64 @@
+import { PoolError } from '../../errors.ts';
+import { hostChange, type HostReport, isOnHost } from '../../pool/decide/host.ts';
+import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
+import type { Attributes } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Declaration } from './declaration.ts';
+
+/** Where a VM runs after a declaration. */
+export interface Placement {
+  /** For each declared address. */
+  readonly host: string | null;
+  readonly migrating_to: string | null;
+  /** Whether the declaration reports a host; otherwise, existing addresses keep theirs. */
+  readonly isReported: boolean;
+}
+
+/**
+ * Applies the report of a declaration to the VM as a whole.
+ *
+ * @param allocations those of the VM on any host
+ * @throws PoolError `host_mismatch` if another host has the VM; `forbidden`
+ */
+export function placementOf(
+  scope: Scope,
+  declaration: Declaration,
+  allocations: readonly LocatedAllocation[],
+): Placement {
+  const all = allocations.map(({ allocation }) => allocation.attributes);
+  const report = reportOf(scope, declaration);
+  const { host: caller } = scope;
+  if (caller !== undefined && !all.every((attributes) => isOnHost(attributes, caller))) {
+    const text = 'This VM belongs to another host, which must hand it over first';
+    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+  }
+  const placed = all.filter(({ host }) => host !== undefined);
+  if (report && !report.migrating && !declaration.force) refuseTakeover(declaration.vmId, report, placed);
+  const before = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
+  const { host = null, migrating_to = null } = merge(before, changeOf(before, report, declaration));
+  return { host, migrating_to, isReported: report !== undefined };
+}
+
+function changeOf(before: Attributes, report: HostReport | undefined, { force }: Declaration): AttributesSpec {
+  if (!report || report.migrating !== undefined) return hostChange(before, report);
+  if (force) return hostChange(before, { ...report, migrating: false });
+  // A declaration may be repeated at any time, so it does not mean that the VM starts, and it does not end a migration.
+  return isOnHost(before, report.host) ? {} : hostChange(before, report);
+}
+
+/** A token that is limited to a host declares VMs on that host, or hands them over to another one. */
+function reportOf({ host }: Scope, { report }: Declaration): HostReport | undefined {
+  if (host === undefined) return report;
+  if (report === undefined) return { host };
+  if (report.host === host || report.migrating) return report;
+  const text = `This token is limited to the host ${host}: to hand the VM over to ${report.host}, set migrating to true`;
+  throw new PoolError('forbidden', text, { field: 'host' });
+}
+
+function refuseTakeover(vm_id: string, report: HostReport, placed: readonly Attributes[]): void {
+  const host = placed.find((attributes) => !isOnHost(attributes, report.host))?.host;
+  if (host === undefined) return;
+  const text = `${vm_id} runs on host ${host}, not on ${report.host}: set migrating for a live migration, or force if it no longer runs there`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+}

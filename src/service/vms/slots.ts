@@ -1,0 +1,169 @@
+import { invalid, PoolError } from '../../errors.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+import type { Declaration, DeclaredNic } from './declaration.ts';
+import { isSameAllocation, type VmFinder } from './vm.ts';
+
+/** The address of one declared NIC in one network. */
+export interface Slot {
+  readonly nic: DeclaredNic;
+  /** The position of the NIC in the declaration. */
+  readonly position: number;
+  /** The network that the declaration names, or the one that a renumbering leads to. */
+  readonly network: Network;
+  /** The requested address. */
+  readonly ip: string | undefined;
+  /** The allocation that the slot keeps, perhaps under another NIC name until now; undefined: it needs a new one. */
+  readonly current: LocatedAllocation | undefined;
+}
+
+/** A slot before it is matched, with the network as the declaration names it. */
+type Wish = Omit<Slot, 'current'>;
+
+interface SlotMatcherOptions {
+  readonly finder: VmFinder;
+  readonly forwarding: Forwarding;
+  readonly visibility: Visibility;
+}
+
+/** Matches the NICs of a declaration with the allocations that the VM has. */
+export class SlotMatcher {
+  readonly #finder: VmFinder;
+  readonly #forwarding: Forwarding;
+  readonly #visibility: Visibility;
+
+  constructor({ finder, forwarding, visibility }: SlotMatcherOptions) {
+    this.#finder = finder;
+    this.#forwarding = forwarding;
+    this.#visibility = visibility;
+  }
+
+  /**
+   * A NIC keeps the address that has its MAC or the requested IP; otherwise the one that has its name; otherwise the VM's address
+   * without a NIC name, as hooks allocate it.
+   *
+   * @param existing the allocations of the VM that the scope may see
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`, `invalid_address`, `address_mismatch`
+   */
+  match(scope: Scope, declaration: Declaration, existing: readonly LocatedAllocation[]): Slot[] {
+    const wishes = declaration.nics.flatMap((nic, position) => this.#wishesOf(scope, declaration, nic, position));
+    const names = [...new Set(existing.map(({ allocation }) => allocation.nic))];
+    const networkOf = ({ network, ip }: Wish, nic: string) =>
+      this.#forwarding.resolve(scope, { network: network.id, owner: { vm_id: declaration.vmId, nic }, ip }).network;
+    const matched = wishes.map((wish) => {
+      const candidates = names.flatMap((name) => {
+        const network = networkOf(wish, name);
+        return existing.find((each) => each.network === network && each.allocation.nic === name) ?? [];
+      });
+      return { wish, candidates, current: identified(wish, candidates) };
+    });
+    for (const each of matched) {
+      const unnamed = each.candidates.find((candidate) => isUnnamedFor(each.wish, candidate));
+      const isTaken = matched.some(({ wish, current }) => current === unnamed && wish.nic !== each.wish.nic);
+      if (!isTaken) each.current ??= unnamed;
+    }
+    const slots = matched.map(({ wish, current }) => {
+      return { ...wish, network: current?.network ?? networkOf(wish, wish.nic.name), current };
+    });
+    const all = distinct([...slots, ...slots.flatMap((slot) => this.#twinOf(slot, existing))]);
+    refuseShared(all);
+    return all;
+  }
+
+  #wishesOf(scope: Scope, { vrf }: Declaration, nic: DeclaredNic, position: number): Wish[] {
+    const field = `nics[${position}]`;
+    if (vrf !== undefined && (nic.vrf ?? vrf) !== vrf)
+      throw invalid(`${field}.vrf`, `the request is limited to the VRF ${vrf}`);
+    const networks = nic.networks.map((text) => this.#visibility.resolveNetwork(scope, text, nic.vrf ?? vrf));
+    if (new Set(networks).size < networks.length) throw invalid(`${field}.networks`, 'it lists a network twice');
+    if (new Set(networks.map((network) => network.vrf)).size > 1)
+      throw invalid(`${field}.networks`, 'the networks of one NIC must be in the same VRF');
+    const { ips = [], pool } = nic;
+    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
+      throw invalid(`${field}.pool`, `none of the NIC's networks has a pool named ${pool}`);
+    const stray = ips.find((ip) => networks.every((network) => network.offsetOf(ip) === undefined));
+    if (stray !== undefined) {
+      const text = `${field}.ips is invalid: ${JSON.stringify(stray)} is not an address in one of the NIC's networks`;
+      throw new PoolError('invalid_address', text, { field: `${field}.ips`, ip: stray });
+    }
+    return networks.map((network) => {
+      const [ip, second] = ips.filter((each) => network.offsetOf(each) !== undefined);
+      if (second !== undefined) throw invalid(`${field}.ips`, `a NIC can have only one address in ${network.cidrText}`);
+      return { nic, position, network, ip };
+    });
+  }
+
+  /** Only the NIC name links the two addresses of a renumbering, so a slot keeps both or neither. */
+  #twinOf(slot: Slot, existing: readonly LocatedAllocation[]): Slot[] {
+    const twin = slot.current && this.#finder.twinOf(slot.current);
+    if (!twin) return [];
+    const current = existing.find((each) => isSameAllocation(each, twin));
+    if (current) return [{ ...slot, network: current.network, ip: undefined, current }];
+    if (twin.allocation.nic === slot.nic.name) return [];
+    const text = `This token cannot rename a NIC in ${slot.network.cidrText} while the network is being renumbered`;
+    throw new PoolError('renumbering_conflict', text, { field: `nics[${slot.position}].name` });
+  }
+}
+
+/** The allocation with the MAC or the IP of a wish, or else with its name. */
+function identified(wish: Wish, candidates: readonly LocatedAllocation[]): LocatedAllocation | undefined {
+  const { nic, ip } = wish;
+  const hasIp = ({ network, allocation }: LocatedAllocation) =>
+    ip !== undefined && network.offsetOf(ip) === allocation.offset;
+  const hasMac = ({ allocation }: LocatedAllocation) => nic.mac !== undefined && allocation.attributes.mac === nic.mac;
+  const own = candidates.find(({ allocation }) => allocation.nic === nic.name);
+  if (own && hasMac(own)) return own;
+  const others = candidates.filter((each) => each !== own && isRenamable(each));
+  const other = others.find(hasIp) ?? others.find(hasMac);
+  if (own && other) throw renameError(wish, other);
+  return own ?? other;
+}
+
+function isUnnamedFor({ nic: { mac = 'auto' }, ip }: Wish, located: LocatedAllocation): boolean {
+  const { nic, attributes } = located.allocation;
+  const isOtherMac = mac !== 'auto' && attributes.mac !== undefined;
+  return nic === '' && ip === undefined && !isOtherMac && isRenamable(located);
+}
+
+/** Floating addresses and lists are found by their NIC name, and a range or a prefix is not the address of a NIC. */
+function isRenamable({ allocation: { nic, size, attributes } }: LocatedAllocation): boolean {
+  return size === 1n && attributes.prefix_length === undefined && !attributes.floating && !nic.includes('#');
+}
+
+/** A renumbering may lead two networks of a NIC to the same one. */
+function distinct(slots: readonly Slot[]): Slot[] {
+  const found = new Map<string, Slot>();
+  for (const slot of slots) {
+    const key = `${slot.position} ${slot.network.id}`;
+    const earlier = found.get(key);
+    if (!earlier || (earlier.ip === undefined && slot.ip !== undefined)) found.set(key, slot);
+  }
+  return [...found.values()].sort((a, b) => a.position - b.position);
+}
+
+/** Refuses two slots that want the same address. */
+function refuseShared(slots: readonly Slot[]): void {
+  const taken = new Set<string>();
+  for (const slot of slots) {
+    const { network, current, ip } = slot;
+    const offset = current?.allocation.offset ?? (ip === undefined ? undefined : network.offsetOf(ip));
+    if (offset === undefined) continue;
+    const key = `${network.id} ${offset}`;
+    if (!taken.has(key)) taken.add(key);
+    else if (current) throw renameError(slot, current);
+    else throw invalid(`nics[${slot.position}].ips`, `another NIC also asks for ${network.ipAt(offset)}`);
+  }
+}
+
+/** Any guess would release or move an address that the guest may be using. */
+function renameError({ nic, position }: Wish, { network, allocation }: LocatedAllocation): PoolError {
+  const ip = network.ipAt(allocation.offset);
+  const holder = allocation.nic === '' ? 'the unnamed NIC' : allocation.nic;
+  const text =
+    `The name, MAC, and address of ${nic.name} match different NICs of this VM; ${ip} belongs to ${holder}. ` +
+    'Remove or rename one NIC first, and reuse its name or MAC in a second request';
+  return new PoolError('address_mismatch', text, { field: `nics[${position}]`, network: network.id, ip });
+}

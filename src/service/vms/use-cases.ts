@@ -1,0 +1,29 @@
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import type { AllocationsOptions } from '../allocations/allocations.ts';
+import type { AllocationCounters } from '../allocations/counters.ts';
+import type { Listing } from '../allocations/listing.ts';
+import type { Quotas } from '../core/quotas.ts';
+import { VmChanges } from './changes.ts';
+import { VmDirectory } from './directory.ts';
+import { SlotMatcher } from './slots.ts';
+import { VmFinder } from './vm.ts';
+
+export interface VmUseCases {
+  readonly vmDirectory: VmDirectory;
+  readonly vmChanges: VmChanges;
+}
+
+interface VmOptions extends AllocationsOptions {
+  readonly renumberings: RenumberingTable;
+  readonly listing: Listing;
+  readonly quotas: Quotas;
+  readonly counters: AllocationCounters;
+}
+
+export function vmUseCases(options: VmOptions): VmUseCases {
+  const shared = { ...options, finder: new VmFinder(options) };
+  return {
+    vmDirectory: new VmDirectory(shared),
+    vmChanges: new VmChanges({ ...shared, matcher: new SlotMatcher(shared) }),
+  };
+}

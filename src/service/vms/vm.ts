@@ -1,0 +1,151 @@
+import { PoolError } from '../../errors.ts';
+import { findTwin } from '../../plan/renumbering/addresses.ts';
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { declaredPosition } from '../../pool/declaration.ts';
+import { byPosition } from '../../pool/tree/network-order.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+
+/** A view of the allocations that have the same `vm_id`. It is never stored. */
+export interface Vm {
+  readonly id: string;
+  readonly hostname: string | undefined;
+  readonly host: string | undefined;
+  readonly migratingTo: string | undefined;
+  /** Declared NICs in the order of their declaration, followed by the others. */
+  readonly nics: readonly VmNic[];
+}
+
+export interface VmNic {
+  readonly name: string;
+  readonly mac: string | undefined;
+  /** IPv4 before IPv6. */
+  readonly addresses: readonly VmAddress[];
+}
+
+export interface VmAddress extends LocatedAllocation {
+  readonly isDeclared: boolean;
+  /** During a renumbering, the address that the NIC keeps when this one is released. */
+  readonly replacedBy: string | undefined;
+}
+
+/** Names a VM. */
+export interface VmReference {
+  readonly vmId: string;
+  /** Only its allocations in this VRF; undefined: in all VRFs. */
+  readonly vrf?: string | undefined;
+}
+
+interface VmFinderOptions {
+  readonly pool: AddressSpace;
+  readonly visibility: Visibility;
+  readonly renumberings: RenumberingTable;
+}
+
+/** Finds the allocations of a VM, and assembles them. */
+export class VmFinder {
+  readonly #pool: AddressSpace;
+  readonly #visibility: Visibility;
+  readonly #renumberings: RenumberingTable;
+
+  constructor({ pool, visibility, renumberings }: VmFinderOptions) {
+    this.#pool = pool;
+    this.#visibility = visibility;
+    this.#renumberings = renumberings;
+  }
+
+  /** The allocations of a VM that a scope may see, in the order of a list. Leases may have expired. */
+  visible(scope: Scope, reference: VmReference): LocatedAllocation[] {
+    const all = this.onAnyHost(scope, reference);
+    return all.filter(({ allocation }) => this.#visibility.canSeeAllocation(scope, allocation.attributes));
+  }
+
+  /** As {@link visible}, including what a token that is limited to a host must not see. */
+  onAnyHost(scope: Scope, { vmId, vrf }: VmReference): LocatedAllocation[] {
+    return this.#pool
+      .ofVm(vmId)
+      .filter(({ network }) => (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network))
+      .sort(byAddress);
+  }
+
+  /** The address that the same NIC has in the other network of a renumbering, whether or not a scope may see it. */
+  twinOf({ network, allocation }: LocatedAllocation): LocatedAllocation | undefined {
+    const id = this.#renumberings.partners.get(network.id);
+    const partner = id === undefined ? undefined : this.#pool.find(id);
+    const twin = findTwin(partner, allocation);
+    return partner && twin && { network: partner, allocation: twin };
+  }
+
+  /** Whether a renumbering decides when an address is released. */
+  isBeingRenumbered(located: LocatedAllocation): boolean {
+    const { id } = located.network;
+    const partner = this.#renumberings.partners.get(id);
+    if (partner === undefined) return false;
+    return this.#renumberings.all.get(id)?.target === partner || this.twinOf(located) !== undefined;
+  }
+
+  /** @param vmId used if there is no allocation, which would have the stored spelling */
+  assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
+    const sorted = [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
+    const nics = new Map<string, VmAddress[]>();
+    for (const located of sorted) {
+      const { network, allocation } = located;
+      const key = `${network.vrf} ${nicNameOf(located)}`;
+      const isDeclared = declaredPosition(allocation.attributes) !== undefined;
+      const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
+      nics.set(key, [...(nics.get(key) ?? []), address]);
+    }
+    const attributes = sorted.map(({ allocation }) => allocation.attributes);
+    const placed = attributes.find(({ host }) => host !== undefined);
+    return {
+      id: sorted[0]?.allocation.vm_id ?? vmId,
+      // The name of a floating address is that of a service.
+      hostname: attributes.find(({ hostname, floating }) => hostname !== undefined && !floating)?.hostname,
+      host: placed?.host,
+      migratingTo: placed?.migrating_to,
+      nics: [...nics.values()].map(nicOf),
+    };
+  }
+
+  #replacementOf({ network, allocation }: LocatedAllocation, all: readonly LocatedAllocation[]): string | undefined {
+    const partner = this.#renumberings.partners.get(network.id);
+    if (partner === undefined || allocation.attributes.floating) return undefined;
+    const twin = all.find((other) => other.network.id === partner && other.allocation.nic === allocation.nic);
+    if (!twin || twin.allocation.attributes.floating) return undefined;
+    const own = this.#renumberings.all.get(network.id);
+    const isOld = own?.target === partner;
+    const isAborting = (isOld ? own : this.#renumberings.all.get(partner))?.status === 'aborting';
+    return isOld === isAborting ? undefined : twin.network.ipAt(twin.allocation.offset);
+  }
+}
+
+export function vmNotFoundError(vm_id: string): PoolError {
+  return new PoolError('allocation_not_found', `VM ${vm_id} not found: it has no address`, { vm_id });
+}
+
+export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): boolean {
+  return a.network === b.network && a.allocation.offset === b.allocation.offset;
+}
+
+function nicOf(addresses: VmAddress[]): VmNic {
+  const [first] = addresses;
+  const macs = addresses.flatMap(({ allocation }) => allocation.attributes.mac ?? []);
+  return { name: first ? nicNameOf(first) : '', mac: macs[0], addresses: addresses.sort(byAddress) };
+}
+
+/** The further addresses of a list (`eth0#1`, `eth0#2`) belong to the NIC of the first. */
+function nicNameOf({ allocation: { nic } }: LocatedAllocation): string {
+  return nic.replace(/#\d+$/, '');
+}
+
+function byAddress(a: LocatedAllocation, b: LocatedAllocation): number {
+  return a.network === b.network ? Number(a.allocation.offset - b.allocation.offset) : byPosition(a.network, b.network);
+}
+
+function byNic({ allocation: a }: LocatedAllocation, { allocation: b }: LocatedAllocation): number {
+  const last = Number.MAX_SAFE_INTEGER;
+  const difference = (declaredPosition(a.attributes) ?? last) - (declaredPosition(b.attributes) ?? last);
+  return difference || Number(a.nic > b.nic) - Number(a.nic < b.nic);
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { before, describe, it } from 'node:test';
+import type { DeclaredVm, Vm } from '../../src/client/client.ts';
+import { served } from './served.ts';
+
+const { run, output, json } = served('10.50.0.0/24');
+const ipsOf = ({ nics }: Vm) => nics.map(({ name, addresses }) => [name, ...addresses.map(({ ip }) => ip)]);
+
+describe('ippool vm', () => {
+  before(() => output('network', 'add', 'fd00:5::/64', '--name', 'six'));
+
+  it('declares, shows, lists, and deletes a VM', async () => {
+    const shown = await output(
+      'vm',
+      'set',
+      'web',
+      '-n',
+      'default,six',
+      '--mac',
+      'auto',
+      '--hostname',
+      '4711',
+      '--host',
+      'hv1',
+    );
+    assert.match(
+      shown,
+      /Hostname: +4711\n.*hv1\n +NIC eth0: +10\.50\.0\.2\/24, fd00:5::1\/64, MAC 02:69:0a:32:00:02\n/,
+    );
+    assert.equal(await output('vm', 'show', 'web'), shown);
+    assert.match(await output('vm', 'list', '--host', 'hv1'), /web +4711 +hv1 +10\.50\.0\.2,fd00:5::1/);
+    assert.deepEqual(await json('vm', 'list', '--host', 'hv2'), []);
+    assert.match((await run('vm', 'set', 'web', '-n', 'default', '--host', 'hv2')).stderr, /runs on host hv1/);
+    await output('vm', 'delete', 'web');
+    assert.notEqual((await run('vm', 'show', 'web')).code, 0);
+    await output('vm', 'delete', 'web', '--ignore-not-found');
+  });
+
+  it('takes several NICs, and only shows the result of a dry run', async () => {
+    const nics = [
+      '--nic',
+      'a,network=default,network=six,ip=10.50.0.9,ip=fd00:5::9',
+      '--nic',
+      'b,network=six,ip=fd00:5::b',
+    ];
+    const dry = await json<DeclaredVm>('vm', 'set', 'db', ...nics, '--dry-run');
+    assert.deepEqual(ipsOf(dry), [
+      ['a', '10.50.0.9', 'fd00:5::9'],
+      ['b', 'fd00:5::b'],
+    ]);
+    assert.notEqual((await run('vm', 'show', 'db')).code, 0);
+  });
+
+  it('refuses NICs that it does not understand', async () => {
+    const cases: [string[], RegExp][] = [
+      [[], /Specify the NICs/],
+      [['--nic', 'eth0'], /needs a network for eth0/],
+      [['--nic', 'network=default'], /must begin with the name/],
+      [['--nic', 'eth0,net=default'], /unknown key net/],
+      [['--nic', 'eth0,network=default,mac='], /no value for mac/],
+      [['--nic', 'eth0,network=default', '--mac', 'auto'], /cannot be combined/],
+    ];
+    for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
+  });
+});

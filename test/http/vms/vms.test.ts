@@ -1,0 +1,361 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Vm } from '../../../src/api/schemas/vms.ts';
+import { assertError } from '../../support/error-response.ts';
+import { ipsOf, MAC, nic, OTHER_MAC, startVmSite } from './site.ts';
+
+const UUID = '0b5f7a2c-9d3e-4f6a-8b1c-2d4e6f8a0b1c';
+const WAN = { networks: ['wan'] };
+
+describe('PUT /vms/{vm_id}', () => {
+  it('allocates every address with its network settings, and changes nothing when repeated', async () => {
+    const { put, patch, vm, feed } = await startVmSite();
+    const settings = {
+      dns_servers: ['10.9.0.53'],
+      domain: 'vm.test',
+      mtu: 1400,
+      routes: [{ to: '10.8.0.0/16', via: '10.1.0.1' }],
+    };
+    await patch('/networks/lan', settings);
+    const nics = [nic('eth1', { networks: ['lan6', 'lan'], mac: 'auto' }), nic('eth0', { ...WAN, mac: MAC })];
+    const request = { hostname: 'web1', host: 'hv1', nics };
+    const first = await put('web1', request);
+    assert.equal(first.status, 201, first.text);
+    const { released, dry_run, ...view } = first.body;
+    assert.deepEqual([released, dry_run, view.hostname, view.host], [[], false, 'web1', 'hv1']);
+    assert.deepEqual(Object.entries(ipsOf(view)), [
+      ['eth1', ['10.1.0.2', 'fd00:1::2']],
+      ['eth0', ['10.2.0.2']],
+    ]);
+    const address = view.nics[0]!.addresses[0]!;
+    assert.deepEqual(address, {
+      ...address,
+      ...settings,
+      prefix_length: 24,
+      gateway: '10.1.0.1',
+      network: '10.1.0.0/24',
+    });
+    assert.deepEqual(await vm('web1'), view);
+
+    const { position } = feed;
+    const second = await put('web1', request);
+    assert.deepEqual([second.status, second.body, feed.position], [200, first.body, position]);
+  });
+
+  it('gives all addresses of a NIC one MAC, which stays when the NIC changes networks', async () => {
+    const { declare, ips } = await startVmSite();
+    const { mac } = (await declare('a', [nic('eth0', { networks: ['lan', 'lan6'], mac: 'auto' })])).nics[0]!;
+    assert.deepEqual(await ips(`?mac=${mac}`), ['10.1.0.2', 'fd00:1::2']);
+    await declare('a', [nic('eth0', { ...WAN, mac: 'auto' })]);
+    assert.deepEqual(await ips(`?mac=${mac}`), ['10.2.0.2']);
+  });
+
+  it('releases only what an earlier PUT declared, and never a floating address', async () => {
+    const { declare, give } = await startVmSite();
+    await declare('a', [nic('eth0'), nic('eth1', WAN), nic('eth2', { ips: ['10.1.0.9'] })]);
+    await give({ network: 'lan', vm_id: 'a', nic: 'extra', ip: '10.1.0.50' });
+    await give({ network: 'wan', vm_id: 'a', nic: 'ha', ip: '10.2.0.9', floating: true });
+    const vm = await declare('a', [nic('eth0')]);
+    assert.deepEqual(
+      vm.released.map(({ ip }) => ip),
+      ['10.1.0.9', '10.2.0.2'],
+    );
+    assert.deepEqual(ipsOf(vm), { eth0: ['10.1.0.2'], extra: ['10.1.0.50'], ha: ['10.2.0.9'] });
+  });
+
+  it('does not release a declared address that has become floating, or that another VM has adopted', async () => {
+    const { declare, post, patch } = await startVmSite();
+    const before = await declare('a', [nic('vip'), nic('eth1', WAN)]);
+    await post('/allocations', { network: 'lan', vm_id: 'a', nic: 'vip', ip: '10.1.0.2', floating: true });
+    await patch(`/allocations/${before.nics[1]!.addresses[0]!.allocation_id}`, { vm_id: 'b', force: true });
+    assert.deepEqual(ipsOf(await declare('a', [])), { vip: ['10.1.0.2'] });
+    assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.1.0.3'], eth1: ['10.2.0.2'] });
+  });
+
+  it("adopts a hook's unnamed address by its MAC, with its ID, host, and labels", async () => {
+    const { declare, give, get } = await startVmSite();
+    const { id } = await give({ network: 'lan', vm_id: 'a', mac: MAC, host: 'hv1', labels: { team: 'web' } });
+    const vm = await declare('a', [nic('eth0', { mac: 'auto' }), nic('eth1', { mac: MAC })]);
+    assert.deepEqual(ipsOf(vm), { eth0: ['10.1.0.3'], eth1: ['10.1.0.2'] });
+    const { body } = await get(`/allocations/${id}`);
+    assert.deepEqual([body.nic, body.host, body.labels?.team], ['eth1', 'hv1', 'web']);
+  });
+
+  it('adopts an unnamed address without a MAC, but not one with another MAC', async () => {
+    const { declare, give } = await startVmSite();
+    await give({ network: 'lan', vm_id: 'a' });
+    await give({ network: 'wan', vm_id: 'b', mac: OTHER_MAC });
+    assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC }), nic('eth1')])), {
+      eth0: ['10.1.0.2'],
+      eth1: ['10.1.0.3'],
+    });
+    assert.deepEqual(ipsOf(await declare('b', [nic('eth0', { ...WAN, mac: MAC })])), {
+      eth0: ['10.2.0.3'],
+      '': ['10.2.0.2'],
+    });
+  });
+
+  it('follows the MAC when a NIC is renamed, and refuses to guess when name and MAC disagree', async () => {
+    const { declare, put, vm } = await startVmSite();
+    await declare('a', [nic('eth0', { mac: MAC }), nic('eth1', { mac: OTHER_MAC })]);
+    const renamed = { eth0: ['10.1.0.2'], ens4: ['10.1.0.3'] };
+    assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC }), nic('ens4', { mac: OTHER_MAC })])), renamed);
+    assertError(await put('a', { nics: [nic('eth0', { mac: OTHER_MAC })] }), 409, 'address_mismatch', 'nics[0]');
+    assertError(await put('a', { nics: [nic('new', { mac: MAC }), nic('eth0')] }), 409, 'address_mismatch', 'nics[1]');
+    assert.deepEqual(ipsOf(await vm('a')), renamed);
+  });
+
+  it('allocates requested addresses and from pools, and never replaces an address', async () => {
+    const { declare, put, patch } = await startVmSite();
+    await patch('/networks/wan', { pools: [{ name: 'db', range: '10.2.0.100-10.2.0.109' }] });
+    const nics = [
+      nic('eth0', { networks: ['lan', 'lan6'], ips: ['FD00:1::0:7'] }),
+      nic('eth1', { networks: ['wan', 'lan6'], pool: 'db' }),
+    ];
+    assert.deepEqual(ipsOf(await declare('a', nics)), {
+      eth0: ['10.1.0.2', 'fd00:1::7'],
+      eth1: ['10.2.0.100', 'fd00:1::2'],
+    });
+    assertError(
+      await put('a', { nics: [nic('eth0', { ips: ['10.1.0.77'] })] }),
+      409,
+      'address_mismatch',
+      'nics[0].ips',
+    );
+    assertError(await put('b', { nics: [nic('eth0', { ips: ['10.1.0.2'] })] }), 409, 'address_taken', 'ip');
+  });
+
+  it('changes nothing if one network is full or over its quota, and a dry run says so', async () => {
+    const { declare, put, vm, add, patch } = await startVmSite();
+    await add('10.3.0.1/32', { name: 'tiny' });
+    await patch('/networks/wan', { max_addresses: 1 });
+    await declare('other', [nic('eth0', { networks: ['tiny', 'wan'] })]);
+    await declare('a', [nic('old')]);
+    for (const path of ['a', 'a?dry_run=true']) {
+      assertError(await put(path, { nics: [nic('eth0'), nic('eth1', { networks: ['tiny'] })] }), 503, 'pool_exhausted');
+      assert.match((await put(path, { nics: [nic('eth0'), nic('eth1', WAN)] })).text, /quota_exceeded/);
+    }
+    assert.deepEqual(ipsOf(await vm('a')), { old: ['10.1.0.2'] });
+  });
+
+  it('reports a dry run like the real request', async () => {
+    const { declare, feed } = await startVmSite();
+    await declare('a', [nic('eth0')]);
+    const { position } = feed;
+    const dry = await declare('a?dry_run=true', [nic('eth1', WAN)]);
+    assert.equal(feed.position, position);
+    assert.deepEqual(dry, { ...(await declare('a', [nic('eth1', WAN)])), dry_run: true });
+  });
+
+  it('renews a lease only with ttl, and replaces one that has expired', async () => {
+    const { declare, pass, get } = await startVmSite();
+    const endOf = async (more: object) => (await declare('a', [nic('eth0')], more)).nics[0]!.addresses[0]!.expires_at;
+    const first = await endOf({ ttl: 60 });
+    pass(30_000);
+    assert.equal(await endOf({}), first);
+    assert.equal(Date.parse((await endOf({ ttl: 60 }))!) - Date.parse(first!), 30_000);
+    pass(60_000);
+    assertError(await get('/vms/a'), 404, 'allocation_not_found');
+    assert.deepEqual((await get('/vms')).body, []);
+    assert.equal(await endOf({}), null);
+  });
+
+  it('treats a UUID in either case as one VM', async () => {
+    const { declare, get, remove, ips } = await startVmSite();
+    await declare(UUID.toUpperCase(), [nic('eth0')]);
+    const vm = await declare(UUID, [nic('eth0'), nic('eth1', WAN)]);
+    assert.deepEqual([vm.vm_id, ipsOf(vm)], [UUID.toUpperCase(), { eth0: ['10.1.0.2'], eth1: ['10.2.0.2'] }]);
+    assert.equal((await get<Vm[]>('/vms')).body.length, 1);
+    await remove(`/vms/${UUID}`);
+    assert.deepEqual(await ips(''), []);
+  });
+
+  it('refuses invalid bodies and names the field', async () => {
+    const { put, ips } = await startVmSite();
+    const cases: [object, string][] = [
+      [{ hostname: 'a' }, 'nics'],
+      [{ nics: null }, 'nics'],
+      [{ nics: [], dry_run: true }, 'dry_run'],
+      [{ nics: [], force: true }, 'force'],
+      [{ nics: [nic('a"\nb')] }, 'nics[0].name'],
+      [{ nics: [nic('a'), nic('a')] }, 'nics[1].name'],
+      [{ nics: [nic('a', { ip: '10.1.0.9' })] }, 'nics[0].ip'],
+      [{ nics: [nic('a', { mac: 'x' })] }, 'nics[0].mac'],
+      [{ nics: [nic('a', { mac: MAC }), nic('b', { mac: MAC })] }, 'nics[1].mac'],
+      [{ nics: [nic('a', { networks: ['lan', '10.1.0.0/24'] })] }, 'nics[0].networks'],
+      [{ nics: [nic('a', { pool: 'none' })] }, 'nics[0].pool'],
+      [{ nics: [nic('a', { ips: ['10.2.0.9'] })] }, 'nics[0].ips'],
+      [{ nics: [nic('a', { ips: ['10.1.0.8', '10.1.0.9'] })] }, 'nics[0].ips'],
+      [{ nics: [nic('a', { ips: ['10.1.0.9'] }), nic('b', { ips: ['10.1.0.9'] })] }, 'nics[1].ips'],
+    ];
+    for (const [body, field] of cases) {
+      const { status, text } = await put('a', body);
+      assert.deepEqual(
+        [status, (JSON.parse(text) as { details: { field: string } }).details.field],
+        [400, field],
+        text,
+      );
+    }
+    assert.deepEqual(await ips(''), []);
+  });
+});
+
+describe('a VM on a host', () => {
+  const NICS = [nic('eth0')];
+  const placeOf = ({ host, migrating_to }: Vm) => [host, migrating_to];
+
+  it('is taken over only by a migration or by force', async () => {
+    const { declare, put, give, get } = await startVmSite();
+    const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'extra', host: 'hv1' });
+    for (const more of [{}, { migrating: false }])
+      assertError(await put('a', { nics: NICS, host: 'hv2', ...more }), 409, 'host_mismatch', 'host');
+    assert.deepEqual(placeOf(await declare('a', NICS)), ['hv1', null]);
+    assert.deepEqual(placeOf(await declare('a', NICS, { host: 'hv2', force: true })), ['hv2', null]);
+    assert.equal((await get(`/allocations/${id}`)).body.host, 'hv2', 'all addresses move');
+  });
+
+  it('keeps its addresses through a migration, whoever repeats the PUT', async () => {
+    const { declare, remove, vm } = await startVmSite();
+    await declare('a', NICS, { host: 'hv1' });
+    await declare('a', NICS, { host: 'hv2', migrating: true });
+    const both = [...NICS, nic('eth1', WAN)];
+    for (const host of ['hv1', 'hv2', undefined])
+      assert.deepEqual(placeOf(await declare('a', both, { host })), ['hv1', 'hv2']);
+    assertError(await remove('/vms/a?host=hv1'), 409, 'host_mismatch');
+    assert.deepEqual(
+      [placeOf(await vm('a')), ipsOf(await vm('a'))],
+      [['hv2', null], { eth0: ['10.1.0.2'], eth1: ['10.2.0.2'] }],
+    );
+    assert.equal((await remove('/vms/a?host=hv2')).status, 200);
+  });
+
+  it("is hidden from another host's token until it is handed over", async () => {
+    const { declare, put, get, remove, limit } = await startVmSite();
+    limit({ host: 'hv1' });
+    assert.equal((await declare('a', NICS)).host, 'hv1');
+    assertError(await put('a', { nics: NICS, host: 'hv2', force: true }), 403, 'forbidden', 'host');
+    limit({ host: 'hv2' });
+    assertError(await get('/vms/a'), 404, 'allocation_not_found');
+    assertError(await remove('/vms/a?host=hv1'), 404, 'allocation_not_found');
+    assert.deepEqual((await get('/vms')).body, []);
+    for (const more of [{}, { host: 'hv2', force: true }, { host: 'hv2', migrating: true }]) {
+      const response = await put('a', { nics: [nic('eth1', WAN)], ...more });
+      assertError(response, 409, 'host_mismatch', 'vm_id');
+      assert.doesNotMatch(response.text, /hv1|10\.1/);
+    }
+    limit({ host: 'hv1' });
+    await declare('a', NICS, { host: 'hv2', migrating: true });
+    limit({ host: 'hv2' });
+    assert.deepEqual(placeOf(await declare('a', NICS, { host: 'hv2', migrating: false })), ['hv2', null]);
+  });
+});
+
+describe('a VM in several scopes', () => {
+  it('shows and releases nothing outside the networks of a token', async () => {
+    const { declare, remove, vm, limit, ips } = await startVmSite();
+    await declare('a', [nic('eth0'), nic('eth1', WAN)]);
+    limit({ networks: new Set(['default']) });
+    assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.1.0.2'] });
+    assert.deepEqual((await declare('a', [nic('eth0')])).released, []);
+    await remove('/vms/a');
+    limit({});
+    assert.deepEqual(await ips(''), ['10.2.0.2']);
+  });
+
+  it('is not confused with a VM of the same ID in another VRF', async () => {
+    const { declare, put, remove, add, vm, ips } = await startVmSite();
+    await add('10.7.0.0/24', { name: 'lan', vrf: 'blue' });
+    await declare('a', [nic('eth0', { vrf: 'blue' })], { host: 'hv1' });
+    assertError(await put('a', { nics: [nic('eth0', WAN)] }), 409, 'ambiguous_vrf', 'vrf');
+    await declare('a?vrf=default', [nic('eth0')], { host: 'hv2' });
+    assert.deepEqual(ipsOf(await vm('a?vrf=blue')), { eth0: ['10.7.0.1'] });
+    assertError(await put('a', { nics: [] }), 409, 'ambiguous_vrf', 'vrf');
+    assertError(await remove('/vms/a'), 409, 'ambiguous_vrf', 'vrf');
+    await remove('/vms/a?all_vrfs=true');
+    assert.deepEqual(await ips(''), []);
+  });
+});
+
+describe('a VM during a renumbering', () => {
+  async function renumbered(before: (site: Awaited<ReturnType<typeof startVmSite>>) => Promise<unknown>) {
+    const site = await startVmSite();
+    await before(site);
+    await site.post('/networks/lan/renumbering', { to: 'wan' });
+    site.pass(10_000);
+    await site.renumberingJob.run();
+    return site;
+  }
+
+  it('keeps both addresses, whatever a PUT lists, until the renumbering releases one', async () => {
+    const { declare, post } = await renumbered((site) => site.declare('a', [nic('eth0')]));
+    for (const nics of [[nic('eth0')], [nic('eth0', WAN)], [nic('eth0', { networks: ['lan', 'wan'] })], []]) {
+      const addresses = (await declare('a', nics)).nics[0]!.addresses.map(({ ip, replaced_by }) => [ip, replaced_by]);
+      assert.deepEqual(addresses, [
+        ['10.1.0.2', '10.2.0.2'],
+        ['10.2.0.2', undefined],
+      ]);
+    }
+    await post('/networks/lan/renumbering/confirm', { vm_ids: ['a'] });
+    assert.deepEqual(ipsOf(await declare('a', [nic('eth0')])), { eth0: ['10.2.0.2'] });
+    assert.deepEqual(ipsOf(await declare('b', [nic('eth0')])), { eth0: ['10.2.0.3'] });
+  });
+
+  it('renames both addresses when it adopts one, so that they stay a pair', async () => {
+    const { declare, post, ips } = await renumbered(({ give }) => give({ network: 'lan', vm_id: 'a', mac: MAC }));
+    assert.deepEqual(ipsOf(await declare('a', [nic('eth0', { mac: MAC })])), { eth0: ['10.1.0.2', '10.2.0.2'] });
+    await post('/networks/lan/renumbering/confirm', { vm_ids: ['a'] });
+    assert.deepEqual(await ips(''), ['10.2.0.2']);
+  });
+});
+
+describe('DELETE /vms/{vm_id}', () => {
+  it('releases everything, unless it is a dry run, and then responds 404', async () => {
+    const { declare, give, remove, ips } = await startVmSite();
+    await declare('a', [nic('eth0')]);
+    await give({ network: 'wan', vm_id: 'a', nic: 'ha', ip: '10.2.0.9', floating: true });
+    const dry = await remove('/vms/a?dry_run=true');
+    assert.deepEqual(await ips(''), ['10.1.0.2', '10.2.0.9']);
+    assert.deepEqual((await remove('/vms/a')).body, { ...dry.body, dry_run: false });
+    assert.deepEqual(await ips(''), []);
+    assertError(await remove('/vms/a'), 404, 'allocation_not_found');
+  });
+});
+
+describe('GET /vms', () => {
+  it('lists each VM once, by host, network, or name, in pages', async () => {
+    const { declare, give, get } = await startVmSite();
+    await declare('a', [nic('eth0', { networks: ['lan', 'lan6'] }), nic('eth1', WAN)], {
+      host: 'hv1',
+      hostname: 'Web',
+    });
+    await give({ network: 'lan' });
+    await declare('b', [nic('eth0', WAN)], { host: 'hv2' });
+    await give({ network: 'lan6', vm_id: 'c', host: 'hv1' });
+    const ids = async (query: string) => {
+      const found: string[] = [];
+      for (let path: string | undefined = `/vms?limit=1&${query}`; path !== undefined;) {
+        const page: Awaited<ReturnType<typeof get<Vm[]>>> = await get<Vm[]>(path);
+        found.push(...page.body.map(({ vm_id }) => vm_id));
+        path = /<\/api\/v1(.+)>/.exec(page.get('Link') ?? '')?.[1];
+      }
+      return found.join(' ');
+    };
+    const expected = {
+      '': 'a b c',
+      'host=hv1': 'a c',
+      'network=wan': 'a b',
+      'hostname=web': 'a',
+      'network=lan6&host=hv2': '',
+    };
+    for (const [query, vms] of Object.entries(expected)) assert.equal(await ids(query), vms, query);
+  });
+
+  it('finds a VM after its network is split or moved', async () => {
+    const { declare, post, vm } = await startVmSite();
+    await declare('a', [nic('eth0', { ...WAN, ips: ['10.2.0.200'] })]);
+    assert.equal((await post('/networks/wan/split', { prefix_length: 25, gateway: 'first' })).status, 200);
+    assert.equal((await vm('a')).nics[0]!.addresses[0]!.network, '10.2.0.128/25');
+    await post(`/networks/${encodeURIComponent('10.2.0.128/25')}/move`, { vrf: 'blue' });
+    assert.deepEqual(ipsOf(await vm('a?vrf=blue')), { eth0: ['10.2.0.200'] });
+  });
+});

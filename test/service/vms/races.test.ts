@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import type { Declaration } from '../../../src/service/vms/declaration.ts';
+import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
+import { logStore } from '../../store/replicated/node.ts';
+import { createTestApp } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { reducersOf } from '../../support/reducers.ts';
+import { ipOf, rejects, SCOPE, startService } from '../../support/service.ts';
+
+const declarationOf = (name: string, network: string, more: Partial<Declaration> = {}): Declaration => ({
+  vmId: 'a',
+  nics: [{ name, networks: [network] }],
+  ...more,
+});
+
+describe('changes of one VM on one node', () => {
+  it('take effect one after the other, each in one commit', async () => {
+    const { vmChanges, add, durable, store, pool } = await startService();
+    await add('10.2.0.0/24', 'wan');
+    const first = vmChanges.declare(SCOPE, declarationOf('eth0', 'default'));
+    const second = vmChanges.declare(SCOPE, declarationOf('eth1', 'wan'));
+    await settled();
+    assert.equal(store.commits.length, 1);
+    await durable(first);
+    assert.deepEqual(
+      store.commits.map(({ events }) => events.map(({ type }) => type)),
+      [['ip_released', 'ip_allocated']],
+    );
+    const removed = vmChanges.remove(SCOPE, { vmId: 'a' });
+    await durable(Promise.all([second, removed]));
+    assert.deepEqual(pool.ofVm('a'), []);
+  });
+
+  it("wait for a hook's allocation, and keep it", async () => {
+    const { vmChanges, allocate, durable, pool } = await startService();
+    await durable(Promise.all([allocate('a'), vmChanges.declare(SCOPE, declarationOf('eth0', 'default'))]));
+    assert.deepEqual(
+      pool.ofVm('a').map(({ allocation }) => allocation.nic),
+      ['eth0'],
+    );
+  });
+
+  it('leave nothing behind if the commit fails', async () => {
+    const { vmChanges, commit, network, pool } = await startService();
+    const declared = vmChanges.declare(SCOPE, declarationOf('eth0', 'default'));
+    await settled();
+    assert.deepEqual(pool.ofVm('a'), []);
+    commit().fail();
+    await rejects(declared, 'storage_full');
+    assert.equal(network.free.count, 5n);
+  });
+});
+
+describe('two nodes that declare one VM at once, in different networks', () => {
+  async function race(t: TestContext, one: Partial<Declaration>, other: Partial<Declaration>) {
+    const shelf = new Shelf();
+    const start = (node: string) => {
+      const pool = new AddressSpace();
+      const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
+      return createTestApp({ store, pool, timeoutMs: 60_000 });
+    };
+    const [first, second] = [await start('n1'), await start('n2')];
+    for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' }))
+      await first.networks.add(SCOPE, { cidr: parseCidr(cidr)! }, id);
+    const outcomes = await Promise.allSettled([
+      first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', one)),
+      second.vmChanges.declare(SCOPE, declarationOf('eth1', 'wan', other)),
+    ]);
+    const { nics } = await first.vmDirectory.get(SCOPE, { vmId: 'a' });
+    const codes = outcomes.flatMap((each) =>
+      each.status === 'rejected' ? [(each.reason as { code: string }).code] : [],
+    );
+    return { codes, ips: nics.flatMap(({ addresses }) => addresses.map(ipOf)) };
+  }
+
+  it('leave one of the declarations, not a mix', async (t) => {
+    const { codes, ips } = await race(t, {}, {});
+    assert.deepEqual([codes, ips.length], [[], 1]);
+  });
+
+  it('give the VM to one host', async (t) => {
+    const { codes, ips } = await race(t, { report: { host: 'hv1' } }, { report: { host: 'hv2' } });
+    assert.deepEqual([codes, ips.length], [['host_mismatch'], 1]);
+  });
+});
