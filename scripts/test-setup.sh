@@ -38,6 +38,7 @@ full_form() {
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
   cached guest-kernel unpack_kernel
+  cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"

@@ -24,7 +24,8 @@ export const AREAS: readonly Area[] = [
   {
     name: 'vms',
     title: 'VMs',
-    intro: '[The model](../../concepts/model.md#vms) explains what a PUT keeps and releases.',
+    intro:
+      '[The model](../../concepts/model.md#vms) explains what a PUT keeps and releases. See also [Configure a guest](../../guides/guest-config.md).',
     paths: /^vms/,
   },
   {

@@ -51,6 +51,7 @@ export const EXAMPLES: readonly Example[] = [
     body: { hostname: 'web-3', nics: [{ name: 'eth0', networks: ['vms'], mac: 'auto' }] },
   },
   { call: 'GET /api/v1/vms', path: '/api/v1/vms?network=vms' },
+  { call: 'GET /api/v1/vms/{vm_id}/config', path: '/api/v1/vms/vm-3/config?format=cloud-init&nic=eth0' },
   { call: 'POST /api/v1/reconcile', body: { live: ['vm-2', 'vm-3'] } },
   {
     call: 'POST /api/v1/networks/{network}/renumbering',

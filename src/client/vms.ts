@@ -1,3 +1,4 @@
+import type { ConfigFormat } from '../api/config-formats.ts';
 import type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
 import type { Transport } from './transport.ts';
 
@@ -26,6 +27,12 @@ interface DeleteOptions extends ChangeOptions {
   readonly all_vrfs?: boolean | undefined;
 }
 
+interface ConfigOptions extends VmOptions {
+  /** Only the NIC with this name. */
+  readonly nic?: string | undefined;
+  readonly family?: 4 | 6 | undefined;
+}
+
 /** The number of VMs in a page. */
 const PAGE = 1000;
 
@@ -44,6 +51,14 @@ export class VmsClient {
 
   get(vmId: string, options: VmOptions = {}): Promise<Vm> {
     return this.#transport.json('GET', pathOf(vmId), { query: { ...options } });
+  }
+
+  /** The network configuration for the VM's guest. `onWarning` receives what the format leaves out. */
+  async config(vmId: string, format: ConfigFormat, options: ConfigOptions = {}): Promise<string> {
+    let text = '';
+    for await (const piece of this.#transport.text(`${pathOf(vmId)}/config`, { format, ...options }, 'text/plain'))
+      text += piece;
+    return text;
   }
 
   /** Declares all NICs of a VM: allocates what is missing, and releases what only an earlier call listed. Safe to repeat. */

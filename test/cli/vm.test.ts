@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import type { DeclaredVm, Vm } from '../../src/client/client.ts';
 import { served } from './served.ts';
 
-const { run, output, json } = served('10.50.0.0/24');
+const { dir, run, output, json } = served('10.50.0.0/24');
 const ipsOf = ({ nics }: Vm) => nics.map(({ name, addresses }) => [name, ...addresses.map(({ ip }) => ip)]);
 
 describe('ippool vm', () => {
@@ -49,6 +51,27 @@ describe('ippool vm', () => {
       ['b', 'fd00:5::b'],
     ]);
     assert.notEqual((await run('vm', 'show', 'db')).code, 0);
+  });
+
+  it('prints a configuration, with warnings apart from it', async () => {
+    await output('vm', 'set', 'odd', '-n', 'default,six', '--ip', '10.50.0.20', '--hostname', 'a,b');
+    const { stdout, stderr } = await run('vm', 'config', 'odd', '--format', 'kernel-ip', '--family', '4');
+    assert.equal(stdout, 'ip=10.50.0.20::10.50.0.1:255.255.255.0:::off\n');
+    assert.match(stderr, /^Warning: The host name is left out/);
+    assert.match((await run('vm', 'config', 'odd', '--format', 'kernel-ip')).stderr, /no IPv6/);
+  });
+
+  it("writes a seed, and keeps the user's user-data", async () => {
+    const read = (name: string) => readFileSync(join(dir, 'seed', name), 'utf8');
+    await output('vm', 'set', 'new', '-n', 'default', '--mac', 'auto', '--hostname', 'no');
+    await output('vm', 'config', 'new', '--seed', 'seed');
+    assert.equal(read('network-config'), await output('vm', 'config', 'new'));
+    assert.equal(read('meta-data'), 'instance-id: "new"\nlocal-hostname: "no"\n');
+    assert.match(read('user-data'), /^#cloud-config\n/);
+    writeFileSync(join(dir, 'seed', 'user-data'), 'mine');
+    await output('vm', 'config', 'new', '--seed', 'seed');
+    assert.equal(read('user-data'), 'mine');
+    assert.match((await run('vm', 'config', 'new', '--seed', 'seed/user-data')).stderr, /Cannot write the seed/);
   });
 
   it('refuses NICs that it does not understand', async () => {

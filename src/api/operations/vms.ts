@@ -1,6 +1,7 @@
+import { CONFIG_FORMATS } from '../config-formats.ts';
 import { DeclaredVm, DeletedVm, Vm, VmList, VmRequest } from '../schemas/vms.ts';
 import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
-import { FLAG, ID_TEXT, NAME, path, query, VM_ID, VRF } from './parameter.ts';
+import { FLAG, ID_TEXT, NAME, oneOf, path, query, TEXT, VM_ID, VRF } from './parameter.ts';
 
 const vmId = path('vm_id', 'the ID of the VM', VM_ID);
 const vrf = query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF);
@@ -61,6 +62,24 @@ export const VM_OPERATIONS = {
       ],
       responses: { 200: DeletedVm },
       errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/vms/{vm_id}/config': {
+    get: {
+      summary: "Get the network configuration for a VM's guest",
+      permission: 'read',
+      allowsHostTokens: true,
+      rateClass: 'read',
+      parameters: [
+        vmId,
+        query('format', 'the program that reads it; default: cloud-init', oneOf(...CONFIG_FORMATS)),
+        query('nic', 'only the NIC with this name', TEXT),
+        query('family', 'only IPv4 or only IPv6 addresses', oneOf('4', '6')),
+        vrf,
+      ],
+      contentType: 'text/plain',
+      responses: { 200: { type: 'string' } },
+      errors: [400, 404, 503],
     },
   },
 } as const satisfies Operations;

@@ -1,3 +1,4 @@
+import { CONFIG_FORMATS } from '../../api/config-formats.ts';
 import type { Vm, VmRequest } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG } from '../command.ts';
@@ -6,10 +7,12 @@ import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { writeSeed } from '../seed.ts';
 
 type NicRequest = VmRequest['nics'][number];
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
+const FAMILIES = { '4': 4, '6': 6 } as const;
 const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf'];
 
 const VMS: Listed<Vm> = {
@@ -132,7 +135,39 @@ const vmDelete: Command = {
   },
 };
 
-export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmDelete];
+const vmConfig: Command = {
+  words: 'vm config',
+  group: 'Addresses',
+  operand: '<vm>',
+  help: "Print the network configuration for a VM's guest, or write a cloud-init seed",
+  flags: [
+    { name: 'format', kind: 'text', choices: CONFIG_FORMATS, fallback: 'cloud-init', help: 'Format' },
+    { name: 'seed', kind: 'text', completes: 'folder', help: 'Write a NoCloud seed for cloud-init to this folder' },
+    { name: 'nic', kind: 'text', allowsEmpty: true, help: 'Only the NIC with this name' },
+    { name: 'family', kind: 'text', choices: ['4', '6'], help: 'Only IPv4 or only IPv6 addresses' },
+    VRF_FLAG,
+  ],
+  examples: ['vm config web1 --seed ./seed', 'vm config web1 --format kernel-ip --family 4'],
+  run: async ({ input, out, client }) => {
+    const [format = 'cloud-init', folder] = [input.oneOf('format', CONFIG_FORMATS), input.text('seed')];
+    if (folder !== undefined && format !== 'cloud-init')
+      throw flagError('seed', `cannot be combined with --format ${format}`);
+    const family = input.oneOf('family', ['4', '6']);
+    const options = { nic: input.text('nic'), family: family && FAMILIES[family], vrf: input.text('vrf') };
+    const id = input.operand ?? '';
+    const { vms } = await client();
+    const config = await vms.config(id, format, options);
+    if (folder === undefined) {
+      await (out.isJson ? out.json({ format, config }) : out.data(config));
+      return 0;
+    }
+    writeSeed(folder, { networkConfig: config, metaData: await vms.config(id, 'meta-data', options) });
+    await out.value({ seed: folder }, `Wrote the seed of VM ${id} to ${folder}`);
+    return 0;
+  },
+};
+
+export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmConfig, vmDelete];
 
 function factsOf({ hostname, host, migrating_to, nics }: Vm): [string, string | undefined][] {
   return [

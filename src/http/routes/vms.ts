@@ -1,5 +1,6 @@
 import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm } from '../../api/schemas/vms.ts';
+import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
 import type { VmUseCases } from '../../service/vms/use-cases.ts';
 import { scopeOf } from '../access.ts';
@@ -10,6 +11,9 @@ import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { VmViews } from '../views/vm-view.ts';
+import { warningOf } from '../warning.ts';
+
+const FAMILIES = { '4': 4, '6': 6 } as const;
 
 /** The handlers of VMs. */
 export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Handlers<typeof VM_OPERATIONS> {
@@ -29,6 +33,14 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
 
     'GET /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf } }) => {
       respondJson(ctx, 200, view.vm(await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf })));
+    },
+
+    'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {
+      const vm = await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf });
+      const { text, warnings } = renderConfig(view.vm(vm), format, { nic, family: family && FAMILIES[family] });
+      for (const warning of warnings) ctx.append('Warning', warningOf(warning));
+      ctx.type = 'text';
+      ctx.body = text;
     },
 
     'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {

@@ -281,6 +281,7 @@ export const SCOPED_REQUESTS: Table = {
     })),
   'GET /api/v1/vms': ({ networks }) => lists('/vms', { network: networks, hostname: ['host-web'], limit: ['1'] }),
   'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
+  'GET /api/v1/vms/{vm_id}/config': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/config`, { format: ['env'] })),
   'PUT /api/v1/vms/{vm_id}': ({ networks, vms }) => [
     ...networks.map((network) => ({ at: '/vms/web', body: { nics: [{ name: 'eth0', networks: [network] }] } })),
     ...vms.flatMap((vm) =>

@@ -321,6 +321,20 @@ describe('DELETE /vms/{vm_id}', () => {
   });
 });
 
+describe('GET /vms/{vm_id}/config', () => {
+  it('has only the new address during a renumbering, and only the old one while it is aborted', async () => {
+    const { declare, post, get, pass, renumberingJob } = await startVmSite();
+    await declare('a', [nic('eth0')]);
+    await post('/networks/lan/renumbering', { to: 'wan' });
+    pass(10_000);
+    await renumberingJob.run();
+    const config = async () => (await get('/vms/a/config?format=proxmox')).text;
+    assert.equal(await config(), 'ipconfig0: ip=10.2.0.2/24,gw=10.2.0.1\n');
+    await post('/networks/lan/renumbering/abort');
+    assert.equal(await config(), 'ipconfig0: ip=10.1.0.2/24,gw=10.1.0.1\n');
+  });
+});
+
 describe('GET /vms', () => {
   it('lists each VM once, by host, network, or name, in pages', async () => {
     const { declare, give, get } = await startVmSite();

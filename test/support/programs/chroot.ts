@@ -12,7 +12,7 @@ import { missingProgram, missingTools } from './tools.ts';
 
 const PATH = '/usr/sbin:/usr/bin:/sbin:/bin:/run/bin';
 
-type ChrootName = 'libvirt' | 'neighbor' | 'openstack';
+type ChrootName = 'guest' | 'libvirt' | 'neighbor' | 'openstack';
 
 /** For `skip`: why a chroot cannot be started, or false. */
 export function missingChroot(name: ChrootName): string | false {
@@ -30,8 +30,8 @@ interface ChrootOptions {
 }
 
 /**
- * Programs of Debian that run without being installed, with their own processes and mounts. All of these end with the chroot,
- * or with the test, even if that is killed.
+ * Programs of Debian that run without being installed, with their own processes, mounts, and host name. All of these end with
+ * the chroot, or with the test, even if that is killed.
  */
 export class Chroot {
   /** What is /tmp and the working directory inside. */
@@ -43,7 +43,7 @@ export class Chroot {
     this.folder = folder;
     this.#init = init;
     const pid = readFileSync(`/proc/${init.pid}/task/${init.pid}/children`, 'utf8').trim();
-    this.#enter = ['--target', pid, '--net', '--pid', '--mount', '--', 'chroot', root, 'env', '--chdir=/tmp'];
+    this.#enter = ['--target', pid, '--net', '--pid', '--mount', '--uts', '--', 'chroot', root, 'env', '--chdir=/tmp'];
   }
 
   static async start({ name, network }: ChrootOptions): Promise<Chroot> {
@@ -59,7 +59,7 @@ export class Chroot {
       // which reaps orphans.
       'echo ready; cat; true',
     ];
-    const namespaces = [...(network === 'own' ? ['--net'] : []), '--pid', '--mount', '--fork'];
+    const namespaces = [...(network === 'own' ? ['--net'] : []), '--pid', '--mount', '--uts', '--fork'];
     const init = spawn('unshare', [...namespaces, 'sh', '-ec', script.join('\n')], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });

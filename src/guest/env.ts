@@ -1,0 +1,38 @@
+import { familyOf, type Guest, type GuestInterface, withPrefix } from './guest.ts';
+import { netmaskOf } from './netmask.ts';
+
+/** Variables for a POSIX shell. All are always set, so that `set -u` works; lists are separated by spaces. */
+export function renderEnv({ id, hostname, interfaces }: Guest): string[] {
+  return [
+    assign('VM_ID', id),
+    assign('VM_HOSTNAME', hostname),
+    assign('VM_NICS', interfaces.length),
+    ...interfaces.flatMap((nic, index) =>
+      Object.entries(variablesOf(nic)).map(([name, value]) => assign(`VM_NIC${index}_${name}`, value)),
+    ),
+  ];
+}
+
+function variablesOf(nic: GuestInterface): Record<string, string | number | undefined> {
+  const [four, six] = [4, 6].map((family) => nic.addresses.find(({ ip }) => familyOf(ip) === family));
+  return {
+    NAME: nic.name,
+    MAC: nic.mac,
+    ADDRESSES: nic.addresses.map(withPrefix).join(' '),
+    IP: four?.ip,
+    PREFIX_LENGTH: four?.prefix_length,
+    NETMASK: four && netmaskOf(four.prefix_length),
+    GATEWAY: nic.gateway4,
+    IP6: six?.ip,
+    PREFIX_LENGTH6: six?.prefix_length,
+    GATEWAY6: nic.gateway6,
+    ROUTES: nic.routes.map(({ to, via }) => `${to}=${via}`).join(' '),
+    DNS_SERVERS: nic.dnsServers.join(' '),
+    DOMAINS: nic.domains.join(' '),
+    MTU: nic.mtu,
+  };
+}
+
+function assign(name: string, value: string | number = ''): string {
+  return `${name}='${String(value).replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,0 +1,38 @@
+import { describeNic, familyOf, formatError, type Guest, type GuestInterface, type Warn, withPrefix } from './guest.ts';
+import { hostnameOf } from './names.ts';
+
+/** The body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS serves only texts and objects as plain text. */
+export function renderFirecracker(guest: Guest, warn: Warn): string[] {
+  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(nic)]));
+  const metaData = {
+    'instance-id': guest.id,
+    'local-hostname': hostnameOf(guest, warn),
+    network: { interfaces: { macs } },
+  };
+  return [JSON.stringify({ latest: { 'meta-data': metaData } }, undefined, 2)];
+}
+
+function macOf(nic: GuestInterface): string {
+  if (nic.mac !== undefined) return nic.mac;
+  throw formatError(`The format firecracker lists NICs by MAC, and ${describeNic(nic)} has none: set its mac, or auto`);
+}
+
+function entryOf(nic: GuestInterface): Record<string, string | undefined> {
+  const ips = nic.addresses.map(({ ip }) => ip);
+  return {
+    'device-number': String(nic.position),
+    'local-ipv4s': lines(ips.filter((ip) => familyOf(ip) === 4)),
+    ipv6s: lines(ips.filter((ip) => familyOf(ip) === 6)),
+    addresses: lines(nic.addresses.map(withPrefix)),
+    gateway: nic.gateway4,
+    gateway6: nic.gateway6,
+    routes: lines(nic.routes.map(({ to, via }) => `${to} via ${via}`)),
+    'dns-servers': lines(nic.dnsServers),
+    domains: lines(nic.domains),
+    mtu: nic.mtu?.toString(),
+  };
+}
+
+function lines(texts: readonly string[]): string | undefined {
+  return texts.length === 0 ? undefined : texts.join('\n');
+}

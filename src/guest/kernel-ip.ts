@@ -1,0 +1,29 @@
+import { describeNic, familyOf, formatError, type Guest, onlyAddress, onlyInterface, type Warn } from './guest.ts';
+import { hostnameOf, isInterfaceName } from './names.ts';
+import { netmaskOf } from './netmask.ts';
+
+/** The `ip=` parameter of Linux and of klibc: `client:server:gateway:netmask:hostname:device:autoconf:dns0:dns1`. */
+export function renderKernelIp(guest: Guest, warn: Warn): string[] {
+  const nic = onlyInterface(guest, 'kernel-ip');
+  const address = onlyAddress(nic, 4, 'kernel-ip');
+  if (!address || nic.addresses.length > 1)
+    throw formatError('The format kernel-ip has no IPv6: set family to 4, or use cloud-init', 'family');
+  // Without a device, the guest uses its only interface, whatever its name is.
+  const device = guest.nicNames.length === 1 ? '' : nic.name;
+  if (guest.nicNames.length > 1 && !isInterfaceName(device))
+    throw formatError(
+      `The format kernel-ip needs the guest's name for ${describeNic(nic)}: rename it, such as to eth0`,
+      'nic',
+    );
+  const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
+  const omitted = [
+    ...(nic.routes.length > 0 ? ['the routes'] : []),
+    ...(nic.mtu === undefined ? [] : ['the MTU']),
+    ...(nic.domains.length > 0 ? ['the search domain'] : []),
+    ...(servers.length < nic.dnsServers.length ? ['some DNS servers'] : []),
+  ];
+  if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
+  const { ip, prefix_length } = address;
+  const fields = [ip, '', nic.gateway4 ?? '', netmaskOf(prefix_length), hostnameOf(guest, warn) ?? '', device, 'off'];
+  return [`ip=${[...fields, ...servers].join(':')}`];
+}

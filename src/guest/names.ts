@@ -1,0 +1,37 @@
+import { describeNic, formatError, type Guest, type GuestInterface, type Warn } from './guest.ts';
+
+// ippool accepts more in a name than a guest does.
+
+/** At most 15 characters for Linux. systemd refuses numbers, and a colon would be an alias. */
+const INTERFACE_NAME = /^(?!(?:\d+|0x[\da-f]+|lo|all|default)$)[a-z\d][a-z\d._-]{0,14}$/i;
+/** Labels of RFC 1123, and at most 64 characters for Linux. */
+const HOST_NAME = /^(?=.{1,64}$)(?:(?!-)[a-z\d-]{1,63}(?<!-)(?:\.(?!$)|$))+$/i;
+
+export function isInterfaceName(name: string): boolean {
+  return INTERFACE_NAME.test(name);
+}
+
+/**
+ * The name of an interface in the guest: that of its NIC if that is valid, and otherwise `ethN`.
+ *
+ * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
+ */
+export function interfaceNameOf({ nicNames }: Guest, nic: GuestInterface): string {
+  if (isInterfaceName(nic.name)) return nic.name;
+  if (nic.mac === undefined) {
+    const text = `The guest cannot find ${describeNic(nic)}: give it a MAC, or the name of the guest's interface, such as eth0`;
+    throw formatError(text, 'nic');
+  }
+  let number = nic.position;
+  // With this step, two positions never arrive at the same number.
+  while (nicNames.includes(`eth${number}`)) number += nicNames.length;
+  return `eth${number}`;
+}
+
+/** The host name, if a guest can have it. Any other name is left out with a warning, so that the guest still gets its addresses. */
+export function hostnameOf({ hostname }: Guest, warn: Warn): string | undefined {
+  const name = hostname?.replace(/\.$/, '');
+  if (name === undefined || HOST_NAME.test(name)) return name;
+  warn('The host name is left out, because a guest needs one of at most 64 letters, digits, hyphens, and dots');
+  return undefined;
+}

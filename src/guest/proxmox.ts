@@ -1,0 +1,21 @@
+import { type Guest, onlyAddress, type Warn, withPrefix } from './guest.ts';
+
+/** Options of a Proxmox VM, as `qm config` prints them. `ipconfigN` configures the device `netN`. */
+export function renderProxmox({ interfaces, nicNames }: Guest, warn: Warn): string[] {
+  const hasDeviceNames = nicNames.every((name) => /^net(?:0|[1-9]\d?)$/.test(name));
+  const lines = interfaces.map((nic) => {
+    const [four, six] = [onlyAddress(nic, 4, 'proxmox'), onlyAddress(nic, 6, 'proxmox')];
+    const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };
+    const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
+    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : nic.position}: ${pairs.join(',')}`;
+  });
+  const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
+  const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
+  if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined))
+    warn('The format proxmox leaves out the routes and the MTU');
+  return [
+    ...lines,
+    ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),
+    ...(domains.length === 0 ? [] : [`searchdomain: ${domains.join(' ')}`]),
+  ];
+}

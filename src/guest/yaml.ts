@@ -1,0 +1,74 @@
+import { type Guest, type GuestInterface, type Route, type Warn, withPrefix } from './guest.ts';
+import { hostnameOf, interfaceNameOf } from './names.ts';
+
+// The formats of cloud-init and netplan. Every text is quoted, because YAML 1.1 reads `no`, `4711`, and some MACs as other types.
+
+/**
+ * The `network-config` of cloud-init, version 2. It has the deprecated `gateway4` and `gateway6`, because cloud-init 22.4 fails on
+ * `to: default` and turns `::/0` into `::/64`.
+ */
+export function renderCloudInit(guest: Guest): string[] {
+  return ethernets(guest, ({ gateway4, gateway6, routes }) => [
+    ...(gateway4 === undefined ? [] : [`gateway4: ${quote(gateway4)}`]),
+    ...(gateway6 === undefined ? [] : [`gateway6: ${quote(gateway6)}`]),
+    ...routeLines(routes),
+  ]);
+}
+
+/** A file for /etc/netplan/. */
+export function renderNetplan(guest: Guest): string[] {
+  return section(
+    'network',
+    ethernets(guest, ({ gateway4, gateway6, routes }) =>
+      routeLines([
+        ...(gateway4 === undefined ? [] : [{ to: '0.0.0.0/0', via: gateway4 }]),
+        ...(gateway6 === undefined ? [] : [{ to: '::/0', via: gateway6 }]),
+        ...routes,
+      ]),
+    ),
+  );
+}
+
+/** The `meta-data` of a NoCloud seed. */
+export function renderMetaData(guest: Guest, warn: Warn): string[] {
+  const hostname = hostnameOf(guest, warn);
+  return [`instance-id: ${quote(guest.id)}`, ...(hostname === undefined ? [] : [`local-hostname: ${quote(hostname)}`])];
+}
+
+function ethernets(guest: Guest, routing: (nic: GuestInterface) => string[]): string[] {
+  const entries = guest.interfaces.flatMap((nic) => {
+    const { mac, addresses, dnsServers, domains, mtu } = nic;
+    const name = quote(interfaceNameOf(guest, nic));
+    return section(name, [
+      ...(mac === undefined ? [] : [...section('match', [`macaddress: ${quote(mac)}`]), `set-name: ${name}`]),
+      ...list('addresses', addresses.map(withPrefix)),
+      ...routing(nic),
+      ...section('nameservers', [...list('addresses', dnsServers), ...list('search', domains)]),
+      ...(mtu === undefined ? [] : [`mtu: ${mtu}`]),
+    ]);
+  });
+  return ['version: 2', ...section('ethernets', entries)];
+}
+
+function routeLines(routes: readonly Route[]): string[] {
+  return section(
+    'routes',
+    routes.map(({ to, via }) => `- { to: ${quote(to)}, via: ${quote(via)} }`),
+  );
+}
+
+/** Nothing if it would be empty. */
+function section(key: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
+}
+
+/** Nothing if it would be empty. */
+function list(key: string, texts: readonly string[]): string[] {
+  return texts.length === 0 ? [] : [`${key}: [${texts.map(quote).join(', ')}]`];
+}
+
+/** A double-quoted scalar in ASCII. */
+function quote(text: string): string {
+  const escape = (character: string) => `\\U${(character.codePointAt(0) ?? 0).toString(16).padStart(8, '0')}`;
+  return JSON.stringify(text).replaceAll(/[^ -~]/gu, escape);
+}

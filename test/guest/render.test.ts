@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { describe, it } from 'node:test';
+import { parse } from 'yaml';
+import type { GuestVm } from '../../src/guest/guest.ts';
+import { renderConfig } from '../../src/guest/render.ts';
+import { address, FULL_VM, MACS, simpleVm } from './vms.ts';
+
+const textOf = (...args: Parameters<typeof renderConfig>) => renderConfig(...args).text;
+/** cloud-init reads YAML 1.1. */
+const yamlOf = (...args: Parameters<typeof renderConfig>) =>
+  parse(textOf(...args), { version: '1.1' }) as Record<string, Record<string, unknown>>;
+const refuses = (field: string, ...args: Parameters<typeof renderConfig>) =>
+  assert.throws(() => renderConfig(...args), { code: 'invalid_request', details: { field } });
+const withAddresses = (...addresses: GuestVm['nics'][number]['addresses']): GuestVm => ({
+  ...simpleVm(null),
+  nics: [{ name: 'eth0', mac: MACS[0], addresses }],
+});
+
+describe('a guest configuration', () => {
+  it('for cloud-init has every setting, and one default route for each family', () => {
+    assert.deepEqual(yamlOf(FULL_VM, 'cloud-init'), {
+      version: 2,
+      ethernets: {
+        eth0: {
+          match: { macaddress: MACS[0] },
+          'set-name': 'eth0',
+          addresses: ['10.1.0.2/24', 'fd00:1::2/64'],
+          gateway4: '10.1.0.1',
+          gateway6: 'fd00:1::1',
+          nameservers: { addresses: ['10.9.0.53', 'fd00:9::53'], search: ['no'] },
+          mtu: 1400,
+        },
+        no: {
+          match: { macaddress: MACS[1] },
+          'set-name': 'no',
+          addresses: ['10.2.0.2/25'],
+          routes: [{ to: '10.8.0.0/16', via: '10.2.0.1' }],
+        },
+      },
+    });
+  });
+
+  it('for networkd describes one NIC, as a part of the whole', () => {
+    refuses('nic', FULL_VM, 'networkd');
+    refuses('nic', FULL_VM, 'networkd', { nic: 'eth7' });
+    const expected = `[Match]\nMACAddress=${MACS[1]}\nType=ether\n\n[Network]\nAddress=10.2.0.2/25\n\n[Route]\nDestination=10.8.0.0/16\nGateway=10.2.0.1\n`;
+    assert.equal(textOf(FULL_VM, 'networkd', { nic: 'no' }), expected);
+  });
+
+  it('for the kernel refuses to drop an address, and warns about other settings', () => {
+    refuses('family', FULL_VM, 'kernel-ip', { nic: 'eth0' });
+    refuses('format', withAddresses(address('10.1.0.2', 24), address('10.2.0.2', 24)), 'kernel-ip');
+    assert.deepEqual(renderConfig(FULL_VM, 'kernel-ip', { nic: 'eth0', family: 4 }), {
+      text: 'ip=10.1.0.2::10.1.0.1:255.255.255.0:web1:eth0:off:10.9.0.53\n',
+      warnings: ['The format kernel-ip leaves out the MTU, the search domain'],
+    });
+  });
+
+  it('for Proxmox numbers NICs by position, or by device name', () => {
+    const lines = ['ipconfig0: ip=10.1.0.2/24,gw=10.1.0.1,ip6=fd00:1::2/64,gw6=fd00:1::1', 'ipconfig1: ip=10.2.0.2/25'];
+    assert.equal(
+      textOf(FULL_VM, 'proxmox'),
+      `${lines.join('\n')}\nnameserver: 10.9.0.53 fd00:9::53\nsearchdomain: no\n`,
+    );
+    assert.match(textOf(simpleVm(null, 'net3'), 'proxmox'), /^ipconfig3: /);
+  });
+
+  it('for Firecracker lists NICs by MAC', () => {
+    refuses('format', simpleVm(null, 'eth0', null), 'firecracker');
+    const nic = { 'device-number': '0', 'local-ipv4s': '10.1.0.2', addresses: '10.1.0.2/24', gateway: '10.1.0.1' };
+    const macs = { [MACS[0]]: { ...nic, 'dns-servers': '10.9.0.53\n10.9.0.54' } };
+    assert.deepEqual(JSON.parse(textOf(simpleVm('no'), 'firecracker')), {
+      latest: { 'meta-data': { 'instance-id': '4711', 'local-hostname': 'no', network: { interfaces: { macs } } } },
+    });
+  });
+
+  it('leaves out addresses that may go to another VM, and warns about a lease', () => {
+    const moving = [
+      address('10.1.0.2', 24, { replaced_by: '10.2.0.2', gateway: '10.1.0.1' }),
+      address('10.1.0.9', 24, { floating: true }),
+      address('fd00:7::', 64, { end_ip: 'fd00:7::ffff:ffff:ffff:ffff' }),
+    ];
+    refuses('vm_id', withAddresses(...moving), 'cloud-init');
+    const leased = address('10.2.0.2', 24, { gateway: '10.2.0.1', expires_at: '2030-01-01T00:00:00.000Z' });
+    const { text, warnings } = renderConfig(withAddresses(...moving, leased), 'proxmox');
+    assert.equal(text, 'ipconfig0: ip=10.2.0.2/24,gw=10.2.0.1\n');
+    assert.match(warnings.join(), /10\.2\.0\.2 expires at 2030/);
+  });
+
+  it("uses a network's default route as the gateway", () => {
+    const vm = withAddresses(
+      address('fd00:1::2', 64, { gateway: 'fd00:1::1', routes: [{ to: '::/0', via: 'fe80::1' }] }),
+    );
+    assert.match(textOf(vm, 'cloud-init'), /gateway6: "fe80::1"\n$/);
+  });
+
+  it('refuses NICs that a guest cannot tell apart', () => {
+    const [nic] = simpleVm(null).nics;
+    refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, name: '' }] }, 'netplan');
+    refuses('vrf', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1] }] }, 'netplan');
+  });
+});
+
+describe("a user's text", () => {
+  const HOSTILE = [
+    'a,b',
+    'a b init=/bin/sh',
+    'a:b',
+    `it's "$(exit 1)" \`x\` \\`,
+    'a\n[Network]\nDHCP=yes',
+    'é'.repeat(9),
+    'a'.repeat(65),
+  ];
+
+  it('stays text as a host name', () => {
+    for (const name of ['ignore', '4711', '12h', 'no', '1.5', 'web.example']) {
+      assert.deepEqual(yamlOf(simpleVm(name), 'meta-data'), { 'instance-id': '4711', 'local-hostname': name });
+      assert.equal(textOf(simpleVm(name), 'kernel-ip').split(':')[4], name);
+    }
+  });
+
+  it('is left out with a warning if no guest can have it as its host name', () => {
+    for (const name of HOSTILE) {
+      for (const format of ['meta-data', 'kernel-ip'] as const) {
+        const { text, warnings } = renderConfig(simpleVm(name), format);
+        assert.deepEqual([text, warnings.length], [textOf(simpleVm(null), format), 1], name);
+      }
+    }
+  });
+
+  it('does not become the name of an interface unless Linux accepts it', () => {
+    for (const name of [...HOSTILE, '', '4711', 'lo']) {
+      for (const format of ['cloud-init', 'netplan', 'networkd'] as const) {
+        assert.equal(textOf(simpleVm(null, name), format), textOf(simpleVm(null, 'eth0'), format), name);
+        refuses('nic', simpleVm(null, name, null), format);
+      }
+    }
+    const [first, second] = FULL_VM.nics;
+    const vm = {
+      ...FULL_VM,
+      nics: [
+        { ...first!, name: 'a:b' },
+        { ...second!, name: 'eth0' },
+      ],
+    };
+    assert.deepEqual(Object.keys(yamlOf(vm, 'cloud-init').ethernets!), ['eth2', 'eth0']);
+    refuses('nic', vm, 'kernel-ip', { nic: 'a:b', family: 4 });
+  });
+
+  it('stays text in shell variables', () => {
+    const print = String.raw`printf '%s|%s|%s\0' "$VM_HOSTNAME" "$VM_NIC0_NAME" "$VM_NIC0_NETMASK"`;
+    const script = HOSTILE.map((name) => `${textOf(simpleVm(name, name), 'env')}${print}\n`).join('');
+    const printed = execFileSync('/bin/sh', ['-euc', script], { encoding: 'utf8' });
+    assert.deepEqual(printed.split('\0'), [...HOSTILE.map((name) => `${name}|${name}|255.255.255.0`), '']);
+  });
+});
