@@ -51,9 +51,9 @@ function drawingOf(plan: Plan): string {
 }
 
 const REASONS = {
-  no_room: 'does not fit',
+  no_room: 'has no room',
   not_free: 'is not free',
-  no_parent: 'cannot be placed, because its container was not placed',
+  no_parent: 'has no place, because its container has none',
 } as const;
 
 function problemsOf({ unsatisfied, missing, container }: Plan): string[] {
@@ -63,7 +63,7 @@ function problemsOf({ unsatisfied, missing, container }: Plan): string[] {
     return `${ref} (/${prefix_length}) ${REASONS[reason]}${reason === 'no_room' ? remedy : ''}`;
   });
   const changes = missing.map(({ parent_ref, prefix_length }) => {
-    return `Everything would fit with one more free /${prefix_length} in ${parent_ref ?? container ?? 'the container'}`;
+    return `With one more free /${prefix_length} in ${parent_ref ?? container ?? 'it'}, there is room for all`;
   });
   return ['', ...problems, ...changes];
 }

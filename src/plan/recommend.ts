@@ -127,7 +127,7 @@ function merged(first: Network, second: Network): Recommendation {
     score: CONSOLIDATE,
     reasons: [
       `${first.cidrText} and ${second.cidrText} have ${allocated} of ${capacity} addresses allocated`,
-      `Merged into ${together}, they could be shrunk as one network`,
+      `As ${together}, they could shrink together`,
     ],
     objects: [subjectOf(first), subjectOf(second)],
     command: `ippool network merge ${first.id} --length ${length} --dry-run`,

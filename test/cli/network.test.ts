@@ -77,7 +77,7 @@ describe('ippool network', () => {
     writeFileSync(wrong, 'supernet: 10.0.0.0/24\nrequirements: [{ name: web, min_hosts: 300 }]\n');
     const { code, stdout } = await ippool(['plan', wrong, '--server', server.url], { cwd: dir });
     assert.equal(code, 1);
-    assert.match(stdout, /^web \(\/23\) does not fit; a \/24 still fits\n.* one more free \/23 in 10\.0\.0\.0\/24$/m);
+    assert.match(stdout, /^web \(\/23\) has no room; a \/24 still fits\nWith one more free \/23 in 10\.0\.0\.0\/24, /m);
     const small = join(dir, 'small.yaml');
     writeFileSync(small, 'container: 10.58.0.0/24\nname: lab\nrequirements: [{ name: bench, min_hosts: 20 }]\n');
     assert.match(await output('plan', small, '--save'), /^└ 10\.58\.0\.0\/27 +bench$/m);

@@ -166,7 +166,7 @@ describe('ippool check', () => {
     assert.equal(code, 1);
     assert.match(
       stdout,
-      /^Severity +Rule .*\nerror +duplicate_mac +2 VMs share the MAC 52:54.* mac-1, mac-2 .*--mac MAC\n/,
+      /^Severity +Rule .*\nerror +duplicate_mac +2 VMs have the MAC 52:54.* mac-1, mac-2 .*--mac MAC\n/,
     );
   });
 });

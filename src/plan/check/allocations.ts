@@ -53,7 +53,7 @@ export class AllocationCheck {
     if (endless) {
       const problem = `${cidrText} has ${amount(withoutLease, 'allocation')} without a lease, and ${leases} with one`;
       const remedy = [
-        'Give them a lease if they should expire',
+        'Give them a lease if they should end',
         `ippool allocation renew ${endless.at} --ttl 24h`,
       ] as const;
       found.push(findingOf('no_lease', [endless, ...unleased], problem, remedy, { key: id }));
@@ -84,8 +84,8 @@ export class AllocationCheck {
     const [first, ...others] = all.map((allocation) => this.subjectOf(allocation));
     if (!first || vms.length < 2) return undefined;
     const { id } = this.#network;
-    const problem = `${vms.length} VMs share the MAC ${mac}, which causes traffic loss: ${someOf(vms)}`;
-    const remedy = ['Give each VM a unique MAC', `ippool allocation edit ${others[0]?.at ?? ''} --mac MAC`] as const;
+    const problem = `${vms.length} VMs have the MAC ${mac}, so that their traffic gets lost: ${someOf(vms)}`;
+    const remedy = ['Give all but one another MAC', `ippool allocation edit ${others[0]?.at ?? ''} --mac MAC`] as const;
     return findingOf('duplicate_mac', [first, ...others], problem, remedy, { key: `${id}:${mac}` });
   }
 
@@ -110,7 +110,7 @@ export class AllocationCheck {
     const host = BigInt(BITS[cidr.family] - prefixLength);
     const smaller = formatCidr({ ...cidr, prefixLength, base: ((addresses[0] ?? cidr.base) >> host) << host });
     const problem = `${cidrText} has ${allocated} of ${capacityOf(network)} addresses allocated, all of them in ${smaller}`;
-    const remedy = ['Shrink the network', `ippool network resize ${network.id} --cidr ${smaller} --dry-run`] as const;
+    const remedy = ['Let it shrink', `ippool network resize ${network.id} --cidr ${smaller} --dry-run`] as const;
     return findingOf('oversized', [subjectOf(network)], problem, remedy, { block: smaller });
   }
 }

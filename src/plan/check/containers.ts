@@ -54,7 +54,7 @@ function judge(opened: Opened): Finding | undefined {
   const { container, children } = opened;
   const { id, cidr, cidrText } = container;
   if (children === 0) {
-    return findingOf('empty_container', [subjectOf(container)], `The container ${cidrText} is empty`, [
+    return findingOf('empty_container', [subjectOf(container)], `There is nothing in the container ${cidrText}`, [
       'Delete it if nobody needs it',
       `ippool network delete ${id}`,
     ]);

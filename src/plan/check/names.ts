@@ -41,8 +41,8 @@ export class NameCheck {
         yield undefined;
         continue;
       }
-      const problem = `Several VMs in the VRF ${network.vrf} share the DNS name ${name}: ${someOf([...vms])}`;
-      const remedy = ['Give each VM a unique name', `ippool allocation edit ${another.at} --hostname NAME`] as const;
+      const problem = `Several VMs of the VRF ${network.vrf} have the DNS name ${name}: ${someOf([...vms])}`;
+      const remedy = ['Give all but one another name', `ippool allocation edit ${another.at} --hostname NAME`] as const;
       yield [findingOf('duplicate_name', [first, another, ...objects.slice(2)], problem, remedy, { key }), network];
     }
   }

@@ -46,7 +46,7 @@ function checkSpace(block: Block): Finding | undefined {
   const { cidr, cidrText } = block;
   const use = findRegisteredUse(cidr);
   if (use) {
-    const problem = `${cidrText} overlaps ${use.cidr}, which is reserved for ${use.name}`;
+    const problem = `${cidrText} has addresses of ${use.cidr}, which is for ${use.name}`;
     return findingOf('special_use', [subjectOf(block)], problem, [
       'Move its VMs to an ordinary network, then delete it',
       `ippool network update ${block.id} --status deprecated`,
@@ -55,7 +55,7 @@ function checkSpace(block: Block): Finding | undefined {
   const problem = problemOfSpace(cidr);
   if (problem === undefined) return undefined;
   return findingOf('address_space', [subjectOf(block)], `${cidrText} ${problem}`, [
-    'Make sure that nobody else uses these addresses, and record why you may use them',
+    'Make sure that nobody else uses these addresses, and write down why you may',
     `ippool network update ${block.id} --description WHY`,
   ]);
 }
@@ -64,14 +64,14 @@ function problemOfSpace(cidr: Cidr): string | undefined {
   const isIn = (range: Cidr | undefined) => range !== undefined && contains(range, cidr);
   if (cidr.family === 4) {
     if (PRIVATE.some(isIn)) return undefined;
-    if (isIn(SHARED)) return 'is shared address space for carriers (RFC 6598): your service provider may also use it';
+    if (isIn(SHARED)) return 'is for carriers and their customers (RFC 6598): a provider may use it, too';
     return 'is not private (RFC 1918): it may belong to others on the Internet';
   }
   if (isIn(ASSIGNED)) return undefined;
   if (!isIn(UNIQUE_LOCAL)) return 'is neither global (2000::/3) nor unique local (RFC 4193)';
   return hasRandomId(cidr)
     ? undefined
-    : 'is unique local but has no random global ID (RFC 4193, section 3.2.2): other sites may use the same prefix';
+    : 'is unique local without a random id (RFC 4193, section 3.2.2): other sites may have chosen it, too';
 }
 
 /** Whether at most two of the five bytes after `fd` are zero: of random ones, one in 1.7 million has three. */
@@ -96,7 +96,7 @@ function checkFill(network: Network): Finding | undefined {
     'undersized',
     [subjectOf(network)],
     `${cidrText} has ${allocated} of ${capacity} addresses allocated`,
-    ['Enlarge the network, or add another', `ippool network resize ${id} --cidr ${larger} --dry-run`],
+    ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`],
     { facts: `${cidrText} ${allocated === capacity ? 'full' : 'nearly full'}`, block: larger },
   );
 }

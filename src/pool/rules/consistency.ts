@@ -44,12 +44,12 @@ function checkIndexes(network: Network, allocation: Allocation): Inconsistency |
   if (ownerKey(allocation) !== undefined && !isThis(network.byOwner(allocation)))
     return place('is allocated, but its owner has another address or none');
   if (attributes.mac !== undefined && !network.byMac(attributes.mac).some(isThis))
-    return place('is allocated, but is missing from the MAC index');
+    return place('is allocated with a MAC that does not lead to it');
   const free = network.free.next(first);
-  if (free !== undefined && free <= last) return place('is both allocated and free');
+  if (free !== undefined && free <= last) return place('is allocated and free');
   // A heap cannot be searched cheaply, so a missing lease shows only once it should be the next to expire.
   const isMissing = attributes.expires_at !== undefined && attributes.expires_at < (network.leases.next ?? Infinity);
-  return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that is not scheduled to expire' } : undefined;
+  return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that will never be released' } : undefined;
 }
 
 /** What is known about an offset, and up to where the same holds. */
@@ -59,10 +59,10 @@ function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency 
     const last = free.gap(first, end + 1n) - 1n;
     const [cooling] = cooldown.from(first);
     const isCooling = cooling !== undefined && cooling.offset <= last;
-    return isCooling ? { kind: 'double', first, last: cooling.last, problem: 'is both cooling and free' } : { last };
+    return isCooling ? { kind: 'double', first, last: cooling.last, problem: 'is cooling and free' } : { last };
   }
   const claim = network.byOffset(first) ?? cooldown.at(first);
   if (claim) return claim;
   if (freeSpace.isOnHold({ first, last: first })) return { last: first };
-  return { kind: 'lost', first, last: first, problem: 'is neither free nor in use' };
+  return { kind: 'lost', first, last: first, problem: 'is not free, and nobody has it' };
 }

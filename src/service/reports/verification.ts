@@ -110,7 +110,7 @@ export class Verification {
     }
     const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
     if (replicas && replicas.different > 0)
-      add('replica_mismatch', undefined, `has a different checksum than ${replicas.different} of the other nodes`);
+      add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
     const conflicts = [...found.values()].flat();
     const count = bySeverity.high + bySeverity.medium + bySeverity.low;
     return { conflicts, count, bySeverity, networks: networks.length, allocations, compared, replicas };
@@ -127,7 +127,7 @@ export class Verification {
     for (const { id, first, last, expires_at, created_at } of network.reservations.values()) {
       if (expires_at !== undefined || now - created_at < DAY_MS) continue;
       const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;
-      add('long_running_reservation', object, 'has been reserved for more than a day and has no expiry');
+      add('long_running_reservation', object, 'has been reserved for more than a day, without an end');
     }
   }
 

@@ -81,7 +81,7 @@ class Verifier {
         newest.name,
         0,
         'generation',
-        `journal-${newest.seq}.jsonl, which continues from this snapshot, is missing`,
+        `journal-${newest.seq}.jsonl is missing, which continues from this snapshot`,
       );
     }
   }
@@ -116,7 +116,7 @@ class Verifier {
     if (comparable) {
       if (this.#chain !== head.chain) this.#damage(name, 0, 'chain', 'it does not belong to the journal before it');
       if (!sameState(own, this.reducers)) {
-        this.#damage(name, 0, 'state', 'it does not match the state that results from the journal before it');
+        this.#damage(name, 0, 'state', 'it is not the state that the journal before it leads to');
       }
     }
     this.reducers = own;
@@ -127,7 +127,12 @@ class Verifier {
 
   async #journal({ path, name, seq }: Numbered, isLast: boolean): Promise<void> {
     if (this.#seq === undefined && seq > 0) {
-      this.#damage(name, 0, 'generation', `snapshot-${seq}.json, from which this journal continues, is missing`);
+      this.#damage(
+        name,
+        0,
+        'generation',
+        `snapshot-${seq}.json is missing, the state from which this journal continues`,
+      );
     } else if ((this.#seq ?? 0) !== seq) {
       this.#damage(
         name,
@@ -168,7 +173,7 @@ function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: Conte
     return {
       ...finding,
       damage: false,
-      what: `${finding.what} (in the older generation, which is not read at startup)`,
+      what: `${finding.what} (in the older generation, which a start does not read)`,
     };
   });
 }

@@ -68,7 +68,7 @@ describe('a network that is split', () => {
       [['vm-2', high.allocated_at, true]],
     );
     const { body: audit } = await get<AuditEntry[]>('/audit?action=networks_reshaped');
-    const text = 'Replaced network 10.0.0.0/24 with 10.0.0.0/25, 10.0.0.128/25';
+    const text = 'Put 10.0.0.0/25, 10.0.0.128/25 in the place of network 10.0.0.0/24';
     assert.deepEqual(
       audit.map(({ resource, details }) => [resource, details]),
       [['10.0.0.0/24', text]],
