@@ -104,6 +104,7 @@ describe('net.parseIPv6', () => {
   });
 
   it('agrees with node:net on mutated addresses', () => {
+    const numRuns = sized(1000, 30_000);
     let valid = 0;
     fc.assert(
       fc.property(mutated(), (text) => {
@@ -111,10 +112,10 @@ describe('net.parseIPv6', () => {
         assert.equal(parseIPv6(text) !== undefined, expected, JSON.stringify(text));
         if (expected) valid++;
       }),
-      { numRuns: sized(1000, 30_000) },
+      { numRuns },
     );
     // Mutations that made everything invalid would prove little.
-    assert.ok(valid > 3000 && valid < 27_000, `${valid} of 30000 were valid`);
+    assert.ok(valid > 0.1 * numRuns && valid < 0.9 * numRuns, `${valid} of ${numRuns} were valid`);
   });
 
   it('agrees with node:net on any text of its characters', () => {
@@ -147,7 +148,7 @@ describe('net.parseIPv6', () => {
       }),
       { numRuns: sized(500, 5000) },
     );
-    assert.ok(compared > 500, String(compared));
+    assert.ok(compared > sized(50, 500), String(compared));
   });
 });
 

@@ -48,7 +48,8 @@ describe('decideAddNetwork', () => {
     ],
     ['a range around it', cidr, { ranges: rangesOf(['172.16.0.0/16']) }, 'invalid_request', { field: 'ranges' }],
     ['a range of the other family', cidr, { ranges: rangesOf(['::/96']) }, 'invalid_request', { field: 'ranges' }],
-    ['a network that is too large', '0.0.0.0/7', {}, 'invalid_request', { field: 'cidr' }],
+    ['a network that is too large', '10.0.0.0/7', {}, 'invalid_request', { field: 'cidr' }],
+    ['a network for special use', '0.0.0.0/8', {}, 'invalid_request', { field: 'cidr', special_use: 'this network' }],
     ['an IPv6 network that is too large', '2000::/7', {}, 'invalid_request', { field: 'cidr' }],
     [
       'a network within another',

@@ -117,7 +117,7 @@ describe('journal.FastDecoder', () => {
       }),
       { numRuns: sized(1000, 20_000) },
     );
-    assert.ok(known > 1500, `${known} known`);
+    assert.ok(known > sized(75, 1500), `${known} known`);
   });
 
   it('decodes a record like the general decoder, or not at all', () => {
@@ -144,6 +144,6 @@ describe('journal.FastDecoder', () => {
       ),
       { numRuns: sized(1000, 20_000) },
     );
-    assert.ok(known > 1500, `${known} known`);
+    assert.ok(known > sized(75, 1500), `${known} known`);
   });
 });

@@ -73,7 +73,7 @@ describe('journal: an event that is written and read back', () => {
       }),
       { numRuns: sized(300, 3000) },
     );
-    assert.ok(fast > 300 && general > 300, `${fast} fast, ${general} general`);
+    assert.ok(Math.min(fast, general) > sized(30, 300), `${fast} fast, ${general} general`);
   });
 
   it('does not change in a line of a snapshot', () => {
