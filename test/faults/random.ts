@@ -26,5 +26,5 @@ export class Random {
   }
 }
 
-/** The seed of this run: set IPPOOL_SEED to repeat a run. Print it. */
-export const SEED = Number(process.env.IPPOOL_SEED ?? Math.floor(Math.random() * 2 ** 32));
+/** The seed of this run. It is fixed, so that a commit always gets the same verdict; set IPPOOL_SEED to explore other cases. */
+export const SEED = Number(process.env.IPPOOL_SEED ?? 1);

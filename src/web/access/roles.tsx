@@ -42,10 +42,7 @@ export function Roles() {
           ))}
         </tbody>
       </table>
-      <p class="hint">
-        A token has one role. Its tenant, networks, or host limit it further. Only people approve. A token can also have
-        the role backup, which may only download backups.
-      </p>
+      <p class="hint">A token has one role. Its tenant, networks, or host limit it further. Only people approve.</p>
     </section>
   );
 }
