@@ -129,6 +129,8 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
 function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   const path = url.split('?', 1)[0] ?? '';
   if (method === 'DELETE' && path.startsWith('/api/v1/ip/release')) return RELEASE;
+  if (method === 'DELETE' && path.startsWith('/api/v1/vms/')) return RELEASE;
+  if (method === 'PUT' && path.startsWith('/api/v1/vms/')) return ALLOCATE;
   if (method !== 'POST') return OTHER;
   if (path.endsWith('/release')) return RELEASE;
   // Hooks allocate in bulk if a VM has several addresses.
