@@ -16,6 +16,7 @@ export const LAYERS = {
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['errors.ts', 'claim.ts'] },
+  'guest/': { imports: ['net/', 'errors.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
   // the machine and its settings
   'host/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
@@ -51,7 +52,7 @@ export const LAYERS = {
   'http/': {
     imports: [
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
-      ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts'],
+      ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'guest/'],
     ],
     packages: [
       'koa',
@@ -125,6 +126,7 @@ export const ROOMS = {
   cluster: ['core'],
   transfer: ['core'],
   history: ['core', 'allocations'],
+  vms: ['core', 'allocations'],
   ovn: ['core', 'allocations'],
   networks: ['core', 'transfer'],
   reports: ['core', 'networks'],

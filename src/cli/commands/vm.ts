@@ -13,7 +13,7 @@ type NicRequest = VmRequest['nics'][number];
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
-const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf'];
+const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf'] as const;
 
 const VMS: Listed<Vm> = {
   none: 'No VMs found.',

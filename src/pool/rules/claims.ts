@@ -19,15 +19,7 @@ import {
 } from './claim-keys.ts';
 import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
-import type {
-  Attributes,
-  IpAdopted,
-  IpAllocated,
-  IpReleased,
-  IpUpdated,
-  NetworkUpdated,
-  PoolEvent,
-} from '../events.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
@@ -44,7 +36,7 @@ export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[],
 }
 
 function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdopted | IpReleased {
-  return 'meta' in event && 'vm_id' in event && declaredPosition(event as Attributes) !== undefined;
+  return 'meta' in event && 'vm_id' in event && declaredPosition(event) !== undefined;
 }
 
 class Draft {
