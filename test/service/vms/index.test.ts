@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { PoolError } from '../../../src/errors.ts';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { AllocationIds } from '../../../src/pool/allocation-id.ts';
+import { isSameVm } from '../../../src/pool/normalize.ts';
+import { SEED } from '../../faults/random.ts';
+import { createTestApp } from '../../support/app.ts';
+import { ipOf, SCOPE } from '../../support/service.ts';
+import { seededRandom } from '../../support/site.ts';
+import { sized } from '../../support/size.ts';
+
+const UUID = '0b5f7a2c-9d3e-4f6a-8b1c-2d4e6f8a0b1c';
+const VMS = ['a', 'b', UUID, UUID.toUpperCase()];
+/** Before this step, nothing looks a VM up, so that the index is built from existing allocations. */
+const FIRST_LOOKUP = 30;
+
+it('the index by VM finds what a full scan finds, after any mix of changes', async () => {
+  const { pool, networks, allocations, vmChanges, pass } = await createTestApp({ cidr: '10.1.0.0/28' });
+  await networks.add(SCOPE, { cidr: parseCidr('fd00:1::/64')! }, 'six');
+  const random = seededRandom(SEED);
+  const pick = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)]!;
+  const scan = () =>
+    [...pool.networks].flatMap((network) => [...network.allocations()].map((allocation) => ({ network, allocation })));
+  const anyId = () => (scan().length === 0 ? 'none' : new AllocationIds().of(pick(scan())));
+  const network = () => pick(['default', 'six']);
+  const owner = () => ({ vm_id: pick(VMS), nic: pick(['', 'eth0', 'eth1']) });
+  const nic = (name: string) => ({ name, networks: [network()], mac: pick(['auto', '52:54:00:00:00:01', undefined]) });
+  const plain = [
+    () => allocations.allocate(SCOPE, { network: network(), owner: owner(), attributes: {} }),
+    () => allocations.allocate(SCOPE, { network: network(), owner: owner(), attributes: {}, ttl: 5 }),
+    () => allocations.adopt(SCOPE, anyId(), { ...owner(), attributes: {}, force: true }),
+    () => allocations.releaseById(SCOPE, anyId()),
+  ];
+  const all = [
+    ...plain,
+    () => vmChanges.declare(SCOPE, { vmId: pick(VMS), nics: pick([['eth0'], ['eth1', 'eth0'], []]).map(nic) }),
+    () => vmChanges.remove(SCOPE, { vmId: pick(VMS) }),
+  ];
+  for (let step = 0; step < sized(300, 3000); step++) {
+    pass(1000);
+    await pick<() => Promise<unknown>>(step < FIRST_LOOKUP ? plain : all)().catch((error: unknown) => {
+      if (!(error instanceof PoolError) || error.code === 'internal') throw error;
+    });
+    for (const vm of step < FIRST_LOOKUP ? [] : VMS) {
+      const expected = scan().filter(({ allocation }) => isSameVm(allocation.vm_id, vm));
+      assert.deepEqual(pool.ofVm(vm).map(ipOf).sort(), expected.map(ipOf).sort(), `seed ${SEED}, step ${step}`);
+    }
+  }
+});
