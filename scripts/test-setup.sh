@@ -42,6 +42,7 @@ full_form() {
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
+  cached nodejs-org-24 unpack_node 24
   has helm || cached helm from_conda_forge kubernetes-helm=4.1.3
   # The supported versions besides 15, which Debian has.
   for version in 13.23 14.23 16.14 17.10 18.6; do
@@ -110,6 +111,12 @@ unpack() {
 unpack_kernel() {
   update_package_lists
   unpack "$1" "$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: //p')"
+}
+
+# Unpacks the binary of nodejs.org, which the base image of the Dockerfile contains, from its npm package.
+unpack_node() {
+  mkdir "$1"
+  (cd "$1" && tar -xf "$(npm pack --silent "node-linux-$(node -p process.arch)@$2")" package/bin/node && rm ./*.tgz)
 }
 
 # Unpacks Debian packages with all their dependencies, so that the programs run under chroot. This takes seconds where

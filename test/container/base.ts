@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
-import { chmod, copyFile, cp, mkdir, readdir, realpath, rm, symlink, writeFile } from 'node:fs/promises';
-import { arch } from 'node:os';
+import { chmod, copyFile, cp, mkdir, readdir, realpath, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { cached } from '../support/programs/cache.ts';
 import { pathOf } from '../support/programs/tools.ts';
 
 const run = promisify(execFile);
@@ -28,7 +28,7 @@ export async function layBase(root: string, major: string): Promise<Readonly<Rec
   await symlink('usr/bin', join(root, 'bin'));
   await writeFile(join(root, 'etc/passwd'), PASSWD);
   await copyFile('/etc/os-release', join(root, 'etc/os-release'));
-  await copyProgram('node', await downloadNode(dirname(root), major), root);
+  await copyProgram('node', join(cached(`nodejs-org-${major}`), 'package/bin/node'), root);
   for (const name of PROGRAMS) await copyProgram(name, existing(name), root);
 
   const records = (await readdir('/var/lib/dpkg/info')).filter((name) => RECORDS.test(name));
@@ -54,16 +54,6 @@ export async function layBase(root: string, major: string): Promise<Readonly<Rec
 export async function layBusybox(root: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true });
   await copyFile(existing('busybox'), join(root, 'bin/busybox'));
-}
-
-/** @returns the path of the binary below `folder` */
-async function downloadNode(folder: string, major: string): Promise<string> {
-  const options = ['--silent', '--prefer-offline', '--pack-destination', folder];
-  const { stdout } = await run('npm', ['pack', `node-linux-${arch()}@${major}`, ...options]);
-  const tarball = join(folder, stdout.trim().split('\n').at(-1) ?? '');
-  await run('tar', ['-xf', tarball, '-C', folder, 'package/bin/node']);
-  await rm(tarball);
-  return join(folder, 'package/bin/node');
 }
 
 async function copyProgram(name: string, path: string, root: string): Promise<void> {
