@@ -1,5 +1,5 @@
 import { createContext } from 'preact';
-import { parseRole } from '../access/roles.ts';
+import { ALL_ROLES } from '../access/roles.ts';
 import { isPermitted, type Permission } from '../access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
 import { Connection } from './connection.ts';
@@ -41,7 +41,10 @@ export class Store {
   /** Whether the role of the caller has a permission. */
   readonly can = (permission: Permission): boolean =>
     isPermitted(
-      { role: parseRole(this.session?.role ?? '') ?? 'viewer', isApprover: this.session?.is_approver },
+      {
+        role: ALL_ROLES.find((role) => role === this.session?.role) ?? 'viewer',
+        isApprover: this.session?.is_approver,
+      },
       { permission },
     );
 

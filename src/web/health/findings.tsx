@@ -64,7 +64,7 @@ export function Findings({ client, route }: PageProps) {
       route={route}
       client={client}
       rows={findings}
-      lockKeysOf={({ objects }) => objects}
+      subjectsOf={({ objects }) => objects}
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ id }) => id}

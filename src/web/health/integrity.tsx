@@ -52,7 +52,7 @@ export function Integrity({ client, route }: PageProps) {
       route={route}
       client={client}
       rows={conflicts}
-      lockKeysOf={({ object }) => (object ? [object] : [])}
+      subjectsOf={({ object }) => (object ? [object] : [])}
       columns={COLUMNS}
       keyOf={({ object, problem }) => `${object?.id ?? ''} ${problem}`}
       note={note}

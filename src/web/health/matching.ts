@@ -10,7 +10,7 @@ export type FindingTarget = Pick<Finding['objects'][number], 'id' | 'vrf' | 'at'
 export async function rowsMatching<Row>(
   client: Client,
   rows: readonly Row[],
-  lockKeysOf: (row: Row) => readonly FindingTarget[],
+  subjectsOf: (row: Row) => readonly FindingTarget[],
   filters: Filters,
 ): Promise<readonly Row[]> {
   if (Object.keys(filters).length === 0) return rows;
@@ -18,7 +18,7 @@ export async function rowsMatching<Row>(
   const place = { within: placeOf('within', within), containing: placeOf('containing', containing) };
   const isInNetwork = Object.keys(metadata).length === 0 ? () => true : await networkTest(client, metadata);
   return rows.filter((row) =>
-    lockKeysOf(row).some((object) => {
+    subjectsOf(row).some((object) => {
       const range = parseRange(object.at);
       return range !== undefined && isPlaced(range, place) && isInNetwork(object, range);
     }),

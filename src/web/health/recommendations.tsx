@@ -57,7 +57,7 @@ export function Recommendations({ client, route, can }: PageProps) {
         route={route}
         client={client}
         rows={value}
-        lockKeysOf={({ objects }) => objects}
+        subjectsOf={({ objects }) => objects}
         columns={can('operate') ? [...COLUMNS, actions] : COLUMNS}
         filters={FILTERS}
         keyOf={({ id }) => id}

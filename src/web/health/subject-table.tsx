@@ -7,11 +7,11 @@ import { rowsMatching, type FindingTarget } from './matching.ts';
 interface SubjectTableProps<Row> extends LocalTableProps<Row> {
   readonly client: Client;
   /** The networks and addresses that a row is about. */
-  readonly lockKeysOf: (row: Row) => readonly FindingTarget[];
+  readonly subjectsOf: (row: Row) => readonly FindingTarget[];
 }
 
 /** A table of rows that the page has already. It also has the filters of networks, which apply to what a row is about. */
-export function SubjectTable<Row extends object>({ client, rows, lockKeysOf, ...props }: SubjectTableProps<Row>) {
+export function SubjectTable<Row extends object>({ client, rows, subjectsOf, ...props }: SubjectTableProps<Row>) {
   return (
     <Table
       {...props}
@@ -20,7 +20,7 @@ export function SubjectTable<Row extends object>({ client, rows, lockKeysOf, ...
       filters={[...(props.filters ?? []), ...NETWORK_FILTERS]}
       load={async (request) => {
         const { ofNetworks, filters } = splitFilters(request.filters);
-        const found = await rowsMatching(client, rows, lockKeysOf, ofNetworks);
+        const found = await rowsMatching(client, rows, subjectsOf, ofNetworks);
         return pageOf(found, props.columns, { ...request, filters });
       }}
     />
