@@ -24,9 +24,9 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     command.startsWith('cluster ')
       ? 'The service is not part of a cluster: use ippool status, or point --server at a cluster node'
       : `The server does not support ippool ${command}: check the URL in --server or IPPOOL_SERVER, or upgrade the server`,
-  invalid_request: ({ special_use }) =>
+  invalid_request: ({ special_use }, command) =>
     typeof special_use === 'string'
-      ? `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another, or add --special`
+      ? `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${/^network (add|update)$/.test(command) ? ', or add --special' : ''}`
       : undefined,
   network_not_found: ({ network, vrf, kind, field }) => {
     if (typeof network !== 'string' || field !== undefined) return undefined;
