@@ -27,7 +27,7 @@ short_form() {
     libnftables1 libnftnl11 libxtables12
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
-  cached node-24 from_conda_forge nodejs=24
+  cached nodejs-org-24 unpack_node 24
 }
 
 full_form() {
@@ -42,7 +42,6 @@ full_form() {
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
-  cached nodejs-org-24 unpack_node 24
   has helm || cached helm from_conda_forge kubernetes-helm=4.1.3
   # The supported versions besides 15, which Debian has.
   for version in 13.23 14.23 16.14 17.10 18.6; do

@@ -11,6 +11,8 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/store/postgres/conformance.integration.test.ts',
     'test/store/etcd/conformance.integration.test.ts',
     'test/web/console.integration.test.ts',
+    'test/dnsmasq/dhcp.integration.test.ts',
+    'test/compose/dnsmasq.integration.test.ts',
     'test/config-files/vm-hook.integration.test.ts',
     'test/compatibility/hook.integration.test.ts',
     'test/provider/aws/provider.integration.test.ts',
