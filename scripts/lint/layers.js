@@ -38,6 +38,7 @@ export const LAYERS = {
     packages: ['async-mutex', '@rgrove/parse-xml', 'typebox', '@aws-sdk', 'google-auth-library'],
     node: true,
   },
+  'dnsmasq/': { imports: ['net/', 'errors.ts', 'host/flock.ts'], node: true },
   // layer 3
   'service/': {
     imports: [
@@ -85,7 +86,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
-      ...['etcd-member/', 'migration/'],
+      ...['etcd-member/', 'migration/', 'dnsmasq/'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry'],
     node: true,
