@@ -60,6 +60,7 @@ export class DnsmasqEntries {
 
   #rebuild(): void {
     const { pool, vrf } = this.#options;
+    // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf).filter(({ settings }) => settings.unique_mac);
     this.#subnets = new Map(networks.map((network) => [network, subnetOf(network)]));
     const entries = networks.flatMap((network) =>

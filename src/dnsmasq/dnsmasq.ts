@@ -10,9 +10,6 @@ import { createFolder, readIfExists } from './folder.ts';
 import { type Lease, parseLeases } from './leases.ts';
 import { findDnsmasq, reload } from './process.ts';
 
-/** The kernel drops inotify events when 16,384 are waiting, and each file causes two. After this many changes, reload to be sure. */
-const MAX_WATCHED_CHANGES = 1000;
-
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'set' | 'replace'>;
@@ -91,7 +88,7 @@ export class Dnsmasq {
       throw new Error(`dnsmasq is not running: ${join(this.#dir, 'pid')} does not name a dnsmasq process. ${remedy}`);
     }
     // A process that we have not reloaded yet may still know files that were removed before a crash.
-    if (pid !== this.#pid || this.#needsReload || this.#changed.size > MAX_WATCHED_CHANGES) {
+    if (pid !== this.#pid || this.#needsReload) {
       this.#isSettled = false;
       reload(pid);
       this.#pid = pid;

@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCidr } from '../net/cidr.ts';
 import type { Entry, Subnet } from './entry.ts';
-import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
+import { createFolder, createUnnoticed, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
 import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+
+/** dnsmasq goes through all its hosts for each file that it notices. For more addresses than this, one reload is cheaper. */
+const MAX_NOTICED_CHANGES = 50;
 
 /** A change of the files that dnsmasq must follow. */
 export interface Change {
@@ -83,8 +86,10 @@ export class Files {
     try {
       if (this.#needsScan) await this.#scan();
       if (this.#isAllDirty) this.#writeSubnets(onChange);
+      let changes = 0;
       for (const [index, ip] of [...this.#dirty].entries()) {
-        this.#writeEntry(ip, onChange);
+        const create = changes < MAX_NOTICED_CHANGES ? writeAtomically : createUnnoticed;
+        if (this.#writeEntry(ip, create, onChange)) changes++;
         if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
       }
     } catch (cause) {
@@ -115,16 +120,19 @@ export class Files {
     this.#isAllDirty = false;
   }
 
-  #writeEntry(ip: string, onChange: (change: Change) => void): void {
+  /** @returns whether a file has changed */
+  #writeEntry(ip: string, create: typeof writeAtomically, onChange: (change: Change) => void): boolean {
     const entry = this.#entries.get(ip);
     const former = this.#dhcp.get(ip);
     const formerMac = macIn(former);
-    if (this.#dhcp.set(ip, entry && dhcpLine(entry))) onChange({ ip, formerMac, needsReload: former !== undefined });
-    if (this.#hosts.set(ip, entry && hostsLine(entry))) {
-      // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
-      onChange(ip.includes(':') ? { needsReload: false } : { ip, formerMac, needsReload: false });
-    }
+    const needsReload = create === createUnnoticed;
+    const hasNewLine = this.#dhcp.set(ip, entry && dhcpLine(entry), create);
+    if (hasNewLine) onChange({ ip, formerMac, needsReload: needsReload || former !== undefined });
+    const hasNewName = this.#hosts.set(ip, entry && hostsLine(entry), create);
+    // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
+    if (hasNewName) onChange(ip.includes(':') ? { needsReload } : { ip, formerMac, needsReload });
     this.#dirty.delete(ip);
+    return hasNewLine || hasNewName;
   }
 }
 

@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseAddress } from '../net/address.ts';
@@ -47,15 +47,19 @@ export class Folder {
     this.#texts = texts;
   }
 
-  /** @param text undefined: remove the file @returns whether the file has changed */
-  set(key: string, text: string | undefined): boolean {
+  /**
+   * @param text undefined: remove the file
+   * @param create how to write a file that does not exist yet
+   * @returns whether the file has changed
+   */
+  set(key: string, text: string | undefined, create = writeAtomically): boolean {
     if (text === this.#texts.get(key)) return false;
     const path = join(this.#path, PREFIX + key.replace('/', '_'));
     if (text === undefined) {
       rmSync(path, { force: true });
       this.#texts.delete(key);
     } else {
-      writeAtomically(path, text);
+      (this.#texts.has(key) ? writeAtomically : create)(path, text);
       this.#texts.set(key, text);
     }
     return true;
@@ -71,15 +75,24 @@ export function createFolder(path: string): boolean {
 
 /** Writes a file that dnsmasq can read. It is not synced, because every start repairs the files. */
 export function writeAtomically(path: string, text: string): void {
+  writeAndPlace(path, text, renameSync);
+}
+
+/** Creates a file that dnsmasq reads only at its next reload: it watches for writes and renames, but not for links. */
+export function createUnnoticed(path: string, text: string): void {
+  writeAndPlace(path, text, linkSync);
+}
+
+function writeAndPlace(path: string, text: string, place: (from: string, to: string) => void): void {
   // dnsmasq ignores names that begin with a dot.
   const temporary = join(dirname(path), `.${basename(path)}.tmp`);
+  rmSync(temporary, { force: true }); // a crash may have left it linked to the file
   try {
     writeFileSync(temporary, text);
     chmodSync(temporary, 0o644);
-    renameSync(temporary, path);
-  } catch (error) {
+    place(temporary, path);
+  } finally {
     rmSync(temporary, { force: true });
-    throw error;
   }
 }
 

@@ -142,6 +142,26 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());
   });
 
+  it('serves a large batch, which dnsmasq reads in one reload instead of file by file', async () => {
+    const requests = Array.from({ length: 100 }, (_, index) => {
+      const mac = index === 99 ? macOf(29) : 'auto';
+      return {
+        network: 'default',
+        vm_id: `batch-${index}`,
+        hostname: `batch-${index}`,
+        ip: `10.88.0.${101 + index}`,
+        mac,
+      };
+    });
+    assert.equal((await send('POST', 'allocations/bulk', { atomic: true, requests })).warning, '');
+    assert.equal((await discover(29)).ip, '10.88.0.200');
+    assert.deepEqual(await host.resolve('A', 'batch-99.vm.test'), ['10.88.0.200']);
+    assert.deepEqual(
+      (await host.run('cat dnsmasq.log')).match(/(?<=inotify: .*dhcp\/ippool-)10\.88\.0\.(?:101|200)/g),
+      ['10.88.0.101'],
+    );
+  });
+
   it('moves a floating address, with the shortest lease', async () => {
     const ip = await allocate('left', 30, { nic: 'vip', floating: true, ip: '10.88.0.100' });
     assert.equal((await discover(30)).lease, '120');
