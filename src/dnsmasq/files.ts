@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { formatCidr } from '../net/cidr.ts';
+import { parseAddress } from '../net/address.ts';
+import { enclosingNetwork, formatCidr } from '../net/cidr.ts';
 import type { Entry, Subnet } from './entry.ts';
 import { createFolder, createUnnoticed, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
 import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
@@ -25,7 +26,7 @@ export interface Change {
  *     DIR/ippool.conf    the subnets, and the paths below
  *     DIR/options/       a file for each subnet
  *     DIR/dhcp/          a file for each address with a MAC
- *     DIR/hosts/         a file for each address with a name
+ *     DIR/hosts/         a file of names for each /24 or /64
  */
 export class Files {
   readonly configPath: string;
@@ -85,15 +86,26 @@ export class Files {
   async write(onChange: (change: Change) => void): Promise<void> {
     try {
       if (this.#needsScan) await this.#scan();
-      if (this.#isAllDirty) this.#writeSubnets(onChange);
+      const blocks = new Map<string, string[]>();
+      if (this.#isAllDirty) {
+        this.#writeSubnets(onChange);
+        for (const block of this.#hosts.keys) blocks.set(block, []);
+      }
       let changes = 0;
       for (const [index, ip] of [...this.#dirty].entries()) {
-        const create = changes < MAX_NOTICED_CHANGES ? writeAtomically : createUnnoticed;
-        if (this.#writeEntry(ip, create, onChange)) changes++;
+        this.#dirty.delete(ip);
+        if (this.#writeDhcp(ip, changes < MAX_NOTICED_CHANGES ? writeAtomically : createUnnoticed, onChange)) changes++;
+        const block = blockOf(ip);
+        if (blocks.has(block)) blocks.get(block)?.push(ip);
+        else blocks.set(block, [ip]);
         if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
       }
+      for (const [block, ips] of blocks) {
+        this.#writeHosts(block, ips, onChange);
+        await nextTurn();
+      }
     } catch (cause) {
-      this.#needsScan = true; // a folder may have been removed
+      this.#needsScan = true; // a folder may have been removed, and a scan makes everything dirty again
       throw new Error(unwritable(this.#dir, cause), { cause });
     }
   }
@@ -116,24 +128,42 @@ export class Files {
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
       if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
-    for (const ip of [...this.#dhcp.keys, ...this.#hosts.keys, ...this.#entries.keys()]) this.#dirty.add(ip);
+    for (const ip of [...this.#dhcp.keys, ...this.#entries.keys()]) this.#dirty.add(ip);
     this.#isAllDirty = false;
   }
 
-  /** @returns whether a file has changed */
-  #writeEntry(ip: string, create: typeof writeAtomically, onChange: (change: Change) => void): boolean {
+  /** @returns whether the file has changed */
+  #writeDhcp(ip: string, create: typeof writeAtomically, onChange: (change: Change) => void): boolean {
     const entry = this.#entries.get(ip);
     const former = this.#dhcp.get(ip);
-    const formerMac = macIn(former);
-    const needsReload = create === createUnnoticed;
-    const hasNewLine = this.#dhcp.set(ip, entry && dhcpLine(entry), create);
-    if (hasNewLine) onChange({ ip, formerMac, needsReload: needsReload || former !== undefined });
-    const hasNewName = this.#hosts.set(ip, entry && hostsLine(entry), create);
-    // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
-    if (hasNewName) onChange(ip.includes(':') ? { needsReload } : { ip, formerMac, needsReload });
-    this.#dirty.delete(ip);
-    return hasNewLine || hasNewName;
+    if (!this.#dhcp.set(ip, entry && dhcpLine(entry), create)) return false;
+    onChange({ ip, formerMac: macIn(former), needsReload: former !== undefined || create === createUnnoticed });
+    return true;
   }
+
+  /** @param ips the addresses of the block that may be missing from its file */
+  #writeHosts(block: string, ips: readonly string[], onChange: (change: Change) => void): void {
+    const formerLines = this.#hosts.get(block)?.match(/.*\n/g) ?? [];
+    const former = new Map(formerLines.map((line) => [line.split(' ', 1).join(), line]));
+    const all = [...new Set([...former.keys(), ...ips])].sort();
+    const lines = all.map((ip) => {
+      const entry = this.#entries.get(ip);
+      return entry && blockOf(ip) === block ? hostsLine(entry) : undefined;
+    });
+    if (!this.#hosts.set(block, lines.join('') || undefined)) return;
+    onChange({ needsReload: false });
+    for (const [index, ip] of all.entries()) {
+      // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
+      const isLeaseStale = parseAddress(ip)?.family === 4 && former.has(ip) && former.get(ip) !== lines[index];
+      if (isLeaseStale) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)), needsReload: false });
+    }
+  }
+}
+
+/** The addresses that share a file of names. With a file for each address, a reload would take dnsmasq quadratic time. */
+function blockOf(ip: string): string {
+  const block = enclosingNetwork(`${ip}/${ip.includes(':') ? 64 : 24}`);
+  return block ? formatCidr(block) : ip;
 }
 
 /** The message for an error of the file system. */

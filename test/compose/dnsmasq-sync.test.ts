@@ -102,6 +102,19 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(await restarted.commit(), ['mine']);
   });
 
+  it('keeps the names of a /24 in one file, and removes it with the last name', async (t) => {
+    const { dir, sync, commit } = await open(t);
+    await sync.start();
+    const names = () => readFileSync(join(dir, 'hosts/ippool-10.0.0.0_24'), 'utf8');
+    await commit(address('ip_allocated', '10.0.0.3', { hostname: 'a' }));
+    await commit(address('ip_allocated', '10.0.0.2', { vm_id: 'b', hostname: 'b' }));
+    assert.equal(names(), '10.0.0.2 b\n10.0.0.3 a\n');
+    await commit(address('ip_released', '10.0.0.2', { vm_id: 'b' }));
+    assert.equal(names(), '10.0.0.3 a\n');
+    await commit(address('ip_updated', '10.0.0.3', {}));
+    assert.deepEqual(readdirSync(join(dir, 'hosts')), []);
+  });
+
   it('returns a problem to every caller, and logs it once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();

@@ -133,6 +133,15 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await discover(14, 1), {});
   });
 
+  it('serves a VM that is declared with PUT', async () => {
+    const nics = [{ name: 'eth0', networks: ['default'], mac: macOf(15) }];
+    const { ip, warning } = await send('PUT', 'vms/declared', { hostname: 'declared', nics });
+    assert.equal(warning, '');
+    assert.equal((await discover(15)).ip, ip);
+    await send('DELETE', 'vms/declared');
+    assert.deepEqual(await host.resolve('A', 'declared.vm.test'), []);
+  });
+
   it('serves every VM, whatever its name', async () => {
     const names = ['ignore', '4711', '12h', 'a,b,ignore', 'twin', 'twin'];
     const ips: string[] = [];
