@@ -4,7 +4,7 @@ import { type Lease, releaseOf } from './leases.ts';
 
 // What we send to dnsmasq. Every datagram goes to an address of this host.
 
-/** A reload of 20,000 hosts takes dnsmasq about 2 s of CPU. */
+/** dnsmasq answers nothing during a reload, which takes seconds with thousands of hosts. */
 const ANSWER_MS = 10_000;
 /** `version.bind CH TXT`, which dnsmasq answers itself; RFC 1035, section 4.1. */
 const QUERY = Buffer.from('\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x10\0\x03', 'latin1');
