@@ -17,6 +17,7 @@ export interface GuestAddress {
   readonly ip: string;
   readonly prefix_length: number;
   readonly gateway: string | null;
+  readonly vrf: string;
   readonly dns_servers?: readonly string[];
   readonly domain?: string;
   readonly mtu?: number;
@@ -160,11 +161,22 @@ function interfaceOf({ name, mac, addresses }: GuestNic, position: number, gatew
 function refuseAmbiguous(interfaces: readonly GuestInterface[]): void {
   for (const [index, nic] of interfaces.entries()) {
     const earlier = interfaces.slice(0, index);
-    if (earlier.some(({ name }) => name === nic.name))
-      throw formatError(`This VM has ${describeNic(nic)} in several VRFs: set vrf to one of them`, 'vrf');
+    const namesake = earlier.find(({ name }) => name === nic.name);
+    if (namesake) throw sameNameError(namesake, nic);
     const other = earlier.find(({ mac }) => mac !== undefined && mac === nic.mac);
     if (!other) continue;
     const text = `The MAC ${String(nic.mac)} belongs to both ${describeNic(other)} and ${describeNic(nic)}: release the address of one, or set nic`;
     throw formatError(text, 'nic');
   }
+}
+
+function sameNameError(one: GuestInterface, other: GuestInterface): PoolError {
+  if (one.addresses[0]?.vrf !== other.addresses[0]?.vrf)
+    return formatError(`This VM has ${describeNic(one)} in several VRFs: set vrf to one of them`, 'vrf');
+  const describe = ({ addresses, mac }: GuestInterface) =>
+    `${addresses.map(({ ip }) => ip).join(', ')} ${mac === undefined ? 'without a MAC' : `with the MAC ${mac}`}`;
+  const text =
+    `This VM has ${describeNic(one)} twice (${describe(one)}; ${describe(other)}): declare the VM with a name and a MAC for each NIC. ` +
+    'If these are VMs of different tenants, use a token that is limited to one tenant or its networks';
+  return formatError(text, 'nic');
 }

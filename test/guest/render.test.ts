@@ -98,7 +98,9 @@ describe('a guest configuration', () => {
   it('refuses NICs that a guest cannot tell apart', () => {
     const [nic] = simpleVm(null).nics;
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, name: '' }] }, 'netplan');
-    refuses('vrf', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1] }] }, 'netplan');
+    refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1] }] }, 'netplan');
+    const addresses = [address('10.7.0.2', 24, { vrf: 'blue' })];
+    refuses('vrf', { ...FULL_VM, nics: [nic!, { ...nic!, mac: MACS[1], addresses }] }, 'netplan');
   });
 });
 

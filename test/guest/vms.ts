@@ -4,6 +4,7 @@ export const address = (ip: string, prefix_length: number, more: Partial<GuestAd
   ip,
   prefix_length,
   gateway: null,
+  vrf: 'default',
   expires_at: null,
   ...more,
 });

@@ -55,7 +55,7 @@ export const VM_OPERATIONS = {
       parameters: [
         vmId,
         vrf,
-        query('all_vrfs', 'required to release addresses in several VRFs at once', FLAG),
+        query('all_vrfs', 'required to release addresses in several VRFs, or of several tenants, at once', FLAG),
         HOST_QUERY,
         dryRun,
         ACTOR,

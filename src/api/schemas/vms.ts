@@ -81,7 +81,10 @@ export const Vm = Type.Object({
   migrating_to: OptionalText,
   nics: Type.Array(
     Type.Object({
-      name: Type.String({ description: 'empty for an address that was allocated without a NIC name' }),
+      name: Type.String({
+        description:
+          'empty for an address that was allocated without a NIC name; repeated if its addresses differ in VRF or MAC, or have no MAC and differ in tenant',
+      }),
       mac: OptionalText,
       addresses: Type.Array(VmAddress),
     }),

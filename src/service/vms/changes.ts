@@ -14,9 +14,10 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { Draft } from './draft.ts';
-import { placementOf } from './placement.ts';
+import { placementOf, refuseReleaseInMigration } from './placement.ts';
+import { type Realms, severalRealmsError } from './realms.ts';
 import type { Slot, SlotMatcher } from './slots.ts';
-import { isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { isSameAllocation, macsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 
 /** The outcome of a declaration. */
 export interface Declared {
@@ -30,7 +31,7 @@ export interface Declared {
 interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
-  /** Confirms that the allocations in several VRFs belong to one VM. */
+  /** Confirms that the allocations in several realms belong to one VM. */
   readonly allVrfs?: boolean | undefined;
 }
 
@@ -43,6 +44,7 @@ interface VmChangesOptions {
   readonly pool: AddressSpace;
   readonly finder: VmFinder;
   readonly matcher: SlotMatcher;
+  readonly realms: Realms;
   readonly transactions: Transactions;
   readonly quotas: Quotas;
   readonly counters: AllocationCounters;
@@ -53,7 +55,7 @@ interface VmChangesOptions {
 /** What a declaration concerns. */
 interface Subject extends Affected {
   readonly slots: readonly Slot[];
-  /** The VM's allocations in the VRFs of the declaration, on any host. */
+  /** The VM's allocations in the realms of the declaration, on any host. */
   readonly existing: readonly LocatedAllocation[];
 }
 
@@ -70,9 +72,9 @@ export class VmChanges {
 
   /**
    * Allocates what a declaration lists and the VM lacks, and releases what only an earlier declaration listed. It never releases
-   * a floating address, or one that is being renumbered.
+   * a floating address, or one that is being renumbered, and it is refused if it would release one during a migration.
    *
-   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation
+   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
   async declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<Declared> {
     const counters = options.dryRun ? undefined : this.#options.counters;
@@ -97,7 +99,7 @@ export class VmChanges {
    * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
    */
   async remove(scope: Scope, removal: Removal, options: ChangeOptions = {}): Promise<Vm> {
-    const { finder } = this.#options;
+    const { finder, realms } = this.#options;
     const { vmId } = removal;
     const affected = () => {
       const existing = finder.visible(scope, removal);
@@ -105,7 +107,8 @@ export class VmChanges {
     };
     const decide = (origin: Origin, _hold: Hold, { existing }: Pick<Subject, 'existing'>) => {
       if (existing.length === 0) throw vmNotFoundError(vmId);
-      if (!removal.allVrfs) refuseSeveralVrfs(vmId, vrfsOf(existing), 'or all_vrfs to release all of them');
+      if (!removal.allVrfs && realms.of(existing).length > 1)
+        throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
       const host = scope.host ?? removal.host;
       const releases = existing.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
@@ -135,16 +138,16 @@ export class VmChanges {
   }
 
   #subjectOf(scope: Scope, declaration: Declaration): Subject {
-    const { finder, matcher } = this.#options;
+    const { finder, matcher, realms } = this.#options;
     const { vmId } = declaration;
     const visible = finder.visible(scope, declaration);
     const slots = matcher.match(scope, declaration, visible);
-    // Tenants choose IDs independently, so the same ID in another VRF may be another VM.
-    const earlier = vrfsOf(visible.filter(isDeclared));
-    const vrfs = slots.length === 0 ? earlier.slice(0, 1) : vrfsOf(slots);
-    if (earlier.some((vrf) => !vrfs.includes(vrf)))
-      refuseSeveralVrfs(vmId, [...new Set([...vrfs, ...earlier])], 'or first delete the VM in the VRF that it leaves');
-    const existing = finder.onAnyHost(scope, declaration).filter(({ network }) => vrfs.includes(network.vrf));
+    const earlier = visible.filter(isDeclared);
+    const own = realms.of(slots.length === 0 ? earlier.slice(0, 1) : slots);
+    const isOwn = ({ network }: LocatedAllocation) => own.includes(realms.keyOf(network));
+    if (!earlier.every(isOwn))
+      throw severalRealmsError(vmId, [...slots, ...earlier], 'first release the addresses that it gives up');
+    const existing = finder.onAnyHost(scope, declaration).filter(isOwn);
     return { ...affectedOf(vmId, existing, slots), slots, existing };
   }
 
@@ -161,6 +164,7 @@ export class VmChanges {
       if (isKept) draft.leave(located);
       else draft.release(located);
     }
+    if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
     const macs = new Set<string | undefined>();
     for (const [position, nic] of request.nics.entries()) {
       const own = slots.filter((slot) => slot.nic === nic);
@@ -179,11 +183,21 @@ export class VmChanges {
 /** The MAC that a declaration gives a NIC. Unless it names one, the NIC keeps its MAC, even in another network. */
 function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly LocatedAllocation[]): string | undefined {
   if (nic.mac !== undefined && nic.mac !== 'auto') return nic.mac;
+  refuseSeveralMacs(slots);
   const own = [
     ...slots.flatMap(({ current }) => current ?? []),
     ...existing.filter(({ allocation }) => allocation.nic === nic.name),
-  ].map(({ allocation }) => allocation.attributes);
-  return own.find(({ mac, floating }) => mac !== undefined && !floating)?.mac ?? nic.mac;
+  ];
+  return macsOf(own)[0] ?? nic.mac;
+}
+
+/** Keeping either MAC would move the other address to an interface that does not have it. */
+function refuseSeveralMacs(slots: readonly Slot[]): void {
+  const [first] = slots;
+  const macs = macsOf(slots.flatMap(({ current }) => current ?? []));
+  if (!first || macs.length < 2) return;
+  const text = `The addresses for ${first.nic.name} have the MACs ${macs.join(' and ')}: declare a NIC for each, or set mac to the one that they should share`;
+  throw new PoolError('address_mismatch', text, { field: `nics[${first.position}].mac` });
 }
 
 function affectedOf(vm_id: string, existing: readonly LocatedAllocation[], slots: readonly Slot[]): Affected {
@@ -203,14 +217,4 @@ function affectedOf(vm_id: string, existing: readonly LocatedAllocation[], slots
 
 function isDeclared({ allocation }: LocatedAllocation): boolean {
   return declaredPosition(allocation.attributes) !== undefined;
-}
-
-function vrfsOf(all: readonly Pick<LocatedAllocation, 'network'>[]): string[] {
-  return [...new Set(all.map(({ network }) => network.vrf))];
-}
-
-function refuseSeveralVrfs(vm_id: string, vrfs: readonly string[], alternative: string): void {
-  if (vrfs.length < 2) return;
-  const text = `${vm_id} may be a different VM in each of the VRFs ${vrfs.join(', ')}: set vrf to change only one, ${alternative}`;
-  throw new PoolError('ambiguous_vrf', text, { field: 'vrf', vm_id, vrfs });
 }

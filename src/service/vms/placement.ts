@@ -40,6 +40,25 @@ export function placementOf(
   return { host, migrating_to, isReported: report !== undefined };
 }
 
+/**
+ * For a declaration that would release addresses. Until a migration has ended, either host may be running the guest.
+ *
+ * @param allocations those of the VM before the declaration, on any host
+ * @throws PoolError `host_mismatch` if a migration is pending, or the declaration begins one
+ */
+export function refuseReleaseInMigration(
+  { vmId, report }: Declaration,
+  allocations: readonly LocatedAllocation[],
+): void {
+  const isMigrating = ({ host, migrating_to }: Attributes) =>
+    migrating_to !== undefined || (report?.migrating === true && host !== undefined && host !== report.host);
+  if (!allocations.some(({ allocation }) => isMigrating(allocation.attributes))) return;
+  const text =
+    `Nothing was changed: ${vmId} cannot lose an address during a migration. ` +
+    'List all its NICs and networks, and remove them in another request after the migration has ended';
+  throw new PoolError('host_mismatch', text, { field: 'nics', vm_id: vmId });
+}
+
 function changeOf(before: Attributes, report: HostReport | undefined, { force }: Declaration): AttributesSpec {
   if (!report || report.migrating !== undefined) return hostChange(before, report);
   if (force) return hostChange(before, { ...report, migrating: false });

@@ -1,3 +1,4 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
@@ -5,6 +6,7 @@ import type { Listing } from '../allocations/listing.ts';
 import type { Quotas } from '../core/quotas.ts';
 import { VmChanges } from './changes.ts';
 import { VmDirectory } from './directory.ts';
+import { Realms } from './realms.ts';
 import { SlotMatcher } from './slots.ts';
 import { VmFinder } from './vm.ts';
 
@@ -15,13 +17,15 @@ export interface VmUseCases {
 
 interface VmOptions extends AllocationsOptions {
   readonly renumberings: RenumberingTable;
+  readonly tenants: TenantTable;
   readonly listing: Listing;
   readonly quotas: Quotas;
   readonly counters: AllocationCounters;
 }
 
 export function vmUseCases(options: VmOptions): VmUseCases {
-  const shared = { ...options, finder: new VmFinder(options) };
+  const realms = new Realms(options.tenants);
+  const shared = { ...options, realms, finder: new VmFinder({ ...options, realms }) };
   return {
     vmDirectory: new VmDirectory(shared),
     vmChanges: new VmChanges({ ...shared, matcher: new SlotMatcher(shared) }),

@@ -7,6 +7,7 @@ import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { Realms } from './realms.ts';
 
 /** A view of the allocations that have the same `vm_id`. It is never stored. */
 export interface Vm {
@@ -19,6 +20,7 @@ export interface Vm {
 }
 
 export interface VmNic {
+  /** Not unique: addresses with one NIC name are separate NICs if their VRFs or MACs differ. */
   readonly name: string;
   readonly mac: string | undefined;
   /** IPv4 before IPv6. */
@@ -42,6 +44,7 @@ interface VmFinderOptions {
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
   readonly renumberings: RenumberingTable;
+  readonly realms: Realms;
 }
 
 /** Finds the allocations of a VM, and assembles them. */
@@ -49,11 +52,13 @@ export class VmFinder {
   readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #renumberings: RenumberingTable;
+  readonly #realms: Realms;
 
-  constructor({ pool, visibility, renumberings }: VmFinderOptions) {
+  constructor({ pool, visibility, renumberings, realms }: VmFinderOptions) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#renumberings = renumberings;
+    this.#realms = realms;
   }
 
   /** The allocations of a VM that a scope may see, in the order of a list. Leases may have expired. */
@@ -90,9 +95,10 @@ export class VmFinder {
   assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
     const sorted = [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
     const nics = new Map<string, VmAddress[]>();
+    const interfaceOf = this.#interfaces(sorted);
     for (const located of sorted) {
       const { network, allocation } = located;
-      const key = `${network.vrf} ${nicNameOf(located)}`;
+      const key = `${network.vrf} ${nicNameOf(located)} ${interfaceOf(located)}`;
       const isDeclared = declaredPosition(allocation.attributes) !== undefined;
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.set(key, [...(nics.get(key) ?? []), address]);
@@ -106,6 +112,24 @@ export class VmFinder {
       host: placed?.host,
       migratingTo: placed?.migrating_to,
       nics: [...nics.values()].map(nicOf),
+    };
+  }
+
+  /**
+   * Tells apart the addresses that have one NIC name: by their MAC. An address that is floating or has no MAC goes with the only MAC
+   * of that name in its realm, or else with the other such addresses of its realm.
+   */
+  #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
+    const groupOf = (located: LocatedAllocation) => `${this.#realms.keyOf(located.network)} ${nicNameOf(located)}`;
+    const macs = new Map<string, Set<string>>();
+    for (const located of all) {
+      const group = groupOf(located);
+      for (const mac of macsOf([located])) macs.set(group, (macs.get(group) ?? new Set<string>()).add(mac));
+    }
+    return (located) => {
+      const group = groupOf(located);
+      const [first = group, second] = macs.get(group) ?? [];
+      return macsOf([located])[0] ?? (second === undefined ? first : group);
     };
   }
 
@@ -129,10 +153,17 @@ export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): bo
   return a.network === b.network && a.allocation.offset === b.allocation.offset;
 }
 
+/** The distinct MACs of the VM's own interfaces. That of a floating address belongs to a service. */
+export function macsOf(all: readonly LocatedAllocation[]): string[] {
+  const fixed = all.filter(({ allocation }) => !allocation.attributes.floating);
+  return [...new Set(fixed.flatMap(({ allocation }) => allocation.attributes.mac ?? []))];
+}
+
 function nicOf(addresses: VmAddress[]): VmNic {
   const [first] = addresses;
-  const macs = addresses.flatMap(({ allocation }) => allocation.attributes.mac ?? []);
-  return { name: first ? nicNameOf(first) : '', mac: macs[0], addresses: addresses.sort(byAddress) };
+  const isFloating = addresses.every(({ allocation }) => allocation.attributes.floating);
+  const mac = isFloating ? first?.allocation.attributes.mac : macsOf(addresses)[0];
+  return { name: first ? nicNameOf(first) : '', mac, addresses: addresses.sort(byAddress) };
 }
 
 /** The further addresses of a list (`eth0#1`, `eth0#2`) belong to the NIC of the first. */

@@ -229,6 +229,26 @@ describe('a VM on a host', () => {
     assert.equal((await remove('/vms/a?host=hv2')).status, 200);
   });
 
+  it('loses no address to a PUT during a migration, or to one that begins or ends it', async () => {
+    const { declare, put, vm, limit } = await startVmSite();
+    const both = [...NICS, nic('eth1', WAN)];
+    const refuses = async (body: object) => {
+      const before = await vm('a');
+      for (const path of ['a?dry_run=true', 'a']) assertError(await put(path, body), 409, 'host_mismatch', 'nics');
+      assert.deepEqual(await vm('a'), before);
+    };
+    await declare('a', both, { host: 'hv1' });
+    await refuses({ nics: NICS, host: 'hv2', migrating: true });
+    await declare('a', both, { host: 'hv2', migrating: true });
+    await refuses({ nics: NICS });
+    await refuses({ nics: NICS, host: 'hv1', migrating: false });
+    limit({ host: 'hv2' });
+    for (const more of [{}, { host: 'hv2', migrating: false }, { host: 'hv2', force: true }])
+      await refuses({ nics: [], ...more });
+    await declare('a', both, { host: 'hv2', migrating: false });
+    assert.deepEqual(ipsOf(await declare('a', NICS)), { eth0: ['10.1.0.2'] });
+  });
+
   it("is hidden from another host's token until it is handed over", async () => {
     const { declare, put, get, remove, limit } = await startVmSite();
     limit({ host: 'hv1' });
@@ -273,6 +293,97 @@ describe('a VM in several scopes', () => {
     assertError(await remove('/vms/a'), 409, 'ambiguous_vrf', 'vrf');
     await remove('/vms/a?all_vrfs=true');
     assert.deepEqual(await ips(''), []);
+  });
+});
+
+describe('VMs of two tenants with the same ID in a shared VRF', () => {
+  async function startTenants() {
+    const site = await startVmSite();
+    await site.add('10.3.0.0/24', { name: 'dmz', gateway: 'first' });
+    for (const [name, network] of Object.entries({ acme: 'dmz', beta: 'wan' }))
+      assert.equal((await site.post('/tenants', { name, networks: [network] })).status, 200);
+    return site;
+  }
+  const DMZ = { networks: ['dmz'] };
+
+  it("are not released by each other's requests, and a limited token changes one", async () => {
+    const { declare, put, remove, limit, ips } = await startTenants();
+    await declare('a', [nic('eth0', WAN)]);
+    for (const nics of [[nic('eth0', DMZ)], [nic('eth0')]]) {
+      const response = await put('a?vrf=default', { nics });
+      assertError(response, 409, 'ambiguous_vrf', 'vm_id');
+      assert.match(response.text, /10\.2\.0\.0\/24.*token/);
+    }
+    limit({ tenant: 'acme' });
+    await declare('a', [nic('eth0', DMZ)]);
+    limit({ networks: new Set(['default']) });
+    await declare('a', [nic('eth0')]);
+    limit({});
+    assertError(await put('a', { nics: [] }), 409, 'ambiguous_vrf', 'vm_id');
+    assertError(await remove('/vms/a?vrf=default'), 409, 'ambiguous_vrf', 'vm_id');
+    assert.deepEqual(await ips(''), ['10.1.0.2', '10.2.0.2', '10.3.0.2']);
+    await remove('/vms/a?all_vrfs=true');
+    assert.deepEqual(await ips(''), []);
+  });
+
+  it('do not share a host, a host name, or a MAC', async () => {
+    const { declare, give, get } = await startTenants();
+    const { id } = await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC, host: 'hv1', hostname: 'beta' });
+    await declare('a', [nic('eth0', DMZ)], { host: 'hv2', force: true });
+    assert.equal((await get(`/allocations/${id}`)).body.host, 'hv1');
+    assert.doesNotMatch((await get('/allocations?network=dmz')).text, /beta|52:54/);
+    assertError(await get('/vms/a/config'), 400, 'invalid_request', 'nic');
+  });
+
+  it('are one VM for a PUT that lists the networks of both', async () => {
+    const { declare, put, post } = await startTenants();
+    const before = await declare('a', [nic('eth0', { networks: ['lan', 'wan'], mac: MAC })]);
+    assert.deepEqual(ipsOf(before), { eth0: ['10.1.0.2', '10.2.0.2'] });
+    assertError(await put('a', { nics: [nic('eth0')] }), 409, 'ambiguous_vrf', 'vm_id');
+    await post(`/allocations/${before.nics[0]!.addresses[1]!.allocation_id}/release`);
+    assert.deepEqual(ipsOf(await declare('a', [nic('eth0')])), { eth0: ['10.1.0.2'] });
+  });
+});
+
+describe('addresses with the same NIC name and different MACs', () => {
+  const macsOf = ({ nics }: Vm) => nics.map(({ mac, addresses }) => [mac, ...addresses.map(({ ip }) => ip)]);
+
+  for (const name of [undefined, 'eth0']) {
+    it(`are separate NICs, which need names for a configuration (${name ?? 'unnamed'})`, async () => {
+      const { declare, give, get, vm } = await startVmSite();
+      await give({ network: 'lan', vm_id: 'a', nic: name, mac: MAC });
+      await give({ network: 'wan', vm_id: 'a', nic: name, mac: OTHER_MAC });
+      const expected = [
+        [MAC, '10.1.0.2'],
+        [OTHER_MAC, '10.2.0.2'],
+      ];
+      assert.deepEqual(macsOf(await vm('a')), expected);
+      const response = await get('/vms/a/config');
+      assertError(response, 400, 'invalid_request', 'nic');
+      assert.match(response.text, new RegExp(`${MAC}.*${OTHER_MAC}`));
+      await declare('a', [nic('eth0', { mac: MAC }), nic('eth1', { ...WAN, mac: OTHER_MAC })]);
+      assert.deepEqual(macsOf(await vm('a')), expected);
+      assert.match((await get('/vms/a/config?nic=eth1')).text, new RegExp(`${OTHER_MAC}[^]*10\\.2\\.0\\.2`));
+    });
+  }
+
+  it('become one NIC only if the PUT chooses the MAC', async () => {
+    const { declare, put, give } = await startVmSite();
+    await give({ network: 'lan', vm_id: 'a', nic: 'eth0', mac: MAC });
+    await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: OTHER_MAC });
+    const networks = ['lan', 'wan'];
+    assertError(await put('a', { nics: [nic('eth0', { networks })] }), 409, 'address_mismatch', 'nics[0].mac');
+    assert.deepEqual(macsOf(await declare('a', [nic('eth0', { networks, mac: MAC })])), [
+      [MAC, '10.1.0.2', '10.2.0.2'],
+    ]);
+  });
+
+  it('stay one NIC if the others are floating or have no MAC', async () => {
+    const { give, vm } = await startVmSite();
+    await give({ network: 'lan', vm_id: 'a', nic: 'eth0', ip: '10.1.0.9', floating: true, mac: OTHER_MAC });
+    await give({ network: 'wan', vm_id: 'a', nic: 'eth0', mac: MAC });
+    await give({ network: 'lan6', vm_id: 'a', nic: 'eth0' });
+    assert.deepEqual(macsOf(await vm('a')), [[MAC, '10.1.0.9', '10.2.0.2', 'fd00:1::2']]);
   });
 });
 
