@@ -5,7 +5,7 @@ import { parseAddress } from '../net/address.ts';
 import { enclosingNetwork, formatCidr } from '../net/cidr.ts';
 import type { Entry, Subnet } from './entry.ts';
 import { createFolder, createUnnoticed, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
-import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+import { configText, dhcpLine, domainsOf, hostsLine, macIn, optionLines } from './format.ts';
 
 /** dnsmasq goes through all its hosts for each file that it notices. For more addresses than this, one reload is cheaper. */
 const MAX_NOTICED_CHANGES = 50;
@@ -35,6 +35,7 @@ export class Files {
   readonly #hosts: Folder;
   readonly #options: Folder;
   #subnets: readonly Subnet[] = [];
+  #domains = new Set<string>();
   #entries = new Map<string, Entry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
@@ -73,6 +74,7 @@ export class Files {
   /** Replaces everything. @param subnets must not overlap */
   replace(subnets: readonly Subnet[], entries: readonly Entry[]): void {
     this.#subnets = subnets;
+    this.#domains = domainsOf(subnets);
     this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
     this.#isAllDirty = true;
   }
@@ -148,7 +150,7 @@ export class Files {
     const all = [...new Set([...former.keys(), ...ips])].sort();
     const lines = all.map((ip) => {
       const entry = this.#entries.get(ip);
-      return entry && blockOf(ip) === block ? hostsLine(entry) : undefined;
+      return entry && blockOf(ip) === block ? hostsLine(entry, this.#domains) : undefined;
     });
     if (!this.#hosts.set(block, lines.join('') || undefined)) return;
     onChange({ needsReload: false });

@@ -28,13 +28,26 @@ export function macIn(line = ''): string | undefined {
   return parseMac(line.split(',', 1)[0] ?? '');
 }
 
-/** A line for `hostsdir`; undefined for an entry without a valid name. A name never leaves the domain of its subnet. */
-export function hostsLine({ ip, subnet, name }: Entry): string | undefined {
+/**
+ * A line for `hostsdir`; undefined for an entry without a valid name. A name stays in the domain of its subnet, and out of the other
+ * domains inside that one. Without a domain it must be a single label, or it could replace any name on the internet.
+ *
+ * @param domains from {@link domainsOf}
+ */
+export function hostsLine({ ip, subnet, name }: Entry, domains: ReadonlySet<string>): string | undefined {
   const host = dnsName(name);
-  if (host === undefined) return undefined;
   const domain = dnsName(subnet.domain);
+  if (host === undefined || (domain === undefined && host.includes('.'))) return undefined;
   const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
-  return full === undefined || full === 'localhost' ? undefined : `${ip} ${full}\n`;
+  if (full === undefined || full === 'localhost') return undefined;
+  const suffixes = full.split('.').map((_, index, labels) => labels.slice(index).join('.'));
+  const closest = suffixes.find((suffix) => suffix === domain || domains.has(suffix));
+  return closest === domain ? `${ip} ${full}\n` : undefined;
+}
+
+/** The valid domains of some subnets. */
+export function domainsOf(subnets: readonly Subnet[]): Set<string> {
+  return new Set(subnets.flatMap(({ domain }) => dnsName(domain) ?? []));
 }
 
 /** The lines of a subnet for `dhcp-optsdir`. */

@@ -16,6 +16,7 @@ describe('the files of dnsmasq', () => {
     ['ignore', undefined, 'ignore'],
     ['4711', undefined, '4711'],
     ['12h', 'vm.test', '12h.vm.test'],
+    ['deb.debian.org', undefined, undefined],
     ['localhost', undefined, undefined],
     ['a,b', 'vm.test', undefined],
     ['a b', 'vm.test', undefined],
@@ -27,7 +28,7 @@ describe('the files of dnsmasq', () => {
     it(`serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
       const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
       assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
-      assert.equal(hostsLine(entry), written && `10.0.0.2 ${written}\n`);
+      assert.equal(hostsLine(entry, new Set()), written && `10.0.0.2 ${written}\n`);
     });
   }
 
