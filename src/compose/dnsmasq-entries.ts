@@ -3,12 +3,21 @@ import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Allocation, ownerOf } from '../pool/allocation.ts';
+import { findSameMac } from '../pool/decide/mac.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
 import { storedOwner } from '../pool/normalize.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
+
+/** The fields in which events of addresses, networks, and renumberings have the ids of networks. */
+interface EventNetworks {
+  readonly network?: string;
+  readonly source?: string;
+  readonly merged?: readonly string[];
+  readonly parts?: readonly { readonly network: string }[];
+}
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
 const NETWORK_EVENTS = /^(?:networks?|renumbering)_/;
@@ -27,6 +36,8 @@ export class DnsmasqEntries {
   readonly #options: DnsmasqEntriesOptions;
   readonly #files: Dnsmasq['files'];
   #subnets = new Map<Network, Subnet>();
+  /** The MACs that different VMs share, from before their network enforced unique MACs. */
+  readonly #sharedMacs = new Map<Network, Set<string>>();
   #pending: AddressEvent[] = [];
   #needsRebuild = true;
 
@@ -35,9 +46,22 @@ export class DnsmasqEntries {
     this.#files = files;
   }
 
-  /** The CIDRs of the networks that are served. */
-  get served(): string[] {
-    return [...this.#subnets.keys()].map(({ cidrText }) => cidrText);
+  /** The networks that are served. */
+  get served(): Network[] {
+    return [...this.#subnets.keys()];
+  }
+
+  get sharedMacs(): ReadonlyMap<Network, ReadonlySet<string>> {
+    return this.#sharedMacs;
+  }
+
+  /** The ids of the networks whose entries an applied event may change, and that were served before it or are served after it. */
+  changedBy(event: DomainEvent): string[] {
+    if (!ADDRESS_EVENTS.has(event.type) && !NETWORK_EVENTS.test(event.type)) return [];
+    const { network, source, merged = [], parts = [] } = event as EventNetworks;
+    return [network ?? source ?? '', ...merged, ...parts.map((part) => part.network)].filter(
+      (id) => this.#isToServe(this.#options.pool.find(id)) || this.served.some((each) => each.id === id),
+    );
   }
 
   /** Remembers events that have been applied. @returns whether there is something to {@link update} */
@@ -54,14 +78,20 @@ export class DnsmasqEntries {
   update(): void {
     if (this.#needsRebuild) this.#rebuild();
     else for (const event of this.#pending) this.#follow(event);
+    if (this.#pending.length > 0) this.#serveResolvedMacs();
     this.#needsRebuild = false;
     this.#pending = [];
+  }
+
+  #isToServe(network: Network | undefined): boolean {
+    return network?.vrf === this.#options.vrf && network.settings.unique_mac === true;
   }
 
   #rebuild(): void {
     const { pool, vrf } = this.#options;
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
-    const networks = pool.inVrf(vrf).filter(({ settings }) => settings.unique_mac);
+    const networks = pool.inVrf(vrf).filter((network) => this.#isToServe(network));
+    this.#sharedMacs.clear();
     this.#subnets = new Map(networks.map((network) => [network, subnetOf(network)]));
     const entries = networks.flatMap((network) =>
       [...network.allocations()].flatMap((allocation) => this.#entryOf(network, allocation) ?? []),
@@ -96,20 +126,33 @@ export class DnsmasqEntries {
     const subnet = this.#subnets.get(network);
     if (!subnet || allocation.size > 1n || this.#awaitsConfirmation(network, allocation)) return undefined;
     const { hostname, mac, floating, expires_at } = allocation.attributes;
-    const [first] =
-      mac === undefined
-        ? []
-        : network
-            .byMac(mac)
-            .filter(({ size }) => size === 1n)
-            .sort(byPrecedence);
     return {
       ip: network.ipAt(allocation.offset),
       subnet,
-      mac: first?.offset === allocation.offset ? mac : undefined,
+      mac: mac !== undefined && this.#addressOf(network, mac) === allocation.offset ? mac : undefined,
       name: hostname,
       isTemporary: floating ?? expires_at !== undefined,
     };
+  }
+
+  /** The offset that DHCP gives to a MAC. None if different VMs share it, because all their guests would lease that one address. */
+  #addressOf(network: Network, mac: string): bigint | undefined {
+    if (isShared(network, mac)) {
+      this.#sharedMacs.set(network, (this.#sharedMacs.get(network) ?? new Set<string>()).add(mac));
+      return undefined;
+    }
+    const singles = network.byMac(mac).filter(({ size }) => size === 1n);
+    return singles.sort(byPrecedence)[0]?.offset;
+  }
+
+  #serveResolvedMacs(): void {
+    for (const [network, macs] of this.#sharedMacs) {
+      for (const mac of macs) {
+        if (isShared(network, mac)) continue;
+        macs.delete(mac);
+        for (const { offset } of network.byMac(mac)) this.#refresh(network, offset);
+      }
+    }
   }
 
   /** Whether this is the new address of a renumbered VM that still has its old one, which is what its hook gets, too. */
@@ -131,6 +174,11 @@ export class DnsmasqEntries {
 function subnetOf({ cidr, gatewayText, settings }: Network): Subnet {
   const { dns_servers, domain, mtu, routes } = settings.meta ?? {};
   return { cidr, gateway: gatewayText, dnsServers: dns_servers, domain, mtu, routes };
+}
+
+function isShared(network: Network, mac: string): boolean {
+  const owned = network.byMac(mac).find(({ vm_id }) => vm_id !== '');
+  return owned !== undefined && findSameMac(network, { vm_id: owned.vm_id, mac }) !== undefined;
 }
 
 /** A MAC gets one address in a network: a fixed one before a floating one, and then the oldest, which its guest may be using. */

@@ -1,10 +1,16 @@
 import type { Logger } from 'pino';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import type { NamedNetwork, Written } from '../http/written.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
+import type { Origin } from '../pool/events.ts';
+import type { Network } from '../pool/network.ts';
+import { isLimited, type Scope } from '../service/core/scope.ts';
 import type { Delivered } from '../store/delivered.ts';
+import type { DomainEvent } from '../store/reducers.ts';
 import { DnsmasqEntries, type DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
+import { findGaps, type Gap } from './dnsmasq-gaps.ts';
 
 /** How long a response waits for dnsmasq; milliseconds. The hook script gives up on a request after 5 s. */
 const WAIT_MS = 3000;
@@ -12,9 +18,16 @@ const WAIT_MS = 3000;
 const RETRY_MS = 2000;
 /** How often the files are compared with the pool; milliseconds. */
 const REPAIR_MS = 60_000;
+/** How long a change is remembered at least, for its request to wait for it; milliseconds. */
+const REMEMBER_MS = 60_000;
 
-const SLOW = `dnsmasq has not confirmed the change within ${WAIT_MS / 1000} s. Repeat the request to wait again`;
+const SLOW = `dnsmasq has not confirmed the change within ${WAIT_MS / 1000} s. Repeat an allocation to wait again`;
+/** For a limited token, which may learn neither the paths of the server nor the VMs of others. */
+const GENERIC = 'Ask the operator of ippool, whose log has the cause';
+/** The size of a header is limited. The log has all warnings. */
+const MAX_WARNINGS = 4;
 
+type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'sync' | 'repair' | 'close'>;
 type Log = Pick<Logger, 'info' | 'warn'>;
 
 /** @throws PoolError as {@link Dnsmasq.open} */
@@ -29,18 +42,24 @@ export async function openDnsmasqSync(
 
 /** Keeps dnsmasq in step with the pool, for `serve --dnsmasq`. */
 export class DnsmasqSync {
-  readonly #dnsmasq: Pick<Dnsmasq, 'files' | 'sync' | 'repair' | 'close'>;
+  readonly #dnsmasq: Target;
   readonly #entries: DnsmasqEntries;
+  readonly #options: DnsmasqEntriesOptions;
   readonly #log: Log;
+  /** The ids of the served networks that each recent request has changed. Clients may reuse the id of a request, so only age removes it. */
+  #changes = new Map<string, Set<string>>();
+  #olderChanges = new Map<string, Set<string>>();
+  #gaps: readonly Gap[] = [];
   /** Undefined: not running. Until the pool is loaded, a sync would remove the files of running guests. */
   #timers: NodeJS.Timeout[] | undefined;
   #scheduled: NodeJS.Immediate | undefined;
   #loggedProblem: string | undefined;
   #loggedNetworks: string | undefined;
 
-  constructor(dnsmasq: Pick<Dnsmasq, 'files' | 'sync' | 'repair' | 'close'>, options: DnsmasqEntriesOptions, log: Log) {
+  constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: Log) {
     this.#dnsmasq = dnsmasq;
     this.#entries = new DnsmasqEntries(options, dnsmasq.files);
+    this.#options = options;
     this.#log = log;
   }
 
@@ -49,8 +68,9 @@ export class DnsmasqSync {
     this.#timers = [
       setInterval(() => void this.#sync(), RETRY_MS).unref(),
       setInterval(() => this.#dnsmasq.repair(), REPAIR_MS).unref(),
+      setInterval(() => this.#forgetChanges(), REMEMBER_MS).unref(),
     ];
-    await this.served();
+    await this.#wait();
   }
 
   /**
@@ -59,16 +79,33 @@ export class DnsmasqSync {
    */
   add({ events }: Delivered): void {
     if (!this.#entries.note(events) || !this.#timers) return;
+    for (const event of events) {
+      const networks = this.#entries.changedBy(event);
+      if (networks.length === 0) continue;
+      const key = keyOf(event as DomainEvent & Origin);
+      this.#changes.set(key, new Set([...(this.#changes.get(key) ?? []), ...networks]));
+    }
     this.#scheduled ??= setImmediate(() => void this.#sync());
   }
 
-  /** Waits a limited time until dnsmasq serves everything that is durable. @returns a warning if it does not */
-  readonly served = async (): Promise<string | undefined> => {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<string>((resolve) => (timer = setTimeout(resolve, WAIT_MS, SLOW)));
-    const problem = await Promise.race([this.#sync(), late]);
-    clearTimeout(timer);
-    return problem && `DHCP and DNS may be out of date. ${problem}`;
+  /**
+   * If a request has changed a served network or allocated in one, waits a limited time until dnsmasq serves everything that is durable.
+   *
+   * @param request undefined: it may concern any network, and its caller may be limited
+   * @returns a warning if dnsmasq does not serve all guests of these networks
+   */
+  readonly served = async (request?: Written): Promise<string | undefined> => {
+    const networks = request && this.#networksOf(request);
+    const concerns = (id: string) => networks?.has(id) ?? true;
+    // A network that the request has added is not among the served ones yet.
+    const mustWait =
+      !request || this.#changedBy(request.scope).length > 0 || this.#entries.served.some(({ id }) => concerns(id));
+    const problem = mustWait ? await this.#wait() : undefined;
+    const gaps = this.#gaps.filter((gap) => gap.networks.some(concerns));
+    const texts = [...(problem === undefined ? [] : [problem]), ...gaps.map(({ text }) => text)];
+    if (texts.length === 0) return undefined;
+    const shown = !request || isLimited(request.scope) ? [GENERIC] : texts.slice(0, MAX_WARNINGS);
+    return ['DHCP and DNS may be out of date', ...shown].join('. ');
   };
 
   async close(): Promise<void> {
@@ -78,27 +115,77 @@ export class DnsmasqSync {
     await this.#dnsmasq.close();
   }
 
+  #changedBy({ actor, requestId }: Scope): string[] {
+    const key = keyOf({ actor, request_id: requestId });
+    return [...(this.#changes.get(key) ?? []), ...(this.#olderChanges.get(key) ?? [])];
+  }
+
+  #forgetChanges(): void {
+    this.#olderChanges = this.#changes;
+    this.#changes = new Map();
+  }
+
+  /** The ids of the networks that a request has changed or allocated in, of those that are served or have a gap. */
+  #networksOf({ scope, allocatedIn }: Written): Set<string> {
+    const ids = new Set([...this.#entries.served.map(({ id }) => id), ...this.#gaps.flatMap((gap) => gap.networks)]);
+    const named = [...ids].filter((id) => {
+      const network = this.#options.pool.find(id);
+      return (
+        network !== undefined && scope.networks?.has(id) !== false && allocatedIn.some((each) => isNamed(network, each))
+      );
+    });
+    return new Set([...this.#changedBy(scope), ...named]);
+  }
+
+  async #wait(): Promise<string | undefined> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<string>((resolve) => (timer = setTimeout(resolve, WAIT_MS, SLOW)));
+    const problem = await Promise.race([this.#sync(), late]);
+    clearTimeout(timer);
+    if (problem === SLOW) this.#logProblem(SLOW);
+    return problem;
+  }
+
   async #sync(): Promise<string | undefined> {
     clearImmediate(this.#scheduled);
     this.#scheduled = undefined;
     if (!this.#timers) return undefined;
     this.#entries.update();
     this.#logNetworks();
+    this.#updateGaps(); // a request that gives up waiting needs them, too
     const problem = await this.#dnsmasq.sync();
-    if (problem !== this.#loggedProblem) {
-      if (problem === undefined) this.#log.info('dnsmasq is up to date');
-      else this.#log.warn(problem);
-    }
-    this.#loggedProblem = problem;
+    this.#logProblem(problem);
+    this.#updateGaps();
     return problem;
   }
 
+  #logProblem(problem: string | undefined): void {
+    if (problem === this.#loggedProblem) return;
+    this.#loggedProblem = problem;
+    if (problem === undefined) this.#log.info('dnsmasq is up to date');
+    else this.#log.warn(problem);
+  }
+
+  #updateGaps(): void {
+    const logged = new Set(this.#gaps.map(({ text }) => text));
+    this.#gaps = findGaps(this.#entries, this.#dnsmasq.unreached, this.#options);
+    for (const { text } of this.#gaps) if (!logged.has(text)) this.#log.warn(text);
+  }
+
   #logNetworks(): void {
-    const networks = this.#entries.served.join(', ');
+    const networks = this.#entries.served.map(({ cidrText }) => cidrText).join(', ');
     if (networks === this.#loggedNetworks) return;
     this.#loggedNetworks = networks;
     const remedy = 'To add a network of its VRF, run: ippool network update NETWORK --unique-mac';
     if (networks === '') this.#log.warn(`dnsmasq serves no network. ${remedy}`);
     else this.#log.info(`dnsmasq serves ${networks}. ${remedy}`);
   }
+}
+
+function keyOf({ actor, request_id }: Pick<Origin, 'actor' | 'request_id'>): string {
+  return `${request_id} ${actor}`;
+}
+
+function isNamed({ id, cidrText, settings, vrf }: Network, named: NamedNetwork): boolean {
+  return (named.vrf ?? vrf) === vrf && [id, settings.name, cidrText].includes(named.network);
 }

@@ -1,5 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { formatAddress, parseAddress } from '../net/address.ts';
+import { type Cidr, contains, firstHost } from '../net/cidr.ts';
 import { type Lease, releaseOf } from './leases.ts';
 
 // What we send to dnsmasq. Every datagram goes to an address of this host.
@@ -9,10 +11,19 @@ const ANSWER_MS = 10_000;
 /** `version.bind CH TXT`, which dnsmasq answers itself; RFC 1035, section 4.1. */
 const QUERY = Buffer.from('\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x10\0\x03', 'latin1');
 
-/** The address of this host that faces another address; undefined if there is no route. Sends nothing. */
-export function localAddressFor(ip: string): Promise<string | undefined> {
+/** The address of this host in a subnet; undefined if it has none. Sends nothing. */
+export async function localAddressIn(cidr: Cidr): Promise<string | undefined> {
+  const ip = formatAddress(cidr.family, firstHost(cidr));
   // Not os.networkInterfaces(), which omits a bridge that has no running guest.
-  return connected(ip, 9, (socket) => socket.address().address).catch(() => undefined);
+  const local = await connected(ip, 9, (socket) => socket.address().address).catch(() => undefined);
+  // Any other address is that of the interface towards a router, where another DNS or DHCP server may listen.
+  return local !== undefined && isIn(cidr, local) ? local : undefined;
+}
+
+/** Whether a text is an address of a subnet. */
+export function isIn(cidr: Cidr, ip: string): boolean {
+  const address = parseAddress(ip);
+  return address !== undefined && contains(cidr, address);
 }
 
 /**
@@ -36,10 +47,8 @@ export async function roundTrip(serverIp: string): Promise<boolean> {
   }
 }
 
-/** Releases a lease in the name of its client. Does nothing if this host has no route to the subnet. */
-export async function release(lease: Lease): Promise<void> {
-  const serverIp = await localAddressFor(lease.ip);
-  if (serverIp === undefined) return;
+/** Releases a lease in the name of its client. @param serverIp the address of dnsmasq in the lease's subnet */
+export async function release(lease: Lease, serverIp: string): Promise<void> {
   const { port, message } = releaseOf(lease, serverIp);
   await connected(serverIp, port, (socket) => {
     return new Promise<void>((resolve, reject) => socket.send(message, (error) => (error ? reject(error) : resolve())));

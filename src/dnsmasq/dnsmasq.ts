@@ -2,13 +2,18 @@ import { accessSync, closeSync, constants, openSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { flock } from '../host/flock.ts';
-import { formatAddress } from '../net/address.ts';
-import { firstHost } from '../net/cidr.ts';
-import { localAddressFor, release, roundTrip } from './datagrams.ts';
+import { type Cidr, formatCidr } from '../net/cidr.ts';
+import { isIn, localAddressIn, release, roundTrip } from './datagrams.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
 import { type Lease, parseLeases } from './leases.ts';
 import { findDnsmasq, reload } from './process.ts';
+
+/** An address on which dnsmasq has just answered a query, and its subnet. */
+interface Server {
+  readonly cidr: Cidr;
+  readonly ip: string;
+}
 
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
@@ -21,6 +26,9 @@ export class Dnsmasq {
   #needsReload = false;
   /** Whether dnsmasq has confirmed everything, and its leases have been checked since. */
   #isSettled = false;
+  /** The subnets when dnsmasq last confirmed. One that has been removed since may have leases to release. */
+  #formerCidrs: readonly Cidr[] = [];
+  #unreached: readonly Cidr[] = [];
   #pid: number | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<string | undefined> | undefined;
@@ -67,6 +75,11 @@ export class Dnsmasq {
     return this.#next;
   }
 
+  /** The CIDRs of the subnets in which the running dnsmasq has no address. {@link sync} confirms nothing about them. */
+  get unreached(): string[] {
+    return this.#unreached.map(formatCidr);
+  }
+
   /** Makes the next {@link sync} repair the files, and check all leases. */
   repair(): void {
     this.#files.distrust();
@@ -84,6 +97,7 @@ export class Dnsmasq {
     const pid = findDnsmasq(this.#dir);
     const { configPath } = this.#files;
     if (pid === undefined) {
+      this.#unreached = [];
       const remedy = `Start it with --conf-file=${configPath}`;
       throw new Error(`dnsmasq is not running: ${join(this.#dir, 'pid')} does not name a dnsmasq process. ${remedy}`);
     }
@@ -106,29 +120,25 @@ export class Dnsmasq {
 
   /** Waits until dnsmasq has read the files, and only then releases stale leases: before, their clients could take them again. */
   async #settle(): Promise<void> {
-    const server = await this.#findServer();
-    const stale = await this.#staleLeases(server);
-    for (const lease of stale) {
-      await release(lease);
-      await roundTrip(server); // so that the socket of dnsmasq cannot overflow
+    const cidrs = this.#files.subnets.map(({ cidr }) => cidr);
+    const servers = await findServers([...this.#formerCidrs, ...cidrs]);
+    this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
+    const [first] = servers;
+    if (first) {
+      const stale = await this.#staleLeases(first.ip);
+      for (const lease of stale) {
+        const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
+        if (!server) continue;
+        await release(lease, server.ip);
+        await roundTrip(server.ip); // so that the socket of dnsmasq cannot overflow
+      }
+      // dnsmasq answers a query before it handles a release that has arrived at the same time.
+      if (stale.length > 0) await roundTrip(first.ip);
     }
-    // dnsmasq answers a query before it handles a release that has arrived at the same time.
-    if (stale.length > 0) await roundTrip(server);
-    this.#changed.clear();
-    this.#isSettled = true;
-  }
-
-  /** An address on which dnsmasq has just answered a query. */
-  async #findServer(): Promise<string> {
-    const [changed] = this.#changed.keys();
-    const others = this.#files.subnets.map(({ cidr }) => formatAddress(cidr.family, firstHost(cidr)));
-    for (const ip of changed === undefined ? others : [changed, ...others]) {
-      const local = await localAddressFor(ip);
-      if (local !== undefined && (await roundTrip(local))) return local;
-    }
-    const remedy =
-      'Give the bridge an address in its network, and start dnsmasq with --interface=BRIDGE and with DNS on';
-    throw new Error(`dnsmasq does not listen on any network that ippool serves. ${remedy}`);
+    for (const ip of this.#changed.keys())
+      if (!this.#unreached.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
+    this.#formerCidrs = cidrs;
+    this.#isSettled = this.#unreached.length === 0;
   }
 
   /** The leases of addresses that have changed, and those that another client holds on one of our addresses. */
@@ -147,4 +157,14 @@ export class Dnsmasq {
     }
     return [...stale.values()];
   }
+}
+
+/** Asks dnsmasq in each subnet. Of two equal subnets, only the last one is returned. */
+async function findServers(cidrs: readonly Cidr[]): Promise<Server[]> {
+  const servers: Server[] = [];
+  for (const cidr of new Map(cidrs.map((each) => [formatCidr(each), each])).values()) {
+    const ip = await localAddressIn(cidr);
+    if (ip !== undefined && (await roundTrip(ip))) servers.push({ cidr, ip });
+  }
+  return servers;
 }

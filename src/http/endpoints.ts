@@ -7,7 +7,6 @@ import { PoolError } from '../errors.ts';
 import { memberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { type Identify, scopeOf } from './access.ts';
-import type { Published } from './app-options.ts';
 import { bodyReader } from './requests/body.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import type { IgnoredNames } from './ignored-names.ts';
@@ -17,6 +16,7 @@ import { awaitRevision, type Revisions } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
 import { warningOf } from './warning.ts';
+import { allocatedIn, type Written } from './written.ts';
 
 type Handler<Input> = (ctx: Context, input: Input) => unknown;
 
@@ -28,7 +28,7 @@ interface RouterOptions {
   readonly limits: RateLimits | undefined;
   readonly ignoredNames: IgnoredNames;
   readonly revisions?: Revisions | undefined;
-  readonly published?: Published | undefined;
+  readonly published?: ((request: Written) => Promise<string | undefined>) | undefined;
   /** What to add to the response for clients of other products. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
 }
@@ -75,8 +75,13 @@ export function routerOf<Table extends Operations>(
       const recheck = () => endWhenRefused(ctx.res, scopeOf(ctx), scopeNow);
       if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
-      const warning = published && method !== 'GET' ? await published() : undefined;
-      if (warning !== undefined) ctx.append('Warning', warningOf(warning));
+      if (published && needsCaller && method !== 'GET') {
+        const warning = await published({
+          scope: scopeOf(ctx),
+          allocatedIn: allocatedIn(operationId, input, ctx.body),
+        });
+        if (warning !== undefined) ctx.append('Warning', warningOf(warning));
+      }
       if (ctx.body instanceof Readable && needsCaller) recheck();
     });
   }

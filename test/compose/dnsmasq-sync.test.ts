@@ -58,19 +58,24 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(dir), []);
   });
 
-  it('serves a shared MAC the oldest address, and the next one when that is gone', async (t) => {
+  it('serves the MAC of one VM its oldest address, and the next one when that is gone', async (t) => {
     const { sync, commit } = await open(t);
     await sync.start();
     await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
-    const clones = ['10.0.0.3', '10.0.0.2'].map((ip, index) =>
-      address('ip_allocated', ip, { vm_id: ip, mac: A, at: 2 + index }),
-    );
-    assert.deepEqual(await commit(...clones), [`${A},id:*,10.0.0.9`]);
-    assert.deepEqual(await commit(address('ip_updated', '10.0.0.9', { mac: B })), [
-      `${A},id:*,10.0.0.3`,
-      `${B},id:*,10.0.0.9`,
-    ]);
-    const released = address('ip_released', '10.0.0.3', { vm_id: '10.0.0.3' });
+    const alias = address('ip_allocated', '10.0.0.2', { nic: 'alias', mac: A, at: 2 });
+    assert.deepEqual(await commit(alias), [`${A},id:*,10.0.0.9`]);
+    assert.deepEqual(await commit(address('ip_released', '10.0.0.9', {})), [`${A},id:*,10.0.0.2`]);
+  });
+
+  it('serves no address to a MAC that several VMs share, until only one has it', async (t) => {
+    const { sync, warnings, commit } = await open(t);
+    await sync.start();
+    await commit(address('ip_allocated', '10.0.0.9', { mac: A }));
+    const clones = ['10.0.0.3', '10.0.0.2'].map((ip) => address('ip_allocated', ip, { vm_id: `vm-${ip}`, mac: A }));
+    assert.deepEqual(await commit(...clones), []);
+    assert.match(String(warnings.at(-1)), /52:54:00:00:00:0a .*a, vm-10.0.0.2, vm-10.0.0.3.*its own MAC/);
+    assert.deepEqual(await commit(address('ip_updated', '10.0.0.9', { mac: B })), [`${B},id:*,10.0.0.9`]);
+    const released = address('ip_released', '10.0.0.3', { vm_id: 'vm-10.0.0.3' });
     assert.deepEqual(await commit(released), [`${A},id:*,10.0.0.2`, `${B},id:*,10.0.0.9`]);
   });
 
@@ -115,10 +120,26 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(readdirSync(join(dir, 'hosts')), []);
   });
 
+  it("keeps a network's names out of the domain of another one", async (t) => {
+    const { dir, sync, commit } = await open(t);
+    await sync.start();
+    await commit(
+      added('outer', '10.1.0.0/24', { meta: { domain: 'test' } }),
+      added('inner', '10.2.0.0/24', { meta: { domain: 'VM.test' } }),
+      ...['db.vm', 'db.vm.test', 'vm', 'db.other'].map((hostname, index) =>
+        address('ip_allocated', `10.1.0.${index + 2}`, { network: 'outer', vm_id: hostname, hostname }),
+      ),
+      address('ip_allocated', '10.2.0.2', { network: 'inner', hostname: 'db' }),
+    );
+    const names = readdirSync(join(dir, 'hosts')).map((name) => readFileSync(join(dir, 'hosts', name), 'utf8'));
+    assert.deepEqual(names, ['10.1.0.5 db.other.test\n', '10.2.0.2 db.vm.test\n']);
+  });
+
   it('returns a problem to every caller, and logs it once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
-    for (const warning of await Promise.all([sync.served(), sync.served()]))
+    const request = { scope: { actor: 'test', requestId: 'r-2' }, allocatedIn: [{ network: 'lan' }] };
+    for (const warning of await Promise.all([sync.served(request), sync.served(request)]))
       assert.match(String(warning), /not running/);
     assert.equal(warnings.length, 1);
   });

@@ -25,7 +25,7 @@ async function serve(t: TestContext, flags: Raw = {}) {
     await running.stop();
     rmSync(folder, { recursive: true });
   });
-  const send = (method: 'post' | 'patch' | 'delete' | 'get', path: string, body?: object) =>
+  const send = (method: 'post' | 'put' | 'patch' | 'delete' | 'get', path: string, body?: object) =>
     request(running.url)[method](`/api/v1/${path}`).send(body);
   const lines = (name: string) =>
     readdirSync(join(dir, name)).map((file) => readFileSync(join(dir, name, file), 'utf8').trim());
@@ -56,11 +56,11 @@ describe('serve --dnsmasq', () => {
   it('has written the files when it responds, and warns that dnsmasq is not running', async (t) => {
     const { send, allocate, dhcp, hosts } = await serve(t);
     const { headers } = await send('post', 'ip/allocate', { vm_id: 'a', hostname: 'web' }).expect(201);
-    assert.match(String(headers.warning), /dnsmasq is not running.*Start it with --conf-file=/);
+    assert.match(String(headers.warning), /DHCP and DNS may be out of date/);
     assert.deepEqual([dhcp(), hosts()], [[], ['10.0.0.2 web']]);
     await allocate({ vm_id: 'a', mac: A })
       .expect(200)
-      .expect('Warning', /not running/);
+      .expect('Warning', /dnsmasq is not running.*Start it with --conf-file=/);
     assert.deepEqual(dhcp(), [`${A} 10.0.0.2`]);
     const requests = Array.from({ length: 100 }, (_, index) => ({
       network: 'default',
@@ -96,8 +96,71 @@ describe('serve --dnsmasq', () => {
     await allocate({ vm_id: 'a', mac: A }).expect(201);
     for (const vm_id of ['b', 'clone']) await allocate({ network: 'twin', vm_id, mac: B }).expect(201);
     assert.deepEqual(dhcp(), []);
-    await send('patch', 'networks/twin', { unique_mac: true }).expect(200);
-    assert.deepEqual(dhcp(), [`${B} 10.0.0.2`]);
+    await allocate({ network: 'twin', vm_id: 'c', mac: A }).expect(201);
+    await send('patch', 'networks/twin', { unique_mac: true })
+      .expect(200)
+      .expect('Warning', /52:54:00:00:00:0b .*b, clone.*its own MAC/);
+    assert.deepEqual(dhcp(), [`${A} 10.0.0.4`]);
+  });
+
+  it('warns of a renumbering into a network that is not served, until it is', async (t) => {
+    const { send, allocate, dhcp } = await serve(t);
+    const unserved = /10.1.0.0\/24, which dnsmasq does not serve.*--unique-mac/;
+    await allocate({ vm_id: 'a', mac: A }).expect(201);
+    await send('post', 'networks', { name: 'new', cidr: '10.1.0.0/24', gateway: 'first' }).expect(201);
+    await send('post', 'networks/default/renumbering', { to: 'new' }).expect(200).expect('Warning', unserved);
+    await allocate({ network: 'new', vm_id: 'a', mac: A }).expect(201);
+    await send('post', 'networks/default/renumbering/confirm', { vm_ids: ['a'] })
+      .expect(200)
+      .expect('Warning', unserved);
+    const { headers } = await send('patch', 'networks/new', { unique_mac: true }).expect(200);
+    assert.doesNotMatch(String(headers.warning), unserved);
+    assert.deepEqual(dhcp(), [`${A} 10.1.0.2`]);
+  });
+
+  it('waits and warns only after a change or a repeated allocation in a served network', async (t) => {
+    const { send, allocate } = await serve(t);
+    const warns = async (sent: request.Test) => {
+      const { ok, text, headers } = await sent;
+      assert.ok(ok, text);
+      return 'warning' in headers;
+    };
+    const twin = { name: 'twin', vrf: 'blue', cidr: '10.0.0.0/24', unique_mac: true };
+    assert.equal(await warns(send('post', 'networks', twin)), false);
+    for (const network of ['twin', 'default']) {
+      const item = { network, vm_id: 'a' };
+      const nics = [{ name: 'eth0', networks: [network] }];
+      for (const round of ['new', 'repeated']) {
+        const warned = [
+          await warns(allocate(item)),
+          await warns(send('post', `ip/allocate?network=${network}`, { vm_id: 'b' })),
+          await warns(send('post', 'allocations/bulk', { requests: [{ ...item, vm_id: 'c' }] })),
+          await warns(send('put', `vms/in-${network}`, { nics })),
+        ];
+        assert.deepEqual(warned, Array(4).fill(network === 'default'), `${round} in ${network}`);
+      }
+      assert.equal(await warns(send('put', `vms/in-${network}?dry_run=true`, { nics })), false);
+    }
+  });
+
+  it('tells a limited token neither paths nor other VMs', async (t) => {
+    const { send, allocate } = await serve(t);
+    await send('patch', 'networks/default', { unique_mac: false }).expect(200);
+    for (const vm_id of ['b', 'clone']) await allocate({ vm_id, mac: B }).expect(201);
+    await send('patch', 'networks/default', { unique_mac: true }).expect(200);
+    const createToken = async (body: object, by?: string) => {
+      const sent = send('post', 'tokens', body);
+      const response = await (by === undefined ? sent : sent.auth(by, { type: 'bearer' })).expect(201);
+      return (response.body as { secret: string }).secret;
+    };
+    const admin = await createToken({ name: 'admin', role: 'admin' });
+    const limited = await createToken({ name: 'hook', role: 'operator', networks: ['default'] }, admin);
+    for (const path of ['allocations', 'ip/allocate']) {
+      const body = { vm_id: 'a', ...(path === 'allocations' && { network: 'default' }) };
+      const { headers } = await send('post', path, body).auth(limited, { type: 'bearer' });
+      assert.match(String(headers.warning), /^299 - "DHCP and DNS may be out of date. Ask the operator[^/]*"$/);
+      assert.doesNotMatch(String(headers.warning), /clone/);
+    }
   });
 
   it('serves the old address of a renumbered VM until it is released', async (t) => {

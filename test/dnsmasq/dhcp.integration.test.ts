@@ -21,11 +21,12 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     const text = await host.run(`curl -sSi --fail-with-body -X ${method} ${data} http://127.0.0.1:8080/api/v1/${path}`);
     const warning = /^Warning: (.*)/m.exec(text)?.[1] ?? '';
     const ip = /"ip":"(.*?)"/.exec(text)?.[1] ?? '';
-    return { ip, warning: warning.includes('has not confirmed') ? await warningNow() : warning };
+    if (!warning.includes('has not confirmed')) return { ip, warning };
+    return path === 'allocations' ? send(method, path, body) : { ip, warning: await warningNow() };
   }
 
-  /** The warning of a request that changes nothing. */
-  const warningNow = async () => (await send('PATCH', 'networks/default', { strategy: 'lowest' })).warning;
+  /** The warning of a repeated allocation. */
+  const warningNow = async () => (await send('POST', 'allocations', { network: 'default', vm_id: 'early' })).warning;
 
   async function allocate(vm_id: string, mac: number, more: object = {}): Promise<string> {
     const { ip, warning } = await send('POST', 'allocations', { network: 'default', vm_id, mac: macOf(mac), ...more });
@@ -206,6 +207,20 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     const ip = await allocate('bare', 50, { network: 'bare', hostname: 'bare' });
     const lease = await discover(50);
     assert.deepEqual([lease.ip, lease.router], [ip, undefined]);
+  });
+
+  it('warns of a network in which this host has no address, although a default route leads there', async () => {
+    await host.run('ip route add default via 10.88.0.254');
+    await send('POST', 'networks', { name: 'far', cidr: '10.90.0.0/24', gateway: 'first', unique_mac: true });
+    await stopDnsmasq();
+    await host.run(DNSMASQ);
+    const { warning } = await send('POST', 'allocations', { network: 'far', vm_id: 'far', mac: macOf(55) });
+    assert.match(warning, /does not listen on an address in 10.90.0.0\/24/);
+    assert.equal(await warningNow(), '');
+    await host.run('ip route del default; ip address add 10.90.0.1/24 dev br0');
+    await stopDnsmasq();
+    await host.run(DNSMASQ);
+    await allocate('far', 55, { network: 'far' });
   });
 
   it('forgets a name that dnsmasq has copied into a lease', async () => {

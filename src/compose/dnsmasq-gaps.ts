@@ -1,0 +1,59 @@
+import type { Network } from '../pool/network.ts';
+import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
+
+/** How many shared MACs of a network, and how many VMs of a MAC, are named. The size of a header is limited. */
+const MAX_LISTED = 3;
+
+/** A reason why some guests get no DHCP although dnsmasq runs. */
+export interface Gap {
+  /** The ids of the networks that it concerns. */
+  readonly networks: readonly string[];
+  /** The cause and the remedy. */
+  readonly text: string;
+}
+
+/** @param unreached the CIDRs in which dnsmasq has no address */
+export function findGaps(
+  { served, sharedMacs }: DnsmasqEntries,
+  unreached: readonly string[],
+  { pool, renumberings }: DnsmasqEntriesOptions,
+): Gap[] {
+  return served.flatMap((network) => {
+    const gaps: Gap[] = [];
+    const renumbering = renumberings.all.get(network.id);
+    const target = renumbering && !renumbering.status.startsWith('abort') ? pool.find(renumbering.target) : undefined;
+    if (target && !served.includes(target))
+      gaps.push({ networks: [network.id, target.id], text: unservedTargetText(network, target) });
+    if (unreached.includes(network.cidrText)) {
+      const sources = [...renumberings.all.values()].filter((each) => each.target === network.id);
+      gaps.push({ networks: [network.id, ...sources.map(({ source }) => source)], text: unreachedText(network) });
+    }
+    const macs = [...(sharedMacs.get(network) ?? [])];
+    if (macs.length > 0) gaps.push({ networks: [network.id], text: sharedMacsText(network, macs) });
+    return gaps;
+  });
+}
+
+function unservedTargetText(source: Network, { id, cidrText }: Network): string {
+  const cause = `${source.cidrText} is renumbered to ${cidrText}, which dnsmasq does not serve, so a VM that moves loses DHCP and DNS`;
+  return `${cause}. Give the bridge an address in ${cidrText}, run ippool network update ${id} --unique-mac, and restart dnsmasq`;
+}
+
+function unreachedText({ cidrText }: Network): string {
+  const remedy =
+    'Give the bridge an address in that network, and start dnsmasq with --interface=BRIDGE and with DNS on';
+  return `dnsmasq does not listen on an address in ${cidrText}. ${remedy}`;
+}
+
+function sharedMacsText(network: Network, macs: readonly string[]): string {
+  const vmsOf = (mac: string) => [...new Set(network.byMac(mac).map(({ vm_id }) => vm_id))].filter((id) => id !== '');
+  const shared = listOf(macs.map((mac) => `${mac} (VMs ${listOf(vmsOf(mac).sort())})`));
+  const remedy =
+    'Give each VM its own MAC with ippool allocate --vm VM --mac MAC, or release the addresses of the others';
+  return `MACs that several VMs share in ${network.cidrText} get no DHCP: ${shared}. ${remedy}`;
+}
+
+function listOf(texts: readonly string[]): string {
+  const rest = texts.length - MAX_LISTED;
+  return [...texts.slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+}
