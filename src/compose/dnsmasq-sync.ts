@@ -91,20 +91,18 @@ export class DnsmasqSync {
   /**
    * If a request has changed a served network or allocated in one, waits a limited time until dnsmasq serves everything that is durable.
    *
-   * @param request undefined: it may concern any network, and its caller may be limited
    * @returns a warning if dnsmasq does not serve all guests of these networks
    */
-  readonly served = async (request?: Written): Promise<string | undefined> => {
-    const networks = request && this.#networksOf(request);
-    const concerns = (id: string) => networks?.has(id) ?? true;
+  readonly served = async (request: Written): Promise<string | undefined> => {
+    const networks = this.#networksOf(request);
+    const concerns = (id: string) => networks.has(id);
     // A network that the request has added is not among the served ones yet.
-    const mustWait =
-      !request || this.#changedBy(request.scope).length > 0 || this.#entries.served.some(({ id }) => concerns(id));
+    const mustWait = this.#changedBy(request.scope).length > 0 || this.#entries.served.some(({ id }) => concerns(id));
     const problem = mustWait ? await this.#wait() : undefined;
     const gaps = this.#gaps.filter((gap) => gap.networks.some(concerns));
     const texts = [...(problem === undefined ? [] : [problem]), ...gaps.map(({ text }) => text)];
     if (texts.length === 0) return undefined;
-    const shown = !request || isLimited(request.scope) ? [GENERIC] : texts.slice(0, MAX_WARNINGS);
+    const shown = isLimited(request.scope) ? [GENERIC] : texts.slice(0, MAX_WARNINGS);
     return ['DHCP and DNS may be out of date', ...shown].join('. ');
   };
 

@@ -15,6 +15,7 @@ import type { Metrics } from './metrics/metrics.ts';
 import type { Requests } from './metrics/requests.ts';
 import type { Revisions } from './revision.ts';
 import type { Templates } from './requests/templates.ts';
+import type { Written } from './written.ts';
 
 /** An API that shares our server but not our error format, such as one that imitates another product. */
 export interface MountedApi {
@@ -26,8 +27,8 @@ export interface MountedApi {
   readonly routes: Middleware;
 }
 
-/** Waits a limited time until DHCP and DNS reflect every durable change. Resolves with a warning if they do not. */
-export type Published = () => Promise<string | undefined>;
+/** Waits a limited time until DHCP and DNS reflect a request that concerns them. Resolves with a warning if they do not. */
+export type Published = (request: Written) => Promise<string | undefined>;
 
 /** The dependencies and settings of the application. */
 export interface AppOptions {

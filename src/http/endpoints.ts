@@ -7,6 +7,7 @@ import { PoolError } from '../errors.ts';
 import { memberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { type Identify, scopeOf } from './access.ts';
+import type { Published } from './app-options.ts';
 import { bodyReader } from './requests/body.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import type { IgnoredNames } from './ignored-names.ts';
@@ -16,7 +17,7 @@ import { awaitRevision, type Revisions } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
 import { warningOf } from './warning.ts';
-import { allocatedIn, type Written } from './written.ts';
+import { allocatedIn } from './written.ts';
 
 type Handler<Input> = (ctx: Context, input: Input) => unknown;
 
@@ -28,7 +29,7 @@ interface RouterOptions {
   readonly limits: RateLimits | undefined;
   readonly ignoredNames: IgnoredNames;
   readonly revisions?: Revisions | undefined;
-  readonly published?: ((request: Written) => Promise<string | undefined>) | undefined;
+  readonly published?: Published | undefined;
   /** What to add to the response for clients of other products. */
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
 }

@@ -9,6 +9,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 
 const ORIGIN = { at: 1, actor: 'test', request_id: 'r-1' };
+const REQUEST = { scope: { actor: 'test', requestId: 'r-1' }, allocatedIn: [{ network: 'lan' }] };
 const [A, B] = ['52:54:00:00:00:0a', '52:54:00:00:00:0b'];
 
 const added = (network: string, cidr: string, more: object = {}): PoolEvent => {
@@ -45,7 +46,7 @@ async function open(t: TestContext) {
   /** Delivers events, waits as a request does, and returns the DHCP lines. */
   const commit = async (...events: PoolEvent[]) => {
     deliver(...events);
-    await sync.served();
+    await sync.served(REQUEST);
     return readdirSync(join(dir, 'dhcp')).map((name) => readFileSync(join(dir, 'dhcp', name), 'utf8').trim());
   };
   return { dir, sync, warnings, commit };
@@ -54,7 +55,7 @@ async function open(t: TestContext) {
 describe('DnsmasqSync', () => {
   it('touches no file until the pool is loaded', async (t) => {
     const { dir, sync } = await open(t);
-    await sync.served();
+    await sync.served(REQUEST);
     assert.deepEqual(readdirSync(dir), []);
   });
 
@@ -138,8 +139,7 @@ describe('DnsmasqSync', () => {
   it('returns a problem to every caller, and logs it once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
-    const request = { scope: { actor: 'test', requestId: 'r-2' }, allocatedIn: [{ network: 'lan' }] };
-    for (const warning of await Promise.all([sync.served(request), sync.served(request)]))
+    for (const warning of await Promise.all([sync.served(REQUEST), sync.served(REQUEST)]))
       assert.match(String(warning), /not running/);
     assert.equal(warnings.length, 1);
   });

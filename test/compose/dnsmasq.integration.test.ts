@@ -56,7 +56,7 @@ describe('serve --dnsmasq', () => {
   it('has written the files when it responds, and warns that dnsmasq is not running', async (t) => {
     const { send, allocate, dhcp, hosts } = await serve(t);
     const { headers } = await send('post', 'ip/allocate', { vm_id: 'a', hostname: 'web' }).expect(201);
-    assert.match(String(headers.warning), /DHCP and DNS may be out of date/);
+    assert.match(String(headers.warning), /dnsmasq is not running/);
     assert.deepEqual([dhcp(), hosts()], [[], ['10.0.0.2 web']]);
     await allocate({ vm_id: 'a', mac: A })
       .expect(200)
@@ -133,11 +133,12 @@ describe('serve --dnsmasq', () => {
       for (const round of ['new', 'repeated']) {
         const warned = [
           await warns(allocate(item)),
+          await warns(send('post', 'ip/allocate', { network, vm_id: 'hook' })),
           await warns(send('post', `ip/allocate?network=${network}`, { vm_id: 'b' })),
           await warns(send('post', 'allocations/bulk', { requests: [{ ...item, vm_id: 'c' }] })),
           await warns(send('put', `vms/in-${network}`, { nics })),
         ];
-        assert.deepEqual(warned, Array(4).fill(network === 'default'), `${round} in ${network}`);
+        assert.deepEqual(warned, Array(5).fill(network === 'default'), `${round} in ${network}`);
       }
       assert.equal(await warns(send('put', `vms/in-${network}?dry_run=true`, { nics })), false);
     }

@@ -23,6 +23,7 @@ import { endWhenRefused } from '../revocation.ts';
 import { JSON_TYPE, sendJson } from '../send.ts';
 import { WAITS, waitOf } from '../wait.ts';
 import { warningOf } from '../warning.ts';
+import { allocatedIn } from '../written.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
@@ -34,7 +35,7 @@ interface Call {
     scopeNow: () => ReturnType<Identify>,
     headers: OutgoingHttpHeaders,
     response: ServerResponse,
-  ) => Promise<Reply>;
+  ) => Promise<Reply & { readonly requestBody?: object }>;
 }
 
 const PREFIX = '/api/v1/ip/';
@@ -87,7 +88,8 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (ignored.length > 0) headers.Warning = ignoredNames.add('POST /api/v1/ip/allocate', ignored);
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
-    return calls.allocate(scope, DEFAULT_NETWORK_ID, body, undefined, wait);
+    const reply = calls.allocate(scope, DEFAULT_NETWORK_ID, body, undefined, wait);
+    return published ? { ...(await reply), requestBody: body } : reply;
   };
   const allocate: Call = { operation: 'POST /api/v1/ip/allocate', reply: allocated };
   const get: Call = {
@@ -148,8 +150,11 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
         limits && (await limits.admit(request, operation, scopeNow, (more) => Object.assign(headers, more)));
       // Only a body takes time, in which the caller may lose its rights.
       const scope = admitted && request.method !== 'POST' ? () => admitted : scopeNow;
-      const { status, body } = await reply(request, scope, headers, response);
-      const warning = published && request.method !== 'GET' ? await published() : undefined;
+      const { status, body, requestBody } = await reply(request, scope, headers, response);
+      const warning =
+        published && caller && request.method !== 'GET'
+          ? await published({ scope: caller, allocatedIn: allocatedIn(operation, { body: requestBody }) })
+          : undefined;
       if (warning !== undefined) headers.Warning = [headers.Warning ?? [], warningOf(warning)].flat().map(String);
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // its place: sendJson knows the value
