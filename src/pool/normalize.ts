@@ -1,6 +1,6 @@
 import type { Owner } from './events.ts';
 import type { Network } from './network.ts';
-import { isUuid } from './uuid.ts';
+import { foldVm, isUuid } from './uuid.ts';
 
 // Texts that differ and mean the same. Events and responses keep the spelling of the first request.
 
@@ -10,11 +10,6 @@ import { isUuid } from './uuid.ts';
  */
 export function spellingsOf(vm_id: string): readonly string[] {
   return isUuid(vm_id) ? [...new Set([vm_id, vm_id.toLowerCase(), vm_id.toUpperCase()])] : [vm_id];
-}
-
-/** A text that is the same for all spellings of the id of a VM. */
-export function foldVm(vm_id: string): string {
-  return isUuid(vm_id) ? vm_id.toLowerCase() : vm_id;
 }
 
 /** As {@link foldVm}, but not for a UUID in both cases, under which an owner may be stored. */

@@ -7,7 +7,7 @@ import type { CoolingSpan } from './space/cooling-span.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
 import { cursorAt, regionsOf } from './space/network-pools.ts';
-import { foldVm } from './normalize.ts';
+import { foldVm } from './uuid.ts';
 
 /** A network that takes the place of another one, or of a part of it. */
 export interface Part {

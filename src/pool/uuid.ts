@@ -9,3 +9,8 @@ export function isUuid(vm_id: string): boolean {
 export function isInBothCases(vm_id: string): boolean {
   return vm_id.length === 36 && /[A-F]/.test(vm_id) && /[a-f]/.test(vm_id) && UUID.test(vm_id);
 }
+
+/** A text that is the same for all spellings of the id of a VM. */
+export function foldVm(vm_id: string): string {
+  return isUuid(vm_id) ? vm_id.toLowerCase() : vm_id;
+}

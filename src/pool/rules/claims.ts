@@ -24,7 +24,8 @@ import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
 import { declaredPosition } from '../declaration.ts';
-import { foldCapitals, foldVm } from '../normalize.ts';
+import { foldCapitals } from '../normalize.ts';
+import { foldVm } from '../uuid.ts';
 
 /** What a change of the pool requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {

@@ -1,5 +1,5 @@
 import { HashIndex } from '../../collections/hash-index.ts';
-import { foldVm } from '../normalize.ts';
+import { foldVm } from '../uuid.ts';
 
 /**
  * The networks in which each VM has an allocation. It has one entry of 11 to 13 bytes for each allocation: the hash of the VM's ID and

@@ -2,7 +2,7 @@ import { digestOf } from '../../drift/digest.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
-import { foldVm } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';

@@ -14,7 +14,8 @@ import { isUnderWay, type RenumberingSet } from '../../plan/renumbering/events.t
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import { foldVm, spellingsOf } from '../../pool/normalize.ts';
+import { spellingsOf } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
 import { notFoundError } from '../allocations/address-errors.ts';
 import type { NetworkReference } from '../allocations/allocation-request.ts';
 import { ALL } from '../core/inflight.ts';
