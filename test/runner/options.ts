@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SHORT } from './short.ts';
-import { filesOf, type Tier, TIERS } from './tiers.ts';
+import { filesOf, needsOnlyNode, type Tier, TIERS } from './tiers.ts';
 
 export const USAGE = `Usage: node test/run.mjs [--tier ${TIERS.join('|')}] [--short] [--times] [FILE|FOLDER]...`;
 
@@ -33,7 +33,7 @@ export function parseOptions(args: string[]): Options {
   if (values.short) {
     if (tier === 'default') throw new Error('The default tier has no short form. Add --tier, or omit --short.');
     if (positionals.length > 0) throw new Error('--short selects the files itself. Omit either it or the paths.');
-    paths = SHORT[tier];
+    paths = tier === 'integration' ? [...SHORT[tier], ...filesOf(tier, ['test']).filter(needsOnlyNode)] : SHORT[tier];
   }
   const files = filesOf(tier, paths).map((file) => relative('.', file));
   return { tier, files, printsTimes: values.times };

@@ -2,7 +2,7 @@ import type { Tier } from './tiers.ts';
 
 /**
  * The sample of each long tier that CI runs; slow files come first. `scripts/test-setup.sh --short` installs what these files need.
- * Together they should take about five minutes on two cores.
+ * The short integration tier also includes the tests of extended.ts.
  */
 export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>> = {
   integration: [

@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { EXTENDED } from './extended.ts';
+import { parseOptions } from './options.ts';
 import { SHORT } from './short.ts';
 import { batchesOf, filesOf, type Tier } from './tiers.ts';
 
@@ -21,7 +23,7 @@ describe('the tiers', () => {
     assert.throws(() => names('default', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('share processes only among files of the default tier', () => {
+  it('share processes only among files that need only Node', () => {
     const simulation = 'test/store/replicated/simulation/s.test.ts';
     const files = ['a.test.ts', 'b.test.ts', 'c.faults.test.ts', 'd.test.ts', 'e.integration.test.ts', simulation];
     assert.deepEqual(batchesOf(files, 2), [
@@ -31,6 +33,15 @@ describe('the tiers', () => {
       ['b.test.ts'],
       [simulation],
     ]);
+  });
+
+  it('leave each extended test out of npm test, and run it in CI', () => {
+    const quick = filesOf('default', ['test']);
+    const { files: inCi } = parseOptions(['--tier', 'integration', '--short']);
+    for (const start of EXTENDED) {
+      const isListed = (file: string) => file.startsWith(start);
+      assert.deepEqual([quick.some(isListed), inCi.some(isListed)], [false, true], start);
+    }
   });
 
   it('have short forms that name only files of that tier', () => {

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { EXTENDED } from './extended.ts';
 
 export const TIERS = ['default', 'integration', 'faults'] as const;
 export type Tier = (typeof TIERS)[number];
@@ -7,10 +8,15 @@ export type Tier = (typeof TIERS)[number];
 /** These tests replace the global timers, so no other test may share their process. */
 const ISOLATED = 'test/store/replicated/simulation/';
 
-/** The tier of a test file, which its suffix determines. */
+/** The tier of a test file, which its suffix determines unless extended.ts lists it. */
 export function tierOf(file: string): Tier {
-  if (file.endsWith('.integration.test.ts')) return 'integration';
-  return file.endsWith('.faults.test.ts') ? 'faults' : 'default';
+  if (file.endsWith('.faults.test.ts')) return 'faults';
+  return !needsOnlyNode(file) || EXTENDED.some((start) => file.startsWith(start)) ? 'integration' : 'default';
+}
+
+/** Whether a test file has no suffix for a tier. Such a file needs no other program, and can share a process. */
+export function needsOnlyNode(file: string): boolean {
+  return !/\.(integration|faults)\.test\.ts$/.test(file);
 }
 
 /**
@@ -31,20 +37,20 @@ export function filesOf(tier: Tier, paths: readonly string[]): string[] {
   return [...new Set(files)];
 }
 
-/** Whether a test of the default tier has a longer form, which the fault tier runs. */
+/** Whether a test has a longer form, which the fault tier runs. */
 function hasFullSize(file: string): boolean {
-  return tierOf(file) === 'default' && /^import .*\/support\/size\.ts';$/m.test(readFileSync(file, 'utf8'));
+  return needsOnlyNode(file) && /^import .*\/support\/size\.ts';$/m.test(readFileSync(file, 'utf8'));
 }
 
 /**
- * Groups files into batches, each of which gets one process. Loading src/ takes seconds, so the files of the default tier are
+ * Groups files into batches, each of which gets one process. Loading src/ takes seconds, so the files that need only Node are
  * dealt out to a few shared processes. Every other file gets a process of its own.
  */
 export function batchesOf(files: readonly string[], processes: number): string[][] {
-  const quick = files.filter((file) => tierOf(file) === 'default');
+  const quick = files.filter(needsOnlyNode);
   const shared = quick.filter((file) => !file.startsWith(ISOLATED));
   return [
-    ...files.filter((file) => tierOf(file) !== 'default').map((file) => [file]),
+    ...files.filter((file) => !needsOnlyNode(file)).map((file) => [file]),
     ...Array.from({ length: processes }, (_, batch) => shared.filter((_file, index) => index % processes === batch)),
     quick.filter((file) => file.startsWith(ISOLATED)),
   ].filter((batch) => batch.length > 0);

@@ -1,0 +1,37 @@
+/**
+ * Tests that need nothing but Node, but do not fit into the two minutes of `npm test`: features beyond the main job, and walks over
+ * the whole API. They belong to the integration tier, and CI runs all of them. An entry is the beginning of a path.
+ */
+export const EXTENDED: readonly string[] = [
+  'test/api/openapi.',
+  'test/api/responses.',
+  'test/cli/drift.',
+  'test/cli/exchange/',
+  'test/client/drift.',
+  'test/compatibility/releases.',
+  'test/faults/cluster/',
+  'test/http/access/scope.',
+  'test/http/allocations/allocation-list.',
+  'test/http/history/',
+  'test/http/networks/carving',
+  'test/http/networks/child-prefixes.',
+  'test/http/networks/plans.',
+  'test/http/networks/saved-plans.',
+  'test/http/reports/',
+  'test/http/requests/bombs.',
+  'test/http/requests/malformed-networks.',
+  'test/http/transfer/',
+  'test/integration/',
+  'test/oidc/',
+  'test/service/cloud/',
+  'test/service/reports/',
+  'test/service/round-trip/',
+  'test/service/search/',
+  'test/store/history.',
+  'test/store/journal/families.',
+  'test/store/journal/generations.',
+  'test/store/journal/history/',
+  'test/store/journal/interrupted.',
+  'test/store/replicated/simulation/',
+  'test/store/replicated/upkeep.',
+];
