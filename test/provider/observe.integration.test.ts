@@ -77,7 +77,7 @@ describe('ippool observe', () => {
     ['--name a', /files or a --type/],
     ['--name a absent', /Cannot read absent/],
     ['--name a --set uri=x leases', /--set has no effect/],
-    ['--name a --type libvirt leases', /--type takes no files/],
+    ['--name a --type libvirt leases', /--type cannot be combined with files/],
     ['--name a --type libvirt --set url=x', /settings\.url is unknown/],
   ] as const) {
     it(`refuses ${words}`, async () => {
