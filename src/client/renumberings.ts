@@ -1,4 +1,9 @@
-import type { RenumberedAddress, Renumbering, RenumberingChange, RenumberingRequest } from '../api/schemas/renumberings.ts';
+import type {
+  RenumberedAddress,
+  Renumbering,
+  RenumberingChange,
+  RenumberingRequest,
+} from '../api/schemas/renumberings.ts';
 import type { Transport } from './transport.ts';
 
 /** Moves the VMs of a network into another one. `network` is the id, name, or CIDR of the old network. */

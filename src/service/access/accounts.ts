@@ -1,4 +1,9 @@
-import { accountNotFound, type AccountSpec, decideRemoveAccount, decideSetAccount } from '../../system/decide-account.ts';
+import {
+  accountNotFound,
+  type AccountSpec,
+  decideRemoveAccount,
+  decideSetAccount,
+} from '../../system/decide-account.ts';
 import type { AccountSet, Origin } from '../../system/events.ts';
 import type { SystemState } from '../../system/state.ts';
 import { isLimited, requireWholeSite, type Scope } from '../core/scope.ts';
