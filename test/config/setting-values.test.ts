@@ -349,8 +349,8 @@ describe('setting sources', () => {
   it('has a row in this test for every setting', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
-    // Redis depends on the limits: limit-settings.test.ts.
-    const others = SETTINGS.filter(({ name }) => !/^(?:etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name));
+    // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.
+    const others = SETTINGS.filter(({ name }) => !/^(?:dnsmasq|etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name));
     assert.deepEqual(ROWS.map(({ name }) => name).sort(), others.map(({ name }) => name).sort());
   });
 
