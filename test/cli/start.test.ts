@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,6 +45,12 @@ describe('the ippool binary', () => {
     assert.match(scripts, /\/node_modules\/sade\//);
     assert.doesNotMatch(scripts, /\/node_modules\/(?:koa|pino|typebox)\//);
     assert.match(scripts, /^node:http$/m);
-    assert.doesNotMatch(scripts, /^node:(?:crypto|tls|zlib|readline)$/m);
+    // Node 24 loads some of these as soon as a module imports node:http.
+    const list = "import 'node:http'; console.log(process.moduleLoadList.join('\\n'))";
+    const bare = execFileSync(process.execPath, ['--input-type=module', '--eval', list], { encoding: 'utf8' }).split(
+      '\n',
+    );
+    const avoidable = ['crypto', 'tls', 'zlib', 'readline'].filter((name) => !bare.includes(`NativeModule ${name}`));
+    assert.doesNotMatch(scripts, new RegExp(`^node:(?:${avoidable.join('|')})$`, 'm'));
   });
 });
