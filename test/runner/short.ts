@@ -18,9 +18,6 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/provider/aws/provider.integration.test.ts',
     'test/provider/neighbor/provider.integration.test.ts',
     'test/http/limits/redis.integration.test.ts',
-    'test/http/access/login.integration.test.ts',
-    'test/http/server/secure.integration.test.ts',
-    'test/http/sidecar/regular.integration.test.ts',
   ],
   faults: [
     'test/faults/cluster/etcd-short.faults.test.ts',
