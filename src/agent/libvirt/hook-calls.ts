@@ -1,8 +1,8 @@
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
-import { Expiring } from './expiring.ts';
+import { Expiring } from '../hooks/expiring.ts';
 import { hasNic, localVmOf } from './nics.ts';
-import { refusalOf } from './refusal.ts';
+import { refusalOf } from '../hooks/refusal.ts';
 
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.

@@ -7,7 +7,7 @@ import { type Domains, virshDomains } from './domains.ts';
 import { followEvents } from './events.ts';
 import { FORCE_MINUTES, HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
-import { type Handler, serveSocket } from './socket.ts';
+import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { Watcher } from './watcher.ts';
 
 const URI = 'qemu:///system';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { HOOK_SETTINGS_PATH, hookSettings } from '../../agent/libvirt/hook-settings.ts';
+import { HOOK_SETTINGS_PATH, hookSettings } from '../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../agent/settings.ts';
 import { textOf } from '../setup/files.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';

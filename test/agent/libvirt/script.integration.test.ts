@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { hookSettings } from '../../../src/agent/libvirt/hook-settings.ts';
-import { serveSocket } from '../../../src/agent/libvirt/socket.ts';
+import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
+import { serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { missingTools } from '../../support/programs/tools.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hookSettings } from '../../../src/agent/libvirt/hook-settings.ts';
+import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 import { Hypervisor } from '../../support/programs/hypervisor.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { uuidOf } from './xml.ts';

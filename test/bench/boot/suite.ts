@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { hookSettings } from '../../../src/agent/libvirt/hook-settings.ts';
+import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 import { Host, missingHost } from '../../dnsmasq/host.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import { formatNumber, formatSpread, type Spread, spreadOf } from '../spread.ts';

@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { HOOK_SETTINGS_PATH, hookSettings } from '../../../agent/libvirt/hook-settings.ts';
+import { HOOK_SETTINGS_PATH, hookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import { isWritten, removeSteps, SETTINGS_FOLDER, textOf, writeFile, writeSteps } from '../files.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { refusalOf } from '../../../src/agent/libvirt/refusal.ts';
+import { refusalOf } from '../../../src/agent/hooks/refusal.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 
 function textOf(details: Record<string, unknown>): string {
