@@ -42,6 +42,7 @@ describe('bench options', () => {
     ['--rounds 0', /--rounds 0/],
     ['--connections 1,', /--connections/],
     ['--allocations 17000000', /--allocations 17000000/],
+    ['--only (', /--only \(/],
     ['--fast', /--fast/],
     ['compare', /compare needs --against/],
     ['compare --against /nonexistent', /--against \/nonexistent: .* build/],

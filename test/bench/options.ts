@@ -33,6 +33,8 @@ export interface Options {
   readonly random: number;
   /** Networks in the container that `tree` carves from, and on the server of `isolation`. */
   readonly children: number;
+  /** The names of the rows that `isolation` measures; undefined: all. */
+  readonly only: RegExp | undefined;
   /** Allocations that a server, or a node of a cluster, loads at its start. */
   readonly allocations: number;
   readonly held: readonly number[];
@@ -83,6 +85,7 @@ Without a name: ${USUAL.join(', ')}.
   --callers 1,8,64,256    of cluster and postgres, at each node
   --allocations 100000    that restart and churn find
   --networks 100000       of tree and isolation, whose requests shrink in proportion
+  --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, and postgres measure in turn with this one
@@ -113,6 +116,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
       seconds: { type: 'string' },
       allocations: { type: 'string' },
       networks: { type: 'string' },
+      only: { type: 'string' },
       kills: { type: 'string' },
       minutes: { type: 'string' },
       against: { type: 'string' },
@@ -144,6 +148,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     sequential: quick ? 10_000 : 1_000_000,
     random: quick ? 2_000 : 100_000,
     children: whole('networks', values.networks ?? (quick ? '2000' : '100000'), MAX_NETWORKS),
+    only: values.only === undefined ? undefined : pattern('only', values.only),
     allocations: whole('allocations', values.allocations ?? (quick ? '2000' : '100000'), MAX_ALLOCATIONS),
     held: quick ? [2_000] : [200_000, 1_000_000],
     minutes: positive('minutes', values.minutes ?? (quick ? '0.01' : '60'), MOST),
@@ -164,6 +169,14 @@ function suiteName(text: string): SuiteName {
 function builtCheckout(folder: string): string {
   if (existsSync(join(folder, 'dist/main.js'))) return folder;
   throw new Error(`--against ${folder}: dist/main.js does not exist there; build that checkout first`);
+}
+
+function pattern(flag: string, text: string): RegExp {
+  try {
+    return new RegExp(text);
+  } catch {
+    throw new Error(`--${flag} ${text}: must be a regular expression`);
+  }
 }
 
 function wholes(flag: string, text: string): number[] {

@@ -21,6 +21,8 @@ export interface OwnServer extends BenchServer {
   longestHold(): Promise<number>;
   /** Sends a message to its `probe`, and returns the answer. */
   ask(question: string): Promise<number>;
+  /** Ends it at once, and keeps its data. */
+  kill(): Promise<void>;
 }
 
 interface StartOptions {
@@ -100,13 +102,14 @@ export class Servers {
       await end(child);
       rmSync(data, { recursive: true, force: true });
     };
+    const kill = () => end(child, 'SIGKILL');
     const ask = async (question: string) => {
       const response = once(child, 'message');
       child.send(question);
       const [answer] = (await response) as [number];
       return answer;
     };
-    return { pid: child.pid ?? 0, url, startMs, longestHold: () => ask('hold'), ask, stop };
+    return { pid: child.pid ?? 0, url, startMs, longestHold: () => ask('hold'), ask, stop, kill };
   }
 
   /** An empty folder on the disk that is measured. */
@@ -158,9 +161,9 @@ async function ready(child: ChildProcess, kind: Kind): Promise<string> {
   throw new Error(`${kind} ended before it was ready`);
 }
 
-async function end(child: ChildProcess): Promise<void> {
+async function end(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exit = once(child, 'exit');
-  child.kill('SIGTERM');
+  child.kill(signal);
   await exit;
 }

@@ -1,8 +1,8 @@
 import { Door } from '../connection.ts';
 import type { BenchServer, Servers } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
+import { send } from './sample.ts';
 import { type Site, startSite } from './site.ts';
-import { send } from './waits.ts';
 
 export const HEAP_MIB = 512;
 
@@ -33,7 +33,7 @@ export async function measureGrowth(
     const ratio = (await cpuOfPairs(many, round, pairs)) / (await cpuOfPairs(one, round, pairs));
     if (round > 0) ratios.push(ratio);
   }
-  const succeeds = async (path: string) => (await send(many, `GET /api/v1/${path}`).catch(() => 0)) === 200;
+  const succeeds = async (path: string) => (await send(many.url, `GET /api/v1/${path}`, {}).catch(() => 0)) === 200;
   const isBackedUp = (await succeeds('export')) && (await succeeds('backup'));
   await Promise.all([one.stop(), many.stop()]);
   return { memory, cpu: spreadOf(ratios), isBackedUp };

@@ -2,11 +2,13 @@
 //
 //     block   the longest turn of the event loop since the previous message, in CPU milliseconds of the main thread
 //     heap    the bytes that are in use after a garbage collection, including array buffers
+//     peak    by how many bytes the memory in use has exceeded the previous `heap`, at most
 //
 // CPU time, unlike the delay of a timer, does not grow on a busy machine. Linux updates it at least every 4 ms.
 import { openSync, readSync } from 'node:fs';
 import process from 'node:process';
 import { setInterval } from 'node:timers';
+import { getHeapStatistics } from 'node:v8';
 
 const schedstat = openSync('/proc/thread-self/schedstat', 'r');
 const bytes = new Uint8Array(32);
@@ -19,18 +21,31 @@ function cpuMilliseconds() {
 let previous = cpuMilliseconds();
 let longest = 0;
 let timer;
+let collected;
+let peak = 0;
+
+function usedBytes() {
+  const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
+  return heap + external;
+}
 
 function sample() {
   const now = cpuMilliseconds();
   longest = Math.max(longest, now - previous);
   previous = now;
+  if (collected !== undefined) peak = Math.max(peak, usedBytes() - collected);
 }
 
 process.on('message', (question) => {
   if (question === 'heap') {
     globalThis.gc();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
+    [collected, peak] = [usedBytes(), 0];
     process.send(heapUsed + arrayBuffers);
+    return;
+  }
+  if (question === 'peak') {
+    process.send(peak);
     return;
   }
   timer ??= setInterval(sample, 1).unref(); // not before the first question, because it costs CPU time

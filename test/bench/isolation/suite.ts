@@ -4,62 +4,123 @@ import { formatNumber, formatSpread } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { type Growth, HEAP_MIB, measureGrowth } from './growth.ts';
+import { type Cost, type Input, measureInputs } from './inputs.ts';
+import { readsOf } from './reads.ts';
+import { variantsOf as writesOf } from './requests.ts';
+import { requestsOf, type Samples } from './sample.ts';
 import { startSite } from './site.ts';
-import { measureWaits, type Wait } from './waits.ts';
+import { Meter, type Outcome } from './waits.ts';
 
 /** With this many networks, requests are as large as the API allows. With fewer, they are smaller in proportion. */
 const FULL_SIZE = 100_000;
 /** Allocations in each network. The network `large` has one more for each, which makes ten times as many as networks. */
 const EACH = 9;
 const GOAL_MS = 50;
+// Names that --only can select, in addition to those of requests.
+const GROWTH = 'empty networks';
+const COMPACTION = 'compaction of the journal';
+const INPUTS = 'sizes';
+
+type Row = Outcome & { readonly name: string };
 
 interface Result {
   readonly networks: number;
-  readonly growth: Growth;
-  readonly waits: readonly Wait[];
+  readonly growth: Growth | undefined;
+  readonly rows: readonly Row[];
+  readonly inputs: readonly Input[];
 }
 
-async function measure({ children: networks, rounds, quick, folder }: Options, progress: Progress): Promise<Result> {
+const samplesOf = (share: number): Samples => ({ ...writesOf(share), ...readsOf(share) });
+
+async function measure(options: Options, progress: Progress): Promise<Result> {
+  const { children: networks, only, rounds, quick, folder } = options;
+  const isChosen = (name: string) => only?.test(name) ?? true;
+  const share = Math.min(1, networks / FULL_SIZE);
   const servers = new Servers(folder);
   try {
-    progress('empty networks');
-    const growth = await measureGrowth(servers, { networks }, rounds, quick ? 20 : 2000);
-    progress('writing the networks and their allocations');
-    const server = await startSite(servers, { networks, each: EACH, large: networks });
-    return { networks, growth, waits: await measureWaits(server, Math.min(1, networks / FULL_SIZE), progress) };
+    if (isChosen(GROWTH)) progress(GROWTH);
+    const growth = isChosen(GROWTH) ? await measureGrowth(servers, { networks }, rounds, quick ? 20 : 1000) : undefined;
+    const inputs = isChosen(INPUTS) ? await measureInputs(servers, samplesOf, share, progress) : [];
+    return { networks, growth, inputs, rows: await measureRows(servers, networks, share, isChosen, progress) };
   } finally {
     servers.close();
   }
 }
 
-function tables({ networks, growth, waits }: Result): Table[] {
-  const count = formatNumber(networks, 0);
-  const exercised = waits.filter(({ isExercised }) => isExercised).sort((a, b) => b.block - a.block);
-  const refused = waits.filter(({ isExercised }) => !isExercised).map(({ name }) => name.replace('/api/v1', ''));
-  const slow = exercised.filter(({ block }) => block > GOAL_MS);
+async function measureRows(
+  servers: Servers,
+  networks: number,
+  share: number,
+  isChosen: (name: string) => boolean,
+  progress: Progress,
+): Promise<Row[]> {
+  const requests = requestsOf(samplesOf(share)).filter(({ name }) => isChosen(name));
+  const compacts = isChosen(COMPACTION);
+  if (requests.length === 0 && !compacts) return [];
+  progress('writing the networks and their allocations');
+  const meter = new Meter(await startSite(servers, { networks, each: EACH, large: networks, compacts }));
+  const rows: Row[] = [];
+  const add = (name: string, outcome: Outcome) => {
+    rows.push({ name, ...outcome });
+    progress(`${name}: ${'failure' in outcome ? outcome.failure : `${formatNumber(outcome.block, 0)} ms`}`);
+  };
+  if (compacts) add(COMPACTION, await meter.compaction());
+  for (const request of requests) add(request.name, await meter.request(request));
+  return rows;
+}
+
+function growthTable(networks: number, growth: Growth): Table {
+  return {
+    title: `The cost of ${formatNumber(networks, 0)} empty networks`,
+    head: ['', 'measured', 'goal'],
+    rows: [
+      ['CPU of allocate and release ÷ with one network', formatSpread(growth.cpu, 2), '1.1'],
+      ['bytes for a network', formatNumber(growth.memory, 0), '2,048'],
+      [`export and backup in a heap of ${HEAP_MIB} MiB`, growth.isBackedUp ? 'yes' : 'no', 'yes'],
+    ],
+    notes: [],
+  };
+}
+
+function inputsTable(inputs: readonly Input[]): Table {
+  const cells = (cost: Cost) =>
+    'failure' in cost ? [cost.failure, ''] : [formatNumber(cost.cpu, 0), formatNumber(cost.bytes / 2 ** 20, 0)];
+  return {
+    title: `Large requests in a heap of ${HEAP_MIB} MiB`,
+    head: ['request', 'a tenth: CPU ms', 'MiB', 'whole: CPU ms', 'MiB'],
+    rows: inputs.map(({ name, usual, tenfold }) => [name, ...cells(usual), ...cells(tenfold)]),
+    notes: ['Memory is the largest growth of the heap and of buffers between two turns, including garbage.'],
+  };
+}
+
+function waitsTable(networks: number, rows: readonly Row[]): Table {
+  const measured = rows.flatMap((row) => ('failure' in row ? [] : row)).sort((a, b) => b.block - a.block);
+  const failed = rows.flatMap((row) => ('failure' in row ? `Not measured: ${row.name} (${row.failure})` : []));
+  const slow = measured.filter(({ block }) => block > GOAL_MS);
+  const site = `${formatNumber(networks, 0)} networks and ${formatNumber((EACH + 1) * networks, 0)} allocations`;
+  return {
+    title: `Allocations during other requests, with ${site}`,
+    head: ['request', 'longest block, CPU ms', 'longest allocation, ms', 'baseline, ms', 'CPU in all, ms'],
+    rows: measured.map(({ name, block, wait, baseline, cpu }) => [
+      name,
+      ...[block, wait, baseline, cpu].map((value) => formatNumber(value, 0)),
+    ]),
+    notes: [
+      `${slow.length} of ${measured.length} requests block the event loop for more than ${GOAL_MS} ms. Each was sent once.`,
+      'The longest allocation also includes waits for locks and for the disk, and is meaningful only on an idle machine.',
+      'The baseline is the longest allocation just before the request, with nothing else running.',
+      ...failed,
+    ],
+  };
+}
+
+function tables({ networks, growth, rows, inputs }: Result): Table[] {
   return [
-    {
-      title: `The cost of ${count} empty networks`,
-      head: ['', 'measured', 'goal'],
-      rows: [
-        ['CPU of allocate and release ÷ with one network', formatSpread(growth.cpu, 2), '1.1'],
-        ['bytes for a network', formatNumber(growth.memory, 0), '2,048'],
-        [`export and backup in a heap of ${HEAP_MIB} MiB`, growth.isBackedUp ? 'yes' : 'no', 'yes'],
-      ],
-      notes: [],
-    },
-    {
-      title: `Allocations during other requests, with ${count} networks and ${formatNumber((EACH + 1) * networks, 0)} allocations`,
-      head: ['request', 'longest block, CPU ms', 'longest allocation, ms'],
-      rows: exercised.map(({ name, block, wait }) => [name, formatNumber(block, 0), formatNumber(wait, 0)]),
-      notes: [
-        `${slow.length} of ${exercised.length} requests block the event loop for more than ${GOAL_MS} ms. Each was sent once.`,
-        'The last column also includes waits for locks and for the disk, and is meaningful only on an idle machine.',
-        `Refused, and therefore not measured; isolation/requests.ts needs a request for each: ${refused.join(', ')}`,
-      ],
-    },
+    ...(growth ? [growthTable(networks, growth)] : []),
+    ...(inputs.length > 0 ? [inputsTable(inputs)] : []),
+    waitsTable(networks, rows),
   ];
 }
 
-/** How long other requests hold up a hook, and what many networks cost. */
+/** How long other requests hold up a hook, and what many networks and large requests cost. */
 export const isolation: Suite<Result> = { measure, tables, plots: () => [] };

@@ -1,0 +1,67 @@
+import { openApiDocument } from '../../../src/api/openapi.ts';
+import type { Door } from '../connection.ts';
+
+/** Values of path parameters, by name. */
+export type PathValues = Readonly<Record<string, string>>;
+
+/** One request to an operation. It must work alone, because `--only` may skip all others. */
+export interface Sample {
+  /** Distinguishes the requests to one operation. */
+  readonly name?: string;
+  /** Values that differ from {@link PATH_VALUES}. */
+  readonly path?: PathValues;
+  readonly query?: string;
+  readonly accept?: string;
+  readonly body?: () => object;
+  /** Whether the request is invalid on purpose, to measure its refusal. */
+  readonly isRefused?: true;
+  /** For a response without an end: the text after which the client disconnects. */
+  readonly until?: string;
+  /** Creates what the request needs, and is not measured. @returns further values of path parameters */
+  readonly prepare?: (door: Door) => Promise<PathValues | undefined>;
+  /** Removes what would affect later requests, and is not measured. */
+  readonly cleanUp?: (door: Door, path: PathValues) => Promise<unknown>;
+}
+
+/** By operation, such as `GET /api/v1/export`. An operation without samples gets one request without a query or a body. */
+export type Samples = Readonly<Record<string, readonly Sample[]>>;
+
+/** Values of path parameters that exist in the site. */
+export const PATH_VALUES: PathValues = { network: 'large', vm_id: 'large-vm-0', ip: '10.64.0.3' };
+
+export interface NamedSample {
+  readonly name: string;
+  readonly operation: string;
+  readonly sample: Sample;
+}
+
+/** Requests to every operation of the OpenAPI document. Reads come first and deletions last, so that each finds the whole site. */
+export function requestsOf(samples: Samples): NamedSample[] {
+  const { paths } = openApiDocument('') as { paths: Record<string, object> };
+  const operations = ['get', 'post', 'put', 'patch', 'delete'].flatMap((method) =>
+    Object.entries(paths).flatMap(([path, item]) => (method in item ? `${method.toUpperCase()} ${path}` : [])),
+  );
+  return operations.flatMap((operation) =>
+    (samples[operation] ?? [{}]).map((sample) => {
+      return { name: sample.name === undefined ? operation : `${operation}, ${sample.name}`, operation, sample };
+    }),
+  );
+}
+
+/** Sends a sample, and reads the whole response. @returns its status */
+export async function send(url: string, operation: string, sample: Sample, body?: string, signal?: AbortSignal) {
+  const [method, template = ''] = operation.split(' ');
+  const values = { ...PATH_VALUES, ...sample.path };
+  const path = template.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(values[name] ?? 'unknown'));
+  const headers = { 'Content-Type': 'application/json', Accept: sample.accept ?? '*/*', Connection: 'close' };
+  const response = await fetch(`${url}${path}?${sample.query ?? ''}`, { method, headers, body, signal });
+  const isEventStream = response.headers.get('Content-Type')?.startsWith('text/event-stream');
+  const until = sample.until ?? (isEventStream ? '\n' : undefined);
+  let tail = '';
+  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+    if (until === undefined) continue;
+    tail = tail.slice(-until.length) + Buffer.from(chunk).toString('latin1');
+    if (tail.includes(until)) break;
+  }
+  return response.status;
+}
