@@ -11,6 +11,8 @@ export interface LoadOrder {
   readonly seconds: number;
   /** Ends earlier after this many requests. */
   readonly maxRequests: number;
+  /** Whether each request has a connection of its own, as with curl. */
+  readonly reconnect: boolean;
 }
 
 export interface LoadResult extends Latency {
@@ -27,6 +29,7 @@ const CREATED = 201;
 let nextVm = 0;
 
 async function run(order: LoadOrder): Promise<LoadResult> {
+  const url = new URL(order.url);
   const latencies = new Latencies();
   let deadline = 0;
   let sent = 0;
@@ -39,19 +42,23 @@ async function run(order: LoadOrder): Promise<LoadResult> {
     sent++;
     client.send(nextVm++);
   };
+  const nextOnNewConnection = (client: Client) => {
+    sent++;
+    client.close();
+    Client.open(url, answered, end).then((opened) => opened.send(nextVm++), end);
+  };
   const answered = (client: Client, status: number, milliseconds: number) => {
     if (status !== CREATED) end(new Error(`answer ${status} instead of ${CREATED}`));
     responses++;
     latencies.add(milliseconds);
     if (sent < order.maxRequests && performance.now() < deadline) {
-      next(client);
+      (order.reconnect ? nextOnNewConnection : next)(client);
       return;
     }
     // The server closes idle connections after 5 s, which is no failure: a disk that stalls may delay the last responses for longer.
     client.close();
     if (responses === sent) end();
   };
-  const url = new URL(order.url);
   const clients = await Promise.all(Array.from({ length: order.connections }, () => Client.open(url, answered, end)));
   send('connected');
   await once(process, 'message'); // "go"

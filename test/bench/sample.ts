@@ -22,13 +22,20 @@ export interface Sample extends Latency {
 
 export type SampleSpread = Readonly<Record<keyof Sample, Spread>>;
 
+interface Load {
+  readonly connections: number;
+  readonly seconds: number;
+  readonly requests: number;
+  readonly reconnect?: boolean;
+}
+
 /** @param load as {@link Servers.startLoad} starts it */
 export async function measureLoad(
   load: ChildProcess,
   { url, pid }: BenchServer,
-  { connections, seconds, requests }: { connections: number; seconds: number; requests: number },
+  { connections, seconds, requests, reconnect = false }: Load,
 ): Promise<Sample> {
-  await tell(load, { url, connections, seconds, maxRequests: requests } satisfies LoadOrder);
+  await tell(load, { url, connections, seconds, maxRequests: requests, reconnect } satisfies LoadOrder);
   const before = cpuMicroseconds(pid);
   const result = (await tell(load, 'go')) as LoadResult;
   const cpu = cpuMicroseconds(pid) - before;

@@ -48,6 +48,7 @@ interface Expected {
 
 const POSTGRES: readonly Expected[] = [
   { heading: 'Durable allocations', rows: ['2 two rows', '2 SKIP LOCKED', '2 ippool'], columns: 8, names: 2 },
+  { heading: 'One caller at each node', rows: ['1 of 1', '1 of 3', '3 of 3'], columns: 7 },
   {
     heading: 'Statements',
     rows: [
@@ -74,11 +75,22 @@ const USUAL: Readonly<Record<string, readonly Expected[]>> = {
   http: [
     {
       heading: 'POST /api/v1/ip/allocate',
-      rows: ['1 raw', '1 ippool', '8 raw', '8 ippool', '64 raw', '64 ippool', '256 raw', '256 ippool'],
+      rows: [
+        '1 raw',
+        '1 ippool',
+        '8 raw',
+        '8 ippool',
+        '64 raw',
+        '64 ippool',
+        '256 raw',
+        '256 ippool',
+        '64, new raw',
+        '64, new ippool',
+      ],
       columns: 8,
       names: 2,
     },
-    { heading: 'ippool ÷ raw', rows: ['1', '8', '64', '256'], columns: 3 },
+    { heading: 'ippool ÷ raw', rows: ['1', '8', '64', '256', '64, new'], columns: 3 },
   ],
   durable: [
     { heading: 'Latency of a durable allocation over HTTP', rows: ['1', '8', '64'], columns: 7 },

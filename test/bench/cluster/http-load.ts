@@ -4,6 +4,8 @@ import { Latencies, type Latency } from '../latency.ts';
 import type { Run } from './worker.ts';
 
 const CREATED = 201;
+/** Shared, because several loads may call one cluster. */
+let nextVm = 0;
 
 export interface HttpCount extends Latency {
   readonly done: number;
@@ -14,7 +16,6 @@ export interface HttpCount extends Latency {
 /** The callers of several nodes, all in one process: it has less overhead than one for each node. */
 export class HttpLoad {
   readonly #servers: readonly Server[];
-  #vm = 0;
 
   constructor(servers: readonly Server[]) {
     this.#servers = servers;
@@ -28,7 +29,7 @@ export class HttpLoad {
     const end = began + seconds * 1000;
     await new Promise<void>((resolve, reject) => {
       let open = this.#servers.length * callers;
-      const ask = (client: Client) => client.send(this.#vm++);
+      const ask = (client: Client) => client.send(nextVm++);
       const answered = (client: Client, status: number, milliseconds: number) => {
         if (status === CREATED) count.done++;
         else count.failed++;

@@ -66,7 +66,7 @@ export async function measureRates(database: Database, options: Options, progres
   const nodes = async (name: string, build?: string): Promise<Side> => {
     const started = await database.nodes(build);
     servers.push(...started);
-    return { name, measure: measureNodes(database, started) };
+    return { name, measure: measureNodes(database.cpu, started) };
   };
   try {
     const sides = [
@@ -95,17 +95,18 @@ export async function measureRates(database: Database, options: Options, progres
   }
 }
 
-function measureNodes(database: Database, servers: readonly Server[]): Side['measure'] {
-  const load = new HttpLoad(servers);
+/** @param called the nodes that get requests */
+export function measureNodes(databaseCpu: () => number, servers: readonly Server[], called = servers): Side['measure'] {
+  const load = new HttpLoad(called);
   return async (callers, seconds) => {
-    const before = [database.cpu(), cpuOf(servers)] as const;
+    const before = [databaseCpu(), cpuOf(servers)] as const;
     const { done, failed, seconds: took, p50, p99 } = await load.run({ callers, seconds });
     return {
       rate: done / took,
       failed,
       p50,
       p99,
-      database: (database.cpu() - before[0]) / done,
+      database: (databaseCpu() - before[0]) / done,
       nodes: (cpuOf(servers) - before[1]) / done,
     };
   };

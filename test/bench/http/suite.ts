@@ -25,6 +25,8 @@ const MEANINGS: Readonly<Record<Kind, string>> = {
   events: 'the same with ten event streams and a webhook',
 };
 const CONNECTIONS = [1, 8, 64, 256];
+/** This number of callers is also measured with a new connection for each request. */
+const RECONNECTING = 64;
 /** Of each measurement. The order alternates, because a machine is slower at one time than at another, and the first one pays for the disk. */
 const SLICES = 4;
 
@@ -35,6 +37,7 @@ interface Result {
   readonly pinned: boolean;
   readonly steps: readonly {
     readonly connections: number;
+    readonly reconnect: boolean;
     readonly servers: Readonly<Record<'raw' | 'ippool', SampleSpread>> &
       Readonly<Partial<Record<'token' | 'uncounted' | 'events', SampleSpread>>>;
     /** ippool ÷ raw, from adjacent measurements in a round. */
@@ -59,8 +62,12 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   const servers = new Servers(options.folder);
   try {
     const load = servers.startLoad();
-    const samples = steps.map((connections) => ({
-      connections,
+    const loads = [
+      ...steps.map((connections) => ({ connections, reconnect: false })),
+      ...(steps.includes(RECONNECTING) ? [{ connections: RECONNECTING, reconnect: true }] : []),
+    ];
+    const samples = loads.map((step) => ({
+      ...step,
       ...{ raw: [] as Sample[], ippool: [] as Sample[], token: [] as Sample[], uncounted: [] as Sample[] },
       events: [] as Sample[],
     }));
@@ -82,11 +89,15 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
         if (metrics && kind === 'ippool') await (await fetch(`${server.url}/metrics`)).text();
         await measureLoad(load, server, warmUp);
       }
-      for (const { connections, ...of } of samples) {
+      for (const { connections, reconnect, ...of } of samples) {
+        // Accepting and closing connections is other code, which has to be compiled too.
+        if (reconnect)
+          for (const [, server] of running)
+            await measureLoad(load, server, { ...warmUp, requests: warmUp.requests / 4, reconnect });
         for (let slice = 0; slice < SLICES; slice++) {
           for (const [kind, server] of slice % 2 === 0 ? running : [...running].reverse()) {
             progress(`round ${round} of ${rounds}: ${kind}, ${connections} connections`);
-            const part = { connections, seconds: seconds / SLICES, requests: MAX_REQUESTS / SLICES };
+            const part = { connections, reconnect, seconds: seconds / SLICES, requests: MAX_REQUESTS / SLICES };
             of[kind].push(await measureLoad(load, server, part));
           }
         }
@@ -97,8 +108,9 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     }
     return {
       ...{ rounds, seconds, warmUp, pinned: servers.pinned },
-      steps: samples.map(({ connections, raw, ippool, token, uncounted, events: told }) => ({
+      steps: samples.map(({ connections, reconnect, raw, ippool, token, uncounted, events: told }) => ({
         connections,
+        reconnect,
         servers: {
           raw: sampleSpread(raw),
           ippool: sampleSpread(ippool),
@@ -116,6 +128,10 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   } finally {
     servers.close();
   }
+}
+
+function labelOf(connections: number, reconnect: boolean): string {
+  return formatNumber(connections, 0) + (reconnect ? ', new' : '');
 }
 
 const spreadsIn = (servers: Result['steps'][number]['servers']) => Object.entries(servers) as [Kind, SampleSpread][];
@@ -137,12 +153,12 @@ function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
   const percent = ({ median }: Spread) => (Number.isNaN(median) ? '–' : `${formatNumber(median * 100, 0)} %`);
   return [
     {
-      title: 'POST /api/v1/ip/allocate, a new VM each time, one request under way on each keep-alive connection',
+      title: 'POST /api/v1/ip/allocate, a new VM each time, one request at a time on each connection',
       head: ['connections', 'server', 'requests/s', 'p50 ms', 'p99 ms', 'CPU µs/request', 'server busy', 'load busy'],
-      rows: steps.flatMap(({ connections, servers }) =>
+      rows: steps.flatMap(({ connections, reconnect, servers }) =>
         spreadsIn(servers).map(([kind, { rate, p50, p99, cpu, busy, loadBusy }]) => {
           return [
-            formatNumber(connections, 0),
+            labelOf(connections, reconnect),
             kind,
             formatSpread(rate, 0),
             formatSpread(p50, 2),
@@ -155,6 +171,7 @@ function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
       ),
       notes: [
         `raw: node:http that parses and answers the same JSON and keeps nothing. ippool: the built server; every answer is on the disk (O_DSYNC).`,
+        'Connections are kept alive, except in the rows marked "new": there, each request has its own connection, as with curl.',
         `Median (lowest–highest) of ${rounds} interleaved rounds of ${seconds} s each, in ${SLICES} slices whose order alternates, after a warm-up of ${formatNumber(warmUp.requests, 0)} requests (${warmUp.seconds} s at most); fresh processes every round.`,
         `CPU: the whole server process, all threads, user and system. ${pinning(pinned)}`,
       ],
@@ -169,8 +186,8 @@ function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
         ...(steps[0]?.metricsRatio ? ['CPU with metrics ÷ without'] : []),
         ...(steps[0]?.eventsRatio ? ['CPU with event streams and a webhook ÷ without'] : []),
       ],
-      rows: steps.map(({ connections, cpuRatio, rateRatio, tokenRatio, metricsRatio, eventsRatio }) => [
-        formatNumber(connections, 0),
+      rows: steps.map(({ connections, reconnect, cpuRatio, rateRatio, tokenRatio, metricsRatio, eventsRatio }) => [
+        labelOf(connections, reconnect),
         formatSpread(cpuRatio, 2),
         formatSpread(rateRatio, 2),
         ...(tokenRatio ? [formatSpread(tokenRatio, 2)] : []),
@@ -178,7 +195,7 @@ function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
         ...(eventsRatio ? [formatSpread(eventsRatio, 2)] : []),
       ]),
       notes: [
-        'Goals: with 64 connections 1.6 times the CPU of the raw server at most, with one 4 times; with a token 1.15 times the CPU of the same server without; with metrics 1.03 times; with ten event streams and a webhook 1.1 times.',
+        'Goals: with 64 connections 1.5 times the CPU of the raw server at most, with one 4 times; with a token 1.15 times the CPU of the same server without; with metrics 1.03 times; with ten event streams and a webhook 1.1 times.',
       ],
     },
   ];
@@ -194,9 +211,9 @@ function plots({ steps, rounds }: Result): Plot[] {
       x: { label: 'connections' },
       y: { label: 'CPU a request, µs', scale: 'linear' },
       series: Object.entries(MEANINGS).flatMap(([kind, name]) => {
-        const points = steps.flatMap(({ connections, servers }) => {
+        const points = steps.flatMap(({ connections, reconnect, servers }) => {
           const cpu = servers[kind as Kind]?.cpu;
-          return cpu ? [{ x: formatNumber(connections, 0), y: cpu }] : [];
+          return cpu ? [{ x: labelOf(connections, reconnect), y: cpu }] : [];
         });
         return points.length === 0 ? [] : [{ name, points }];
       }),

@@ -8,11 +8,13 @@ import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { Workers } from '../cluster/workers.ts';
 import { alone } from './alone.ts';
+import { type FewCallers, fewCallersTable, measureFewCallers } from './few-callers.ts';
 import { type HeldByPostgres, heldByPostgresTable, measureHeldByPostgres } from './full-start.ts';
 import { measureStatements, type Statements, statementsTable } from './statements.ts';
 
 interface Result {
   readonly rates: Rates;
+  readonly few: FewCallers;
   readonly statements: Statements;
   readonly held: HeldByPostgres;
 }
@@ -40,6 +42,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     };
     return {
       rates: await measureRates(database, options, progress),
+      few: await measureFewCallers(flags, cpu, options, progress),
       statements: await measureStatements(postgres, flags, options.seconds),
       held: await measureHeldByPostgres(postgres, flags, options, progress),
     };
@@ -49,8 +52,8 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   }
 }
 
-function tables({ rates, statements, held }: Result): Table[] {
-  return [ratesTable(rates), statementsTable(statements), heldByPostgresTable(held)];
+function tables({ rates, few, statements, held }: Result): Table[] {
+  return [ratesTable(rates), fewCallersTable(few), statementsTable(statements), heldByPostgresTable(held)];
 }
 
 function plots({ rates }: Result): Plot[] {
