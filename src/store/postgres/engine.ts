@@ -56,6 +56,7 @@ export class PostgresEngine implements Engine {
   #fence = '';
   #known: Known | undefined;
   #watch: Watch | undefined;
+  #isAppending = false;
 
   constructor(options: PostgresOptions) {
     const { servers, schema } = options;
@@ -78,7 +79,18 @@ export class PostgresEngine implements Engine {
     }
   }
 
-  async append({
+  /** Records that other nodes write meanwhile are read afterwards, all in one query: this record has to wait for them anyway. */
+  async append(record: NewRecord): Promise<'appended' | 'fenced' | 'closed'> {
+    this.#isAppending = true;
+    try {
+      return await this.#append(record);
+    } finally {
+      this.#isAppending = false;
+      if (this.#watch?.isBehind) void this.#read();
+    }
+  }
+
+  async #append({
     name,
     value,
     units,
@@ -176,7 +188,9 @@ export class PostgresEngine implements Engine {
 
   async #listen(session: Session): Promise<void> {
     session.notified = (by) => {
-      if (by !== this.#fence) void this.#read(); // append() delivers the records of this node
+      if (by === this.#fence) return; // append() delivers the records of this node
+      if (this.#isAppending && this.#watch) this.#watch.isBehind = true;
+      else void this.#read();
     };
     if (!this.#options.readsOnly) await session.query(`LISTEN ${this.#place}`, TIMEOUT_MS); // a standby cannot
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
+import { recordOf } from '../../../src/store/replicated/record.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
@@ -32,6 +33,34 @@ describe('the lock that orders all changes', { skip: missingPostgres() }, () => 
     });
     assert.ok(await Promise.race([ended, sleep(LIMIT_MS, false, { ref: false })]));
     await store.barrier();
+  });
+
+  it('makes a node that waits for it read the records of others afterwards', async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] }); // no poll
+    const schema = site.schema();
+    const engine = site.engine(schema);
+    t.after(() => engine.close());
+    await engine.open();
+    const delivered: string[] = [];
+    engine.watch(0, { put: ({ name }) => delivered.push(name), ended: assert.ifError });
+    /** Returns after the queries of the watch, and after the notifications that were sent before. */
+    const settled = async () => {
+      await engine.ask('SELECT');
+      await engine.ask('SELECT');
+    };
+    await settled();
+    const client = await frozen(t, schema);
+    const fence = ['log/fence/n', 'w'] as const;
+    const appended = engine.append({ name: 'log/record/1/1', value: recordOf([]), units: [], fence, next: 'log/x' });
+    await site.postgres.sql(
+      `INSERT INTO "${schema}".document (name, revision, value) VALUES ('log/other', 1, ''); NOTIFY "${schema}"`,
+    );
+    await settled();
+    assert.equal(delivered.length, 0);
+    await client.query('COMMIT');
+    assert.equal(await appended, 'fenced');
+    await settled();
+    assert.deepEqual(delivered, ['log/other']);
   });
 
   it('is not waited for by clients that are gone', async (t) => {
