@@ -1,3 +1,4 @@
+import { roundPercent } from '../api/percent.ts';
 import {
   ApiError,
   type Client,
@@ -123,7 +124,7 @@ function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Sum
     [
       'Fullest',
       fullest &&
-        `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${fullest.stats.utilization_percent.toFixed(1)}%`,
+        `${fullest.stats.cidr}${name === '' ? '' : ` (${name})`}, ${roundPercent(fullest.stats.utilization_percent)}%`,
     ],
     [
       'Expiring',

@@ -1,3 +1,4 @@
+import { roundPercent } from '../../api/percent.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import type { Listed } from '../output/table.ts';
@@ -66,8 +67,8 @@ const STATS: Listed<NetworkStats> = {
   ],
 };
 
-/** Adds the name and the VRF of each network. Only for a terminal: scripts count on the positions of the columns in a pipe. */
-function withNames(networks: readonly Network[]): Listed<NetworkStats> {
+/** Adds the name and the VRF of each network, and may write `<0.1%`. In a pipe, scripts count on the columns and on plain numbers. */
+function forTerminal(networks: readonly Network[]): Listed<NetworkStats> {
   const byId = new Map(networks.map((network) => [network.id, network]));
   const nameOf = ({ network_id: id }: NetworkStats) => {
     const name = byId.get(id)?.name ?? '';
@@ -79,7 +80,11 @@ function withNames(networks: readonly Network[]): Listed<NetworkStats> {
     { name: 'name', head: 'Name', rank: 3, shrinksTo: 12, cell: nameOf },
     { name: 'vrf', head: 'VRF', rank: 2, shrinksTo: 12, cell: ({ network_id }) => byId.get(network_id)?.vrf ?? '' },
   );
-  return { ...STATS, columns };
+  const cell = ({ utilization_percent }: NetworkStats) => `${roundPercent(utilization_percent)}%`;
+  return {
+    ...STATS,
+    columns: columns.map((column) => (column.name === 'utilization_percent' ? { ...column, cell } : column)),
+  };
 }
 
 export const stats: Command = {
@@ -103,7 +108,7 @@ export const stats: Command = {
     const found = name === undefined ? await networks.list({ vrf }) : [await networks.get(name, { vrf })];
     const rows: NetworkStats[] = [];
     for (const { id } of found) rows.push(await networks.stats(id, { vrf, ...(freeRanges ? { freeRanges } : {}) }));
-    await out.list(rows, out.isTable && out.stdout.isTTY === true ? withNames(found) : STATS);
+    await out.list(rows, out.isTable && out.stdout.isTTY === true ? forTerminal(found) : STATS);
     if (freeRanges && out.isTable) {
       for (const { cidr, free_ranges = [] } of rows) {
         await out.line(`Free in ${cidr}: ${free_ranges.length === 0 ? 'nothing' : free_ranges.join(', ')}`);

@@ -1,0 +1,6 @@
+/** A percentage with one decimal and no sign, as the console and the command line show it. Only none is 0.0, and only all is 100.0. */
+export function roundPercent(value: number): string {
+  const text = value.toFixed(1);
+  if (text === '0.0' && value > 0) return '<0.1';
+  return text === '100.0' && value < 100 ? '>99.9' : text;
+}

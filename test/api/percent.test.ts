@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { roundPercent } from '../../src/api/percent.ts';
+
+describe('roundPercent', () => {
+  it('rounds to one decimal', () => {
+    assert.deepEqual([0, 0.06, 37.5, 89.96, 100].map(roundPercent), ['0.0', '0.1', '37.5', '90.0', '100.0']);
+  });
+
+  it('does not round to empty or to full', () => {
+    assert.deepEqual([1e-17, 0.04, 99.96].map(roundPercent), ['<0.1', '<0.1', '>99.9']);
+  });
+});
