@@ -89,7 +89,7 @@ export type {
 } from '../api/schemas/providers.ts';
 export type { DiscoveredResource, ObservationRequest, Resource } from '../api/schemas/discovery.ts';
 export type { ResourceFilter } from './discovery.ts';
-export type { AddressReport, SearchResult } from '../api/schemas/search.ts';
+export type { AddressReport, ListedAddress, SearchResult } from '../api/schemas/search.ts';
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
 export type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
 export type { Host } from '../api/schemas/hosts.ts';

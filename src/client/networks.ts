@@ -4,7 +4,7 @@ import type { NetworkMap } from '../api/schemas/map.ts';
 import type { NetworkSummary } from '../api/schemas/network-summary.ts';
 import type { ListedNetwork, Network, NetworkChange, NetworkRequest, NetworkStats } from '../api/schemas/networks.ts';
 import type { DecommissionRequest } from '../api/schemas/realization.ts';
-import type { AddressReport } from '../api/schemas/search.ts';
+import type { AddressReport, ListedAddress } from '../api/schemas/search.ts';
 import type { MergeRequest, MoveRequest, Reshaped, ResizeRequest, SplitRequest } from '../api/schemas/reshaping.ts';
 import type { Reservation, ReservationRequest } from '../api/schemas/reservations.ts';
 import type { NetworkUse } from '../api/schemas/usage.ts';
@@ -26,6 +26,17 @@ interface Guarded extends InVrf {
 interface BlockFilter extends InVrf {
   readonly prefix_length?: number | undefined;
   readonly status?: ContainerBlock['status'] | undefined;
+}
+
+interface AddressQuery extends InVrf {
+  /** An address or its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation. */
+  readonly q?: string | undefined;
+  readonly state?: string | undefined;
+  /** A field such as `hostname`, with a `-` before it for descending order. */
+  readonly sort?: string | undefined;
+  /** The `next` of the page before. */
+  readonly cursor?: string | undefined;
+  readonly limit: number;
 }
 
 /** Which part of a network, in how many cells, and what their letters stand for. */
@@ -150,6 +161,11 @@ export class NetworksClient {
     { freeRanges, vrf }: InVrf & { readonly freeRanges?: boolean | undefined } = {},
   ): Promise<NetworkStats> {
     return this.#transport.json('GET', `${pathOf(network)}/stats`, { query: { free_ranges: freeRanges, vrf } });
+  }
+
+  /** One page of all addresses of a network: its allocations, and the ranges between them. */
+  addresses(network: string, query: AddressQuery): Promise<Page<ListedAddress>> {
+    return this.#transport.page(`${pathOf(network)}/addresses`, { ...query }) as Promise<Page<ListedAddress>>;
   }
 
   /** What an address is, who has it, and why it is not available. */

@@ -1,6 +1,6 @@
 import type { ConfigFormat } from '../api/config-formats.ts';
 import type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
-import type { Transport } from './transport.ts';
+import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
   /** The VM runs there, or migrates there. */
@@ -9,6 +9,10 @@ interface VmFilter {
   readonly network?: string | undefined;
   readonly hostname?: string | undefined;
   readonly vrf?: string | undefined;
+  /** An address, or a part of an ID, a host name, a MAC, or another text. */
+  readonly q?: string | undefined;
+  /** `name` or `host`, with a `-` before it for descending order. */
+  readonly sort?: string | undefined;
 }
 
 interface VmOptions {
@@ -44,9 +48,14 @@ export class VmsClient {
     this.#transport = transport;
   }
 
-  /** Lists VMs in the order of their first matching address. */
+  /** Lists VMs in the order of their first matching address, unless the filter has `sort`. */
   async *list(filter: VmFilter = {}): AsyncGenerator<Vm, void> {
     for await (const page of this.#transport.pages('/api/v1/vms', { ...filter, limit: PAGE })) yield* page as Vm[];
+  }
+
+  /** One page of the list. @param where.cursor the `next` of the page before */
+  page(filter: VmFilter, where: { readonly cursor?: string | undefined; readonly limit: number }): Promise<Page<Vm>> {
+    return this.#transport.page('/api/v1/vms', { ...filter, ...where }) as Promise<Page<Vm>>;
   }
 
   get(vmId: string, options: VmOptions = {}): Promise<Vm> {

@@ -33,6 +33,7 @@ import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from '
 import { endsKeptBy } from './cloud/realization/provider-ends.ts';
 import { withoutCommit } from './core/dry-run.ts';
 import { Exports } from './transfer/exports.ts';
+import { AddressList } from './search/address-list.ts';
 import { SearchService } from './search/search.ts';
 import type { Feed } from './core/feed.ts';
 import { Forwarding } from './allocations/forwarding.ts';
@@ -102,6 +103,7 @@ export interface UseCases
   readonly reservations: Reservations;
   readonly listing: Listing;
   readonly search: SearchService;
+  readonly addressList: AddressList;
   readonly history: HistoryService;
   readonly usage: Usage;
   readonly summaries: Summaries;
@@ -234,6 +236,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
+    addressList: new AddressList({ transactions }),
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility }),
     ...vms,

@@ -1,8 +1,9 @@
+import { ADDRESS_SORT_FIELDS, ADDRESS_STATES, ordersOf } from '../list-orders.ts';
 import { MAX_CELLS, NetworkMap, SUBJECT } from '../schemas/map.ts';
-import { AddressReport, SearchResult } from '../schemas/search.ts';
+import { AddressList, AddressReport, ListedAddress, SearchResult } from '../schemas/search.ts';
 import { NETWORK_PATH } from './networks.ts';
-import { NAMES_QUERY, type Operations, VRF_QUERY } from './operation.ts';
-import { CIDR, integer, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
+import { NAMES_QUERY, type Operations, PAGE, VRF_QUERY } from './operation.ts';
+import { CIDR, integer, oneOf, path, query, SEARCH_TEXT, TEXT } from './parameter.ts';
 
 /** Which network, and how its map is drawn. */
 export const MAP_PARAMETERS = [
@@ -30,6 +31,32 @@ export const SEARCH_OPERATIONS = {
       ],
       responses: { 200: SearchResult },
       errors: [400, 503],
+    },
+  },
+  '/api/v1/networks/{network}/addresses': {
+    get: {
+      summary: 'List all addresses of a network: allocations, and the free, cooling, reserved, and excluded ranges',
+      permission: 'read',
+      rateClass: 'read',
+      parameters: [
+        NETWORK_PATH,
+        query(
+          'q',
+          'an address or its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation',
+          SEARCH_TEXT,
+        ),
+        query('state', 'only addresses in this state', oneOf(...ADDRESS_STATES)),
+        query(
+          'sort',
+          'sort by this field instead of by address; prefix it with - for descending order',
+          oneOf(...ordersOf(ADDRESS_SORT_FIELDS)),
+        ),
+        VRF_QUERY,
+        ...PAGE,
+      ],
+      responses: { 200: AddressList },
+      lines: ListedAddress,
+      errors: [400, 404, 409, 503],
     },
   },
   '/api/v1/networks/{network}/addresses/{ip}': {

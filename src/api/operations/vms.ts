@@ -1,7 +1,8 @@
 import { CONFIG_FORMATS } from '../config-formats.ts';
+import { ordersOf, VM_SORT_FIELDS } from '../list-orders.ts';
 import { DeclaredVm, DeletedVm, Vm, VmList, VmRequest } from '../schemas/vms.ts';
 import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
-import { FLAG, ID_TEXT, NAME, oneOf, path, query, TEXT, VM_ID, VRF } from './parameter.ts';
+import { FLAG, ID_TEXT, NAME, oneOf, path, query, SEARCH_TEXT, TEXT, VM_ID, VRF } from './parameter.ts';
 
 const vmId = path('vm_id', 'the ID of the VM', VM_ID);
 const vrf = query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF);
@@ -11,7 +12,7 @@ const dryRun = query('dry_run', 'report the result without changing anything', F
 export const VM_OPERATIONS = {
   '/api/v1/vms': {
     get: {
-      summary: 'List VMs in the order of their first matching address',
+      summary: 'List VMs in the order of their first matching address, or sorted',
       permission: 'read',
       allowsHostTokens: true,
       rateClass: 'read',
@@ -19,6 +20,12 @@ export const VM_OPERATIONS = {
         query('host', 'only VMs that run on this host, or migrate to it', ID_TEXT),
         query('network', 'only VMs with an address in this network: its ID, name, or CIDR', NAME),
         query('hostname', 'only VMs with this host name, in either case', NAME),
+        query('q', 'only VMs with this address, or with this text in their ID, host name, MAC, or host', SEARCH_TEXT),
+        query(
+          'sort',
+          'sort by name (the host name, or else the ID) or by host; prefix it with - for descending order',
+          oneOf(...ordersOf(VM_SORT_FIELDS)),
+        ),
         vrf,
         ...PAGE,
       ],

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { NetworkAllocation } from './allocations.ts';
 import { Tenure } from './history.ts';
-import { Network } from './networks.ts';
+import { Count, Network, Time } from './networks.ts';
 import { Reservation } from './reservations.ts';
 
 // Finding things, and what an address is.
@@ -38,3 +38,33 @@ export const AddressReport = Type.Object({
   ),
 });
 export type AddressReport = Static<typeof AddressReport>;
+
+export const ListedAddress = Type.Object({
+  ip: Type.String(),
+  end_ip: Type.Optional(Type.String({ description: 'the last address, if the entry has several' })),
+  count: Count,
+  state: AddressReport.properties.state,
+  allocation: Type.Optional(NetworkAllocation),
+  reservation: Type.Optional(Reservation),
+  cooling: Type.Optional(
+    Type.Object(
+      { vm_id: Type.Union([Type.String(), Type.Null()]), until: Time },
+      { description: 'the previous owner, and the end of the cool-down' },
+    ),
+  ),
+  exclusion: Type.Optional(
+    Type.Union(
+      [
+        Type.Literal('network_address'),
+        Type.Literal('broadcast_address'),
+        Type.Literal('gateway'),
+        Type.Literal('outside_the_ranges'),
+        Type.Literal('excluded'),
+        Type.Literal('announced'),
+      ],
+      { description: 'why the addresses are excluded; announced is a router or DNS server of the network' },
+    ),
+  ),
+});
+export type ListedAddress = Static<typeof ListedAddress>;
+export const AddressList = Type.Array(ListedAddress);

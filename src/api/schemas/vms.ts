@@ -70,6 +70,9 @@ const VmAddress = Type.Object({
   declared: Type.Boolean({ description: 'whether a PUT has listed it, so that a later PUT may release it' }),
   expires_at: Type.Union([Type.String({ format: 'date-time' }), Type.Null()]),
   end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
+  hostname: Type.Optional(
+    Type.Union([Type.String(), Type.Null()], { description: "the host name of this address, if it is not the VM's" }),
+  ),
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over' })),
   replaced_by: Type.Optional(Type.String({ description: 'during a renumbering: the address that takes its place' })),
 });

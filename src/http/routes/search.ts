@@ -2,17 +2,22 @@ import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
+import { formatSortKey, parseSortKey } from '../../service/core/sorted-list.ts';
+import { type AddressList, isKeyOfRun } from '../../service/search/address-list.ts';
 import type { AddressReport, SearchService } from '../../service/search/search.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import { canCall, scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
+import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
+import { viewRun } from '../views/address-view.ts';
 import { viewHistory } from '../views/history-view.ts';
 import { viewMap } from '../views/map-view.ts';
 import { Views } from '../views/view.ts';
 
 interface Services {
   readonly search: SearchService;
+  readonly addressList: AddressList;
   readonly history: HistoryService;
 }
 
@@ -21,7 +26,7 @@ const DEFAULT_LIMIT = 20;
 const OWNERS = 3;
 
 /** The handlers that find things. */
-export function searchHandlers({ search, history }: Services): Handlers<typeof SEARCH_OPERATIONS> {
+export function searchHandlers({ search, addressList, history }: Services): Handlers<typeof SEARCH_OPERATIONS> {
   const view = new Views();
 
   const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressReport) => {
@@ -48,6 +53,20 @@ export function searchHandlers({ search, history }: Services): Handlers<typeof S
 
     'GET /api/v1/networks/{network}/map': async (ctx, { params, query: { vrf, cells = MAX_CELLS, ...rest } }) => {
       respondJson(ctx, 200, viewMap(await search.map(scopeOf(ctx), params.network, { cells, ...rest }, vrf)));
+    },
+
+    'GET /api/v1/networks/{network}/addresses': async (ctx, { params, query: { q, cursor, ...query } }) => {
+      const after = parseCursor(cursor, (text) => {
+        const key = parseSortKey(text);
+        return key && isKeyOfRun(key) ? key : undefined;
+      });
+      await respondList(
+        ctx,
+        pageRequestOf(ctx, query.limit),
+        addressList.list(scopeOf(ctx), params.network, { ...query, text: q, after }, () => ctx.res.destroyed),
+        ({ entry }) => viewRun(view, entry),
+        ({ key }) => formatSortKey(key),
+      );
     },
 
     'GET /api/v1/networks/{network}/addresses/{ip}': async (ctx, { params, query }) => {

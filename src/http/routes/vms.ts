@@ -2,6 +2,7 @@ import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm } from '../../api/schemas/vms.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
+import { parseSortKey } from '../../service/core/sorted-list.ts';
 import type { VmUseCases } from '../../service/vms/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -20,12 +21,23 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
   const view = new VmViews();
 
   return {
-    'GET /api/v1/vms': async (ctx, { query: { cursor, limit, ...filter } }) => {
-      const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
+    'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, q, ...rest } }) => {
+      const [scope, filter] = [scopeOf(ctx), { ...rest, text: q }];
+      const inOrderOfAddresses = () => {
+        const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
+        return vmDirectory.list(scope, { ...filter, after });
+      };
       await respondList(
         ctx,
         pageRequestOf(ctx, limit),
-        vmDirectory.list(scopeOf(ctx), { ...filter, after }),
+        sort === undefined
+          ? inOrderOfAddresses()
+          : vmDirectory.sorted(
+              scope,
+              filter,
+              { sort, limit, after: parseCursor(cursor, parseSortKey) },
+              () => ctx.res.destroyed,
+            ),
         ({ vm }) => view.vm(vm),
         ({ position }) => position,
       );

@@ -14,7 +14,11 @@ export class VmViews {
     hostname: hostname ?? null,
     host: host ?? null,
     migrating_to: migratingTo ?? null,
-    nics: nics.map(({ name, mac, addresses }) => ({ name, mac: mac ?? null, addresses: addresses.map(this.#address) })),
+    nics: nics.map(({ name, mac, addresses }) => ({
+      name,
+      mac: mac ?? null,
+      addresses: addresses.map((address) => this.#address(address, hostname)),
+    })),
   });
 
   readonly released = ({ network, allocation }: LocatedAllocation): DeclaredVm['released'][number] => ({
@@ -23,7 +27,7 @@ export class VmViews {
     network_id: network.id,
   });
 
-  readonly #address = (address: VmAddress): AddressResponse => {
+  #address(address: VmAddress, vmName: string | undefined): AddressResponse {
     const { network, allocation, isDeclared, replacedBy } = address;
     const { offset, last, attributes } = allocation;
     const { dns_servers, domain, mtu, routes } = network.settings.meta ?? {};
@@ -42,8 +46,9 @@ export class VmViews {
       declared: isDeclared,
       expires_at: attributes.expires_at === undefined ? null : new Date(attributes.expires_at).toISOString(),
       ...(last !== offset && { end_ip: network.ipAt(last) }),
+      ...(attributes.hostname !== vmName && { hostname: attributes.hostname ?? null }),
       ...(attributes.floating && { floating: true }),
       ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     };
-  };
+  }
 }

@@ -158,6 +158,17 @@ export class Assignable {
     return this.#reservations.find(({ first, last }) => offset >= first && offset <= last) ?? 'announced';
   }
 
+  /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one. */
+  lastAlike(offset: bigint): bigint {
+    const gateway = this.#gateway === undefined ? NONE : [{ first: this.#gateway, last: this.#gateway }];
+    let { last } = this.space;
+    for (const spans of [[this.#hosts], gateway, this.#ranges, this.#excluded, this.#announced, this.#reservations]) {
+      const [next] = clipSpans(spans, offset, last);
+      if (next) last = next.first > offset ? next.first - 1n : next.last;
+    }
+    return last > offset ? last : offset;
+  }
+
   /** Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. */
   isForHosts({ first, last }: Span, isPrefix: boolean): boolean {
     if (first < (isPrefix ? this.space.first : this.#hosts.first) || last > this.#hosts.last) return false;

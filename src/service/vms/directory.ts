@@ -1,11 +1,17 @@
+import { parseAddress } from '../../net/address.ts';
+import { parseRange } from '../../net/range.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { isSameHost } from '../../pool/normalize.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
+import { isPlacedIn } from '../allocations/list-span.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { mentions } from '../core/mentions.ts';
 import type { Scope } from '../core/scope.ts';
+import { readMac } from '../core/search-text.ts';
+import { formatSortKey, type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { factsOf, isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 
 /** A VM is listed if one of its allocations matches every member. */
 interface VmFilter {
@@ -15,8 +21,21 @@ interface VmFilter {
   /** The VM runs there, or migrates there. */
   readonly host?: string | undefined;
   readonly hostname?: string | undefined;
+  /** An address, or a part of any text of an allocation. */
+  readonly text?: string | undefined;
   /** Only VMs after this position. */
   readonly after?: string | undefined;
+}
+
+interface VmOrder extends SortedPage {
+  /** The name of a VM is its host name, or else its ID. */
+  readonly sort: 'name' | '-name' | 'host' | '-host';
+}
+
+/** All allocations of a VM, and the first that matches a filter. */
+interface Match {
+  readonly first: LocatedAllocation;
+  readonly allocations: readonly LocatedAllocation[];
 }
 
 interface ListedVm {
@@ -56,21 +75,60 @@ export class VmDirectory {
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async *list(scope: Scope, { host, ...filter }: VmFilter): AsyncGenerator<ListedVm[]> {
+  async *list(scope: Scope, filter: VmFilter): AsyncGenerator<ListedVm[]> {
+    for await (const slice of this.#matching(scope, filter)) {
+      yield slice.map(({ first, allocations }) => ({
+        vm: this.#finder.assemble(first.allocation.vm_id, allocations),
+        position: formatListPosition(first),
+      }));
+    }
+  }
+
+  /**
+   * VMs by name or by host. Each page reads all VMs that match.
+   *
+   * @param isAbandoned whether nobody waits for the result any more
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async *sorted(
+    scope: Scope,
+    filter: Omit<VmFilter, 'after'>,
+    { sort, ...page }: VmOrder,
+    isAbandoned = () => false,
+  ): AsyncGenerator<ListedVm[]> {
+    const matching = () => this.#matching(scope, filter);
+    async function* keyed(): AsyncGenerator<Keyed<Match>[]> {
+      for await (const slice of matching()) {
+        if (isAbandoned()) return;
+        yield slice.map((entry) => ({ key: keyOf(entry, sort), entry }));
+      }
+    }
+    for await (const found of sortList(keyed, sort.startsWith('-') ? 'descending' : 'ascending', page)) {
+      yield found.map(({ key, entry: { first, allocations } }) => ({
+        vm: this.#finder.assemble(first.allocation.vm_id, allocations),
+        position: formatSortKey(key),
+      }));
+    }
+  }
+
+  /** Each VM once, at its first matching address. */
+  async *#matching(scope: Scope, { host, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, hostname } = filter;
     const named =
       filter.network === undefined ? undefined : await this.#transactions.resolveNetwork(scope, filter.network, vrf);
-    const matches = ({ network, allocation: { attributes } }: LocatedAllocation) =>
+    const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
+    const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
+    const matches = ({ network, allocation }: LocatedAllocation) =>
       (named ?? network).id === network.id &&
-      (host === undefined || isOnHost(attributes, host)) &&
-      (hostname === undefined || isSameHost(attributes.hostname, hostname));
-    for await (const slice of this.#listing.list(scope, filter)) {
+      (host === undefined || isOnHost(allocation.attributes, host)) &&
+      (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
+      (text === undefined || mentions(allocation, text)) &&
+      (!containing || isPlacedIn(network, allocation, { containing }));
+    for await (const slice of this.#listing.list(scope, { ...filter, text, containing })) {
       yield slice.filter(matches).flatMap((located) => {
-        const vmId = located.allocation.vm_id;
-        const allocations = this.#current(scope, { vmId, vrf });
+        const allocations = this.#current(scope, { vmId: located.allocation.vm_id, vrf });
         const first = allocations.find(matches);
-        if (!first || !isSameAllocation(first, located)) return [];
-        return [{ vm: this.#finder.assemble(vmId, allocations), position: formatListPosition(located) }];
+        return first && isSameAllocation(first, located) ? [{ first: located, allocations }] : [];
       });
     }
   }
@@ -80,4 +138,10 @@ export class VmDirectory {
     const visible = this.#finder.visible(scope, reference);
     return visible.filter(({ allocation }) => (allocation.attributes.expires_at ?? Infinity) > now);
   }
+}
+
+function keyOf({ first, allocations }: Match, sort: VmOrder['sort']): SortKey {
+  const id = first.allocation.vm_id;
+  const { hostname = id, host = '' } = factsOf(allocations);
+  return sort.endsWith('name') ? [hostname, id] : [host, `${hostname} ${id}`];
 }

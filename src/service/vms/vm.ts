@@ -93,7 +93,7 @@ export class VmFinder {
 
   /** @param vmId used if there is no allocation, which would have the stored spelling */
   assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
-    const sorted = [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
+    const sorted = inOrderOfNics(allocations);
     const nics = new Map<string, VmAddress[]>();
     const interfaceOf = this.#interfaces(sorted);
     for (const located of sorted) {
@@ -103,14 +103,9 @@ export class VmFinder {
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.set(key, [...(nics.get(key) ?? []), address]);
     }
-    const attributes = sorted.map(({ allocation }) => allocation.attributes);
-    const placed = attributes.find(({ host }) => host !== undefined);
     return {
       id: sorted[0]?.allocation.vm_id ?? vmId,
-      // The name of a floating address is that of a service.
-      hostname: attributes.find(({ hostname, floating }) => hostname !== undefined && !floating)?.hostname,
-      host: placed?.host,
-      migratingTo: placed?.migrating_to,
+      ...factsOf(sorted),
       nics: [...nics.values()].map(nicOf),
     };
   }
@@ -143,6 +138,22 @@ export class VmFinder {
     const isAborting = (isOld ? own : this.#renumberings.all.get(partner))?.status === 'aborting';
     return isOld === isAborting ? undefined : twin.network.ipAt(twin.allocation.offset);
   }
+}
+
+/** What the allocations of a VM say about the VM as a whole. */
+export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'hostname' | 'host' | 'migratingTo'> {
+  const attributes = inOrderOfNics(allocations).map(({ allocation }) => allocation.attributes);
+  const placed = attributes.find(({ host }) => host !== undefined);
+  return {
+    // The name of a floating address is that of a service.
+    hostname: attributes.find(({ hostname, floating }) => hostname !== undefined && !floating)?.hostname,
+    host: placed?.host,
+    migratingTo: placed?.migrating_to,
+  };
+}
+
+function inOrderOfNics(allocations: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+  return allocations.length === 1 ? allocations : [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
 }
 
 export function vmNotFoundError(vm_id: string): PoolError {

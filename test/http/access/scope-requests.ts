@@ -161,6 +161,10 @@ export const SCOPED_REQUESTS: Table = {
       at('/search', { q }),
       at('/search', { q, limit: '1' }),
     ]),
+  'GET /api/v1/networks/{network}/addresses': (targets) => [
+    ...inNetworks('/addresses')(targets),
+    ...inNetworks('/addresses', undefined, { q: 'web', sort: '-vm', limit: '1' })(targets),
+  ],
   'GET /api/v1/networks/{network}/addresses/{ip}': (targets) =>
     targets.addresses.flatMap((ip) => inNetworks(`/addresses/${ip}`)(targets)),
   'GET /api/v1/networks/{network}/map': (targets) => [
@@ -279,7 +283,8 @@ export const SCOPED_REQUESTS: Table = {
         requests: networks.flatMap((network) => VRFS.map((vrf) => ({ network, vm_id: 'bulk', ...vrf }))),
       },
     })),
-  'GET /api/v1/vms': ({ networks }) => lists('/vms', { network: networks, hostname: ['host-web'], limit: ['1'] }),
+  'GET /api/v1/vms': ({ networks }) =>
+    lists('/vms', { network: networks, hostname: ['host-web'], q: ['web'], sort: ['name'], limit: ['1'] }),
   'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
   'GET /api/v1/vms/{vm_id}/config': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/config`, { format: ['env'] })),
   'PUT /api/v1/vms/{vm_id}': ({ networks, vms }) => [

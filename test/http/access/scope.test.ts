@@ -100,6 +100,7 @@ function useCasesOf(cases: UseCases): Omit<UseCases, 'dryAllocations' | 'hosts' 
     ...more,
     ...health,
     deletions: cases.deletions,
+    addressList: cases.addressList,
     vmDirectory: cases.vmDirectory,
     vmChanges: cases.vmChanges,
   };

@@ -1,0 +1,16 @@
+/** The fields that the addresses of a network can be sorted by. */
+export const ADDRESS_SORT_FIELDS = ['ip', 'state', 'vm', 'hostname', 'mac', 'host', 'age'] as const;
+
+/** The fields that VMs can be sorted by. */
+export const VM_SORT_FIELDS = ['name', 'host'] as const;
+
+/** What an address can be. */
+export const ADDRESS_STATES = ['free', 'allocated', 'cooling', 'reserved', 'excluded'] as const;
+
+/** A field, with a `-` before it for descending order. */
+export type Order<Field extends string> = Field | `-${Field}`;
+
+/** Each field in ascending and in descending order. */
+export function ordersOf<Field extends string>(fields: readonly Field[]): Order<Field>[] {
+  return [...fields, ...fields.map((field) => `-${field}` as const)];
+}

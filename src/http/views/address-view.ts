@@ -1,0 +1,19 @@
+import type { ListedAddress } from '../../api/schemas/search.ts';
+import { countOf } from '../../net/count.ts';
+import type { ListedRun } from '../../service/search/address-list.ts';
+import type { Views } from './view.ts';
+
+/** An entry in the list of a network's addresses. */
+export function viewRun(view: Views, { network, run }: ListedRun): Partial<Record<keyof ListedAddress, unknown>> {
+  const { first, last, state, allocation, reservation, cooling, exclusion } = run;
+  return {
+    ip: network.ipAt(first),
+    end_ip: last === first ? undefined : network.ipAt(last),
+    count: countOf(last - first + 1n),
+    state,
+    allocation: allocation && view.allocation({ network, allocation }),
+    reservation: reservation && view.reservation({ network, reservation }),
+    cooling: cooling && { vm_id: cooling.vm_id || null, until: new Date(cooling.cooling_until).toISOString() },
+    exclusion: exclusion?.replaceAll(' ', '_'),
+  };
+}

@@ -1,0 +1,132 @@
+import { clipSpans, type Span } from '../../collections/span.ts';
+import { parseRange } from '../../net/range.ts';
+import type { Network } from '../../pool/network.ts';
+import { isUuid } from '../../pool/uuid.ts';
+import { predicateOf } from '../allocations/list-predicate.ts';
+import type { Scope } from '../core/scope.ts';
+import { readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
+import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
+import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
+import type { Transactions } from '../core/transactions.ts';
+import { type AddressRun, type Runs, runsIn, runsMentioning } from './address-runs.ts';
+
+/** What the runs can be sorted by. */
+const VALUES = {
+  ip: () => 0,
+  state: ({ state }) => state,
+  // People know a VM with a UUID by its host name.
+  vm: ({ allocation }) => {
+    const id = allocation?.vm_id ?? '';
+    return isUuid(id) ? (allocation?.attributes.hostname ?? id) : id;
+  },
+  hostname: ({ allocation }) => allocation?.attributes.hostname ?? '',
+  mac: ({ allocation }) => {
+    const mac = allocation?.attributes.mac;
+    return mac === undefined ? '' : parseInt(mac.replaceAll(':', ''), 16);
+  },
+  host: ({ allocation }) => allocation?.attributes.host ?? '',
+  age: ({ allocation, reservation }) => {
+    const since = allocation?.allocated_at ?? reservation?.created_at;
+    return since === undefined ? '' : -since;
+  },
+} as const satisfies Record<string, (run: AddressRun) => SortKey[0]>;
+type Field = keyof typeof VALUES;
+
+interface AddressQuery extends SortedPage {
+  readonly vrf?: string | undefined;
+  /** An address, its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation. */
+  readonly text?: string | undefined;
+  readonly state?: AddressRun['state'] | undefined;
+  readonly sort?: Field | `-${Field}` | undefined;
+}
+
+export interface ListedRun {
+  readonly network: Network;
+  readonly run: AddressRun;
+}
+
+/** Steps of a {@link TimeSlicer} that a run takes. */
+const RUN = 16;
+/** Hexadecimal digits of an address in a key, so that keys compare as texts. */
+const DIGITS = 32;
+
+/** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
+export class AddressList {
+  readonly #transactions: Transactions;
+  readonly #scheduler = new Scheduler();
+
+  constructor({ transactions }: { readonly transactions: Transactions }) {
+    this.#transactions = transactions;
+  }
+
+  /**
+   * A page in the order of addresses reads only its own entries; any other order reads the whole network.
+   *
+   * @param text the ID, name, or CIDR of the network
+   * @param isAbandoned whether nobody waits for the result any more
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   */
+  async *list(
+    scope: Scope,
+    text: string,
+    query: AddressQuery,
+    isAbandoned = () => false,
+  ): AsyncGenerator<Keyed<ListedRun>[]> {
+    const network = await this.#transactions.resolveNetwork(scope, text, query.vrf);
+    await this.#transactions.settle(network);
+    const { sort = 'ip', state, after } = query;
+    const valueOf = VALUES[sort.replace('-', '') as Field];
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const runsFrom = (first: bigint) => this.#find(scope, network, first, query.text);
+    async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
+      let slice: Keyed<ListedRun>[] = [];
+      for (const run of runsFrom(first)) {
+        if (typeof run !== 'number' && (state ?? run.state) === run.state) {
+          const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
+          slice.push({ key: [valueOf(run), id], entry: { network, run } });
+        }
+        if (!slicer.isDue(typeof run === 'number' ? run : RUN)) continue;
+        yield slice;
+        slice = [];
+        await slicer.pause();
+      }
+      yield slice;
+    }
+    const { first } = network.assignable.space;
+    if (sort === 'ip') yield* slicesFrom(after ? BigInt(`0x${after[1]}`) - network.origin + 1n : first);
+    else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query);
+  }
+
+  /** The runs from an offset on that a search finds. */
+  *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined): Runs {
+    const { space } = network.assignable;
+    const named = typed === undefined ? [space] : spansNamed(network, typed);
+    if (typed !== undefined && named.length === 0) {
+      const text = (readMac(typed) ?? readPartOfMac(typed) ?? typed).toLowerCase();
+      const predicate = predicateOf(scope, { text }, this.#transactions.now());
+      for (const span of clipSpans([space], from, space.last)) yield* runsMentioning(network, span, text, predicate);
+      return;
+    }
+    let next = from; // an allocation may reach from one span into the next
+    for (const { first, last } of named) {
+      if (next > last) continue;
+      for (const run of runsIn(network, { first: first > next ? first : next, last })) {
+        if (typeof run !== 'number') next = run.last + 1n;
+        yield run;
+      }
+    }
+  }
+}
+
+/** Whether a key can be that of a run. */
+export function isKeyOfRun([, id]: SortKey): boolean {
+  return id.length === DIGITS && /^[\da-f]+$/.test(id);
+}
+
+/** The offsets of a network that a text names as an address, a range, a CIDR, or the beginning of an address. */
+function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[] {
+  const range = parseRange(text);
+  return (range ? [range] : readPartOfAddress(text))
+    .filter(({ family }) => family === cidr.family)
+    .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)]);
+}

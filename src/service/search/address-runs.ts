@@ -1,0 +1,88 @@
+import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Reservation } from '../../pool/reservation.ts';
+import type { Unassignable } from '../../pool/space/assignable.ts';
+import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
+import type { RecordPredicate } from '../../pool/table/record-cursor.ts';
+import { mentions } from '../core/mentions.ts';
+
+/** Neighboring addresses that are in the same state for the same reason. */
+export interface AddressRun extends Span {
+  readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
+  readonly allocation?: Allocation;
+  readonly reservation?: Reservation;
+  readonly cooling?: CoolingSpan;
+  readonly exclusion?: Exclude<Unassignable, Reservation>;
+}
+
+/** Runs in the order of their addresses. A number between them is the work done, as in a scan, so that the caller can pause. */
+export type Runs = Generator<AddressRun | number, void, void>;
+
+/** All addresses of a span. An allocation is always whole, even if it reaches beyond the span. */
+export function runsIn(network: Network, span: Span): Runs {
+  return withGaps(
+    network.scan(() => true, span),
+    span,
+    (gap) => unallocatedIn(network, gap),
+  );
+}
+
+/**
+ * The allocations and reservations of a span that mention a text.
+ *
+ * @param text in lower case
+ * @param predicate passes at least the allocations that mention it
+ */
+export function* runsMentioning(network: Network, span: Span, text: string, predicate: RecordPredicate): Runs {
+  const reservations = [...network.reservations.values()]
+    .filter(({ reason, owner }) => `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text))
+    .sort((a, b) => Number(a.first - b.first));
+  function* reservedIn({ first, last }: Span): Generator<AddressRun> {
+    for (const part of clipSpans(reservations, first, last)) {
+      const reservation = spanAt(reservations, part.first) as Reservation;
+      yield { ...part, state: 'reserved', reservation };
+    }
+  }
+  for (const run of withGaps(network.scan(predicate, span), span, reservedIn)) {
+    const isFound = typeof run === 'number' || !run.allocation || mentions(run.allocation, text);
+    yield isFound ? run : 1;
+  }
+}
+
+/** The allocations of a scan, and what lies between them. */
+function* withGaps(scan: Iterable<Allocation | number>, span: Span, fill: (gap: Span) => Iterable<AddressRun>): Runs {
+  let first = span.first;
+  for (const step of scan) {
+    if (typeof step === 'number') {
+      yield step;
+      continue;
+    }
+    if (step.offset > first) yield* fill({ first, last: step.offset - 1n });
+    yield { first: step.offset, last: step.last, state: 'allocated', allocation: step };
+    first = step.last + 1n;
+  }
+  if (first <= span.last) yield* fill({ first, last: span.last });
+}
+
+function* unallocatedIn(network: Network, gap: Span): Generator<AddressRun> {
+  for (let { first } = gap; first <= gap.last;) {
+    const run = unallocatedAt(network, first);
+    yield { ...run, last: lower(run.last, gap.last) };
+    first = run.last + 1n;
+  }
+}
+
+/** The run that begins at an offset, as far as it would reach without allocations. */
+function unallocatedAt({ assignable, released }: Network, first: bigint): AddressRun {
+  const [cooling] = released?.from(first) ?? [];
+  if (cooling && cooling.offset <= first) return { first, last: cooling.last, state: 'cooling', cooling };
+  const end = spanAt(assignable.spans, first)?.last ?? assignable.lastAlike(first);
+  const span = { first, last: cooling ? lower(end, cooling.offset - 1n) : end };
+  const reason = assignable.unassignableAt(first);
+  if (reason === undefined) return { ...span, state: 'free' };
+  if (typeof reason === 'string') return { ...span, state: 'excluded', exclusion: reason };
+  return { ...span, state: 'reserved', reservation: reason };
+}
+
+const lower = (a: bigint, b: bigint) => (a < b ? a : b);

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Vm } from '../../../src/api/schemas/vms.ts';
+import { startSite } from '../../support/site.ts';
+
+async function startVms() {
+  const site = await startSite();
+  const { add, give, get } = site;
+  await add('10.1.0.0/24', { name: 'lan' });
+  await add('10.2.0.0/24', { name: 'storage' });
+  await give({ network: 'lan', vm_id: 'a', hostname: 'web-10', host: 'hv-1', ip: '10.1.0.5' });
+  await give({ network: 'storage', vm_id: 'a', nic: 'eth1', hostname: 'a-storage', host: 'hv-1', ip: '10.2.0.5' });
+  await give({ network: 'lan', vm_id: 'b', hostname: 'Web-9', host: 'hv-2', mac: '52:54:00:00:00:0b' });
+  await give({ network: 'lan', vm_id: 'mail' });
+  await give({ network: 'lan', description: 'a printer' });
+  const ids = async (query: string) => (await get<Vm[]>(`/vms?${query}`)).body.map(({ vm_id }) => vm_id).join(' ');
+  return { ...site, ids };
+}
+
+describe('GET /api/v1/vms', () => {
+  it('sorts by name and by host', async () => {
+    const { ids } = await startVms();
+    assert.equal(await ids('sort=name'), 'mail b a');
+    assert.equal(await ids('sort=-name'), 'a b mail');
+    assert.equal(await ids('sort=-host'), 'b a mail');
+  });
+
+  it('finds a VM once by any of its addresses and texts', async () => {
+    const { ids } = await startVms();
+    assert.equal(await ids('q=WEB&sort=name'), 'b a');
+    for (const q of ['10.2.0.5', 'a-storage', 'hv-1']) assert.equal(await ids(`q=${q}`), 'a', q);
+    assert.equal(await ids('q=52-54-00-00-00-0B'), 'b');
+  });
+
+  it('continues a sorted list after a VM that has gone meanwhile', async () => {
+    const { get, remove, ids } = await startVms();
+    const link = (await get('/vms?sort=name&limit=1')).get('Link') ?? '';
+    await remove('/vms/mail');
+    assert.equal(await ids(/\?([^>]+)>/.exec(link)?.[1] ?? ''), 'b');
+  });
+
+  it("has the host name of an address only if it is not the VM's", async () => {
+    const { body } = await (await startVms()).get<Vm>('/vms/a');
+    assert.deepEqual(
+      body.nics.flatMap(({ addresses }) => addresses.map(({ hostname }) => hostname)),
+      [undefined, 'a-storage'],
+    );
+  });
+});
