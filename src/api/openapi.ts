@@ -26,8 +26,11 @@ const DESCRIPTIONS: Readonly<Record<number, string>> = {
   507: 'the disk is full; nothing was changed; see Retry-After',
 };
 
-/** @param version of ippool */
-export function openApiDocument(version: string): object {
+/**
+ * @param version of ippool
+ * @param root the path at which the reader reaches the service
+ */
+export function openApiDocument(version: string, root = '/'): object {
   const paths = Object.entries(OPERATIONS).map(([path, methods]) => [
     path,
     Object.fromEntries(
@@ -42,7 +45,7 @@ export function openApiDocument(version: string): object {
       description: 'Gives every VM its own IP address. Every response has an X-Request-Id header.',
       license: { name: 'MIT', identifier: 'MIT' },
     },
-    servers: [{ url: '/' }],
+    servers: [{ url: root }],
     paths: Object.fromEntries(paths) as object,
     components: {
       schemas: { Error: ErrorBody },

@@ -37,7 +37,7 @@ export function oidcSettings(read: Read): OidcSettings | undefined {
   const audience = name('oidc-audience');
   const clientId = name('oidc-client-id');
   const clientSecret = name('oidc-client-secret');
-  const publicUrl = read('public-url', parseOrigin, `${SECURE_RULE}, without a path`);
+  const publicUrl = read('public-url', parsePublicUrl, `${SECURE_RULE}, without a user, a query, or a fragment`);
   const roleClaim = name('oidc-role-claim');
   const tenantClaim = name('oidc-tenant-claim');
   const identityClaims = read('oidc-identity-claim', parseClaims, 'must be names of claims, separated by commas');
@@ -79,9 +79,11 @@ function parseSecureUrl(text: string): string | undefined {
   return protocol === 'https:' || /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname) ? url : undefined;
 }
 
-function parseOrigin(text: string): string | undefined {
+function parsePublicUrl(text: string): string | undefined {
   const url = parseSecureUrl(text);
-  return url !== undefined && new URL(url).href === `${new URL(url).origin}/` ? url : undefined;
+  if (url === undefined) return undefined;
+  const { href, origin, pathname } = new URL(url);
+  return href === `${origin}${pathname}` ? url : undefined;
 }
 
 function parseClaims(text: string): string[] | undefined {

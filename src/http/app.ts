@@ -36,6 +36,7 @@ import { containerHandlers } from './routes/containers.ts';
 import { networkHandlers } from './routes/networks.ts';
 import { openApiHandlers } from './routes/openapi.ts';
 import { reservationHandlers } from './routes/reservations.ts';
+import { rootLinks } from './routes/root.ts';
 import { planHandlers } from './routes/plans.ts';
 import { proposalHandlers } from './routes/proposals.ts';
 import { providerHandlers } from './routes/providers.ts';
@@ -95,9 +96,10 @@ export function createApp(options: AppOptions): Koa {
   app.use(admit);
   if (options.revisions) app.use(revisionHeader(options.revisions));
   app.use(unrouted);
+  app.use(rootLinks);
   if (options.login || options.consoleFiles) {
     if (limits) app.use(limitLogin(limits));
-    app.use(sessionRouter(identify, options.login).routes());
+    app.use(sessionRouter(identify, options.useCases, options.login).routes());
   }
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(loginRouter(options.login).routes());

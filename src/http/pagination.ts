@@ -1,5 +1,6 @@
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
+import { ownPathOf } from './prefix.ts';
 import { respondJson } from './respond.ts';
 import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 
@@ -110,7 +111,7 @@ function prefersLines(ctx: Context): boolean {
 function linkNext(ctx: Context, position: string): void {
   const query = new URLSearchParams(ctx.querystring);
   query.set('cursor', Buffer.from(position, 'latin1').toString('base64url'));
-  ctx.set('Link', `<${ctx.path}?${query.toString().replaceAll('+', '%20')}>; rel="next"`);
+  ctx.set('Link', `<${ownPathOf(ctx)}?${query.toString().replaceAll('+', '%20')}>; rel="next"`);
 }
 
 async function* take<T>(slices: AsyncGenerator<T[]>, limit: number): AsyncGenerator<T[]> {

@@ -29,12 +29,13 @@ export interface Attempt {
  */
 export class Login {
   readonly #provider: Pick<Provider, 'configuration' | 'unavailable'>;
+  /** Without a slash at its end. */
   readonly #publicUrl: string;
 
-  /** @param publicUrl where browsers find this service */
+  /** @param publicUrl where browsers find this service; it may have a path */
   constructor(provider: Pick<Provider, 'configuration' | 'unavailable'>, publicUrl: string) {
     this.#provider = provider;
-    this.#publicUrl = publicUrl;
+    this.#publicUrl = new URL(publicUrl).href.replace(/\/$/, '');
   }
 
   /** @returns where to send the browser. @throws PoolError `login_unavailable` */
@@ -42,7 +43,7 @@ export class Login {
     const configuration = await this.#provider.configuration();
     const attempt = { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier(), next };
     const location = buildAuthorizationUrl(configuration, {
-      redirect_uri: new URL(CALLBACK, this.#publicUrl).href,
+      redirect_uri: `${this.#publicUrl}${CALLBACK}`,
       scope: 'openid profile email',
       code_challenge: await calculatePKCECodeChallenge(attempt.verifier),
       code_challenge_method: 'S256',
@@ -62,7 +63,7 @@ export class Login {
     { state, nonce, verifier }: Attempt,
   ): Promise<{ readonly idToken: string; readonly seconds: number }> {
     const configuration = await this.#provider.configuration();
-    const url = new URL(`${CALLBACK}?${query}`, this.#publicUrl);
+    const url = new URL(`${this.#publicUrl}${CALLBACK}?${query}`);
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
     const tokens = await authorizationCodeGrant(configuration, url, checks).catch((error: unknown) => {
       if (isFault(error)) throw this.#provider.unavailable(error);
@@ -80,7 +81,7 @@ export class Login {
   async end(): Promise<string | undefined> {
     const configuration = await this.#provider.configuration();
     if (configuration.serverMetadata().end_session_endpoint === undefined) return undefined;
-    const post_logout_redirect_uri = new URL('/', this.#publicUrl).href;
+    const post_logout_redirect_uri = `${this.#publicUrl}/`;
     return buildEndSessionUrl(configuration, { post_logout_redirect_uri }).href;
   }
 }

@@ -49,7 +49,7 @@ describe('the OpenID Connect provider', () => {
     ['an issuer alone', { 'oidc-issuer': 'https://a' }, /--oidc-audience is missing/],
     ['a client without a URL', { ...API, 'oidc-client-id': 'web' }, /--public-url is missing/],
     ['a provider whose answers anybody on the way can change', { ...API, 'oidc-issuer': 'http://login.test' }, /https/],
-    ['behind a path, where no redirect leads', { ...API, 'public-url': 'https://a.test/ippool' }, /without a path/],
+    ['at a URL with a query', { ...API, 'public-url': 'https://a.test/ippool?a=1' }, /without a user, a query/],
     ['an unknown role', { ...API, 'oidc-roles': 'netops=root' }, /viewer/],
     ['a group without a role', { ...API, 'oidc-roles': 'netops' }, /group=role/],
   ];

@@ -39,7 +39,7 @@ describe('X-Request-Id', () => {
 });
 
 describe('an unknown route', () => {
-  for (const path of ['/', '/api', '/api/v1', '/api/v1/ip', '/api/v2/ip/stats', '/api/v1/ip/release/a/b', '//livez']) {
+  for (const path of ['/api', '/api/v1', '/api/v1/ip', '/api/v2/ip/stats', '/api/v1/ip/release/a/b', '//livez']) {
     it(`${path} is 404`, async () => {
       const { api } = await start();
       assertError(await api.get(path), 404, 'route_not_found');

@@ -5,6 +5,7 @@ import { CALLBACK } from '../../oidc/callback.ts';
 import type { Attempt, Login } from '../../oidc/login.ts';
 import type { Authenticator } from '../../oidc/authenticator.ts';
 import type { Tokens } from '../../service/access/tokens.ts';
+import { prefixOf } from '../prefix.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, sessionCookie } from '../session.ts';
 
 const ATTEMPT_S = 600;
@@ -23,7 +24,7 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
   const router = new Router({ sensitive: true });
 
   router.get('/login', async (ctx) => {
-    const { location, attempt } = await login.begin(pathIn(ctx.query.next));
+    const { location, attempt } = await login.begin(pathIn(ctx, ctx.query.next));
     const text = Buffer.from(JSON.stringify(attempt)).toString('base64url');
     const others = attemptNames(ctx.req);
     const deleted = others.length < MAX_ATTEMPTS ? [] : others.map((name) => cookieText(name, '', 0));
@@ -37,7 +38,7 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
       throw new PoolError('unauthorized', 'The sign-in expired or was started in another browser: try again');
     const { idToken, seconds } = await login.finish(ctx.querystring, attempt);
     await authenticator.bySession(idToken); // refuses a user without a role before a session is created
-    redirect(ctx, pathIn(attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));
+    redirect(ctx, pathIn(ctx, attempt.next), sessionCookie(idToken, seconds), cookieText(name, '', 0));
   });
 
   return router;
@@ -50,8 +51,8 @@ function redirect(ctx: Context, location: string, ...cookies: string[]): void {
 }
 
 /** A path of this service, short enough for a cookie. Browsers take `//host` and `/\host` for other ones. */
-function pathIn(text: unknown): string {
-  return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : '/';
+function pathIn(ctx: Context, text: unknown): string {
+  return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : `${prefixOf(ctx)}/`;
 }
 
 function attemptIn(text: string | undefined): Attempt | undefined {

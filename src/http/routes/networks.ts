@@ -22,6 +22,7 @@ import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
 import { keepingLabels } from '../requests/own-names.ts';
 import { only, parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
+import { prefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
@@ -133,20 +134,20 @@ export function networkHandlers(
       if (spec.kind === 'container') {
         refuseRealizing(realizing);
         const container = await containers.add(scopeOf(ctx), containerSpecOf(spec));
-        ctx.set('Location', `/api/v1/networks/${container.id}`);
+        ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${container.id}`);
         respondTagged(ctx, 201, shown(ctx, container));
         return;
       }
       if (realizing.realize) {
         const { terms, request } = realizing;
         const added = await realizations.add(scopeOf(ctx), terms, [request], networks.addition(scopeOf(ctx), spec));
-        if (!added.isDryRun) ctx.set('Location', `/api/v1/networks/${added.result.id}`);
+        if (!added.isDryRun) ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${added.result.id}`);
         respondRealized(ctx, 201, added);
         return;
       }
       refuseRealizing(realizing);
       const network = await networks.add(scopeOf(ctx), spec);
-      ctx.set('Location', `/api/v1/networks/${network.id}`);
+      ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${network.id}`);
       warnOfUse(ctx, [network.cidr]);
       respondTagged(ctx, 201, shown(ctx, network));
     },

@@ -1,5 +1,6 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import type { Handlers } from '../endpoints.ts';
+import { prefixOf } from '../prefix.ts';
 import { respondJson } from '../respond.ts';
 
 /** The handler of the OpenAPI document. */
@@ -7,7 +8,7 @@ export function openApiHandlers(version: string): Handlers<Pick<typeof SERVICE_O
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
       const { openApiDocument } = await import('../../api/openapi.ts'); // large, and rarely requested
-      respondJson(ctx, 200, openApiDocument(version));
+      respondJson(ctx, 200, openApiDocument(version, prefixOf(ctx) || '/'));
     },
   };
 }

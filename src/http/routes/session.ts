@@ -1,8 +1,11 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
+import { isPermitted } from '../../access/permissions.ts';
 import { PoolError } from '../../errors.ts';
-import type { Scope } from '../../service/core/scope.ts';
+import { isLimited, type Scope } from '../../service/core/scope.ts';
+import type { UseCases } from '../../service/use-cases.ts';
 import type { Identify } from '../access.ts';
+import { prefixOf } from '../prefix.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { csrfTokenOf, sessionCookie, sessionOf } from '../session.ts';
 import type { BrowserLogin } from './login.ts';
@@ -14,12 +17,14 @@ const SECRET = /^Bearer ([\w~+/=-]{32,256})$/;
 /** How long a session with a token lasts: a working day. */
 const TOKEN_SESSION_S = 12 * 3600;
 
+type Site = Pick<UseCases, 'providers' | 'reviews'>;
+
 /**
  * The session of a browser: who is signed in, signing in with a token, and signing out. For pages, and no part of the API.
  *
  * @param provider absent: people sign in with tokens only
  */
-export function sessionRouter(identify: Identify, provider?: BrowserLogin): Router {
+export function sessionRouter(identify: Identify, site: Site, provider?: BrowserLogin): Router {
   const router = new Router({ sensitive: true });
   const callerOf = async (ctx: Context): Promise<Scope> => identify(ctx.req, ctx.state.requestId as string, ANY);
 
@@ -37,6 +42,7 @@ export function sessionRouter(identify: Identify, provider?: BrowserLogin): Rout
       ...(caller?.isApprover && { is_approver: true }),
       csrf_token: session === undefined ? null : csrfTokenOf(session),
       has_provider: provider !== undefined,
+      ...(caller && featuresInUse(site, caller)),
     });
   });
 
@@ -60,8 +66,18 @@ export function sessionRouter(identify: Identify, provider?: BrowserLogin): Rout
       await provider.tokens.signOut({ ...person, requestId: ctx.state.requestId as string }, digest, expires);
     }
     const location = session && (await provider?.login.end().catch(() => undefined));
-    respondJson(ctx, 200, { location: location ?? '/' });
+    respondJson(ctx, 200, { location: location ?? `${prefixOf(ctx)}/` });
   });
 
   return router;
+}
+
+/** Decides which pages the console lists. Only a caller who may read those pages learns it. */
+function featuresInUse({ providers, reviews }: Site, caller: Scope) {
+  const mayRead = isPermitted({ ...caller, role: caller.role ?? 'admin' }, { permission: 'read' });
+  if (!mayRead || isLimited(caller)) return {};
+  return {
+    ...(providers.list(caller).length > 0 && { has_clouds: true }),
+    ...(reviews.countPending(caller) > 0 && { has_proposals: true }),
+  };
 }
