@@ -2,7 +2,10 @@ import type { Proposal } from '../../client/client.ts';
 import { counted } from '../parts.tsx';
 
 /** What a proposal will do, as every dry run says it. */
-export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'>;
+export type Confirmation = Pick<Proposal, 'description' | 'calls' | 'required'> & {
+  /** Why nobody can approve it, and what to do about that. */
+  readonly warning?: string;
+};
 
 /** Confirmations that a form lists. */
 const SHOWN = 200;
@@ -27,6 +30,11 @@ export function Confirmations({ of }: { readonly of: readonly Confirmation[] }) 
       <p class="outcome" role="status">
         Dry run: {of.length === 0 ? 'nothing would be proposed' : counted(of.length, 'proposal')}.
       </p>
+      {[...new Set(of.flatMap(({ warning }) => warning ?? []))].map((warning) => (
+        <p key={warning} class="caution">
+          {warning}
+        </p>
+      ))}
       {of.length > 0 && (
         <ul class="changes results" tabIndex={0} aria-label="What would be proposed">
           {of.slice(0, SHOWN).map(({ description, calls, required }) => (
