@@ -36,7 +36,7 @@ export async function bundleConsole() {
   });
   const imported = importsOfScript(metafile);
   // Otherwise, a browser would learn of them only from the script.
-  const preloads = imported.map((path) => `<link rel="modulepreload" href="${path}" />`).join('');
+  const preloads = imported.map((path) => `<link rel="modulepreload" href=".${path}" />`).join('');
   const page = readFileSync(`${FOLDER}index.html`, 'utf8').replace('</head>', `${preloads}</head>`);
   const files = [
     fileOf('/', 'text/html; charset=utf-8', page),

@@ -1,4 +1,5 @@
 import type { Activity } from '../client/client.ts';
+import { urlOf } from './root.ts';
 
 /** A proxy that buffers the stream must not keep the pages empty; milliseconds. */
 const CONNECT_MS = 2000;
@@ -45,7 +46,7 @@ export class Connection {
   }
 
   #connect(): EventSource {
-    const source = new EventSource('/api/v1/activity');
+    const source = new EventSource(urlOf('/api/v1/activity'));
     source.onmessage = ({ data }: MessageEvent<string>) => this.#publish(JSON.parse(data) as Activity);
     source.onopen = () => {
       this.#setLost(false);

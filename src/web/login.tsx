@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { Field, Problem } from './parts.tsx';
+import { urlOf } from './root.ts';
 import { type Session, signIn } from './session.ts';
 
 /** The page for somebody whom the service does not know yet. */
@@ -36,7 +37,7 @@ export function Login({ session, onDone }: { readonly session: Session; readonly
     <main class="login">
       <h1>ippool</h1>
       {session.has_provider && (
-        <a class="button primary" href="/login?next=/">
+        <a class="button primary" href={urlOf(`/login?next=${encodeURIComponent(location.pathname + location.hash)}`)}>
           Sign in
         </a>
       )}

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { amount } from './amount.ts';
 import { timeFormat } from './dates.ts';
+import { urlOf } from './root.ts';
 
 export { amount };
 
@@ -26,7 +27,7 @@ export function Problem({ error }: { readonly error: unknown }) {
 export function Command({ method = 'GET', path, body }: { method?: string; path: string; body?: object }) {
   const quoted = (text: string) => `'${text.replaceAll("'", String.raw`'\''`)}'`;
   const data = body ? ` -H 'Content-Type: application/json' -d ${quoted(JSON.stringify(body))}` : '';
-  const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${quoted(location.origin + path)}`;
+  const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${quoted(urlOf(path))}`;
   return (
     <details class="command">
       <summary>As a command</summary>

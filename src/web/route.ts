@@ -3,12 +3,19 @@ export interface Route {
   readonly page: string;
   readonly id: string | undefined;
   readonly query: URLSearchParams;
+  /** The ID is not valid percent-encoding. */
+  readonly isMalformed?: true;
 }
 
 export function routeOf(hash: string): Route {
-  const [path = '', query] = hash.replace(/^#\/?/, '').split('?');
+  const [path = '', search] = hash.replace(/^#\/?/, '').split('?');
   const [page = '', id] = path.split('/');
-  return { page, id: id === undefined ? undefined : decodeURIComponent(id), query: new URLSearchParams(query) };
+  const query = new URLSearchParams(search);
+  try {
+    return { page, id: id === undefined ? undefined : decodeURIComponent(id), query };
+  } catch {
+    return { page, id: undefined, query, isMalformed: true };
+  }
 }
 
 export function linkTo(page: string, id?: string, query: Readonly<Record<string, string>> = {}): string {

@@ -1,3 +1,5 @@
+import { urlOf } from './root.ts';
+
 /** The response to GET /login/session. */
 export interface Session {
   /** Null: nobody is signed in, and the service requires it. */
@@ -9,6 +11,15 @@ export interface Session {
   readonly csrf_token: string | null;
   /** Whether people can sign in with the provider of the site. */
   readonly has_provider: boolean;
+  /** The site reads a cloud or a hypervisor. */
+  readonly has_clouds?: true;
+  /** A proposal waits for approval. */
+  readonly has_proposals?: true;
+}
+
+/** Whether two responses are about the same session, whatever has changed in the site between them. */
+export function isSameSession(a: Session, b: Session): boolean {
+  return (['actor', 'role', 'is_approver', 'csrf_token'] as const).every((name) => a[name] === b[name]);
 }
 
 /** A response in which the service says what is wrong. */
@@ -19,19 +30,20 @@ async function checked(response: Response): Promise<Response> {
 }
 
 export async function loadSession(): Promise<Session> {
-  const response = await checked(await fetch('/login/session'));
+  const response = await checked(await fetch(urlOf('/login/session')));
   return (await response.json()) as Session;
 }
 
 /** Exchanges a token for a cookie that no script can read. */
 export async function signIn(token: string): Promise<void> {
-  await checked(await fetch('/login/token', { method: 'POST', headers: { Authorization: `Bearer ${token}` } }));
+  await checked(await fetch(urlOf('/login/token'), { method: 'POST', headers: { Authorization: `Bearer ${token}` } }));
 }
 
 /** Ends the session here, and with the provider if there is one. */
 export async function signOut({ csrf_token }: Session): Promise<void> {
   const headers = { 'X-CSRF-Token': csrf_token ?? '' };
-  const response = await checked(await fetch('/logout', { method: 'POST', headers }));
+  const response = await checked(await fetch(urlOf('/logout'), { method: 'POST', headers }));
   const { location: next } = (await response.json()) as { readonly location: string };
-  location.assign(next);
+  // The service does not know its own path behind a proxy that does not name it.
+  location.assign(next.startsWith('/') ? urlOf('/') : next);
 }

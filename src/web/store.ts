@@ -2,13 +2,16 @@ import { createContext } from 'preact';
 import { ALL_ROLES } from '../access/roles.ts';
 import { isPermitted, type Permission } from '../access/permissions.ts';
 import { type Activity, type Change, Client, type Fetch } from '../client/client.ts';
+import { warningsOf } from '../client/response.ts';
 import { Connection } from './connection.ts';
 import type { Load } from './load.ts';
+import { urlOf } from './root.ts';
 import { routeOf } from './route.ts';
-import { loadSession, type Session } from './session.ts';
+import { isSameSession, loadSession, type Session } from './session.ts';
 
 /** After the service could not say who is signed in; milliseconds. */
 const RETRY_MS = 2000;
+const MAX_WARNINGS = 5;
 
 /** Whether a change concerns what is loaded. @param activity the message that has it */
 export type Concerns = (change: Change, activity: Activity) => boolean;
@@ -24,7 +27,9 @@ export class Store {
   route = routeOf(location.hash);
   /** Undefined: nobody is signed in. */
   live: Connection | undefined;
-  readonly client = new Client({ server: location.origin, fetch: (url, init) => this.#fetch(url, init) });
+  /** What the service has warned of in its responses to changes, until the reader dismisses it. */
+  warnings: readonly string[] = [];
+  readonly client = new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init) });
   readonly #onChange: (store: Store) => void;
   /** Those that follow the changes. */
   readonly #loads = new Map<Follower, Concerns>();
@@ -52,7 +57,8 @@ export class Store {
   readonly identify = (): void => {
     loadSession().then(
       async (session) => {
-        if (JSON.stringify(session) !== JSON.stringify(this.session)) this.#begin(session);
+        if (this.session && isSameSession(session, this.session)) this.session = session;
+        else this.#begin(session);
         this.error = undefined;
         // Pages wait for it anyway. This way, their requests are on the way while the browser draws its slow first frame.
         await this.live?.started;
@@ -81,14 +87,29 @@ export class Store {
     };
   }
 
+  dismiss(warning: string): void {
+    this.warnings = this.warnings.filter((text) => text !== warning);
+    this.#onChange(this);
+  }
+
+  #warn(texts: readonly string[]): void {
+    if (texts.length === 0) return;
+    this.warnings = [...new Set([...this.warnings, ...texts])].slice(-MAX_WARNINGS);
+    this.#onChange(this);
+  }
+
   #begin(session: Session): void {
     this.session = session;
+    this.warnings = [];
     this.live?.close();
     this.live = session.actor === null ? undefined : new Connection(() => this.#onChange(this), this.identify);
     this.live?.listen((activity) => this.#receive(activity));
   }
 
   #receive(activity: Activity | undefined): void {
+    // The session says whether the site has providers and proposals.
+    const concernsSession = this.session?.has_clouds ? /^provider_removed$/ : /^(?:provider_|proposal_(?:made|ended))/;
+    if (this.can('read') && activity?.changes.some(({ type }) => concernsSession.test(type))) this.identify();
     for (const [load, concerns] of this.#loads) {
       if (!activity) load.run();
       else if (activity.has_more) load.changed(activity.count);
@@ -107,7 +128,9 @@ export class Store {
       headers: { ...headers, ...(token !== null && { 'X-CSRF-Token': token }) },
     });
     if (response.status === 401) this.identify();
-    if (init.method !== 'GET') for (const load of this.#loads.keys()) load.hurry();
+    if (init.method === 'GET') return response;
+    for (const load of this.#loads.keys()) load.hurry();
+    if (!url.includes('dry_run=true')) this.#warn(warningsOf(response));
     return response;
   };
 }

@@ -3,6 +3,7 @@ import { OperationView } from './operation.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Command, Problem } from '../parts.tsx';
+import { urlOf } from '../root.ts';
 import { setQuery } from '../route.ts';
 
 /** The description of the API, from the document that it also gives to programs. */
@@ -21,7 +22,7 @@ export function ApiPage({ client, route }: PageProps) {
           value={text}
           onInput={({ currentTarget }) => setQuery({ text: currentTarget.value })}
         />
-        <a class="button" href="/api/v1/openapi.json">
+        <a class="button" href={urlOf('/api/v1/openapi.json')}>
           OpenAPI document
         </a>
       </div>

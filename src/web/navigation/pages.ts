@@ -1,0 +1,83 @@
+import type { Permission } from '../../access/permissions.ts';
+import type { Entry } from '../palette/entries.ts';
+import { linkTo } from '../route.ts';
+import type { Session } from '../session.ts';
+import type { IconName } from './icon.tsx';
+
+export interface Page {
+  /** The first segment of its URL. */
+  readonly page: string;
+  readonly title: string;
+  readonly icon: IconName;
+  /** What a role must permit to see it. */
+  readonly permission: Permission;
+  /** Whether the site has a use for it; absent: always. A page without one is left out of the sidebar, but its links work. */
+  readonly isInUse?: (session: Session) => boolean;
+}
+
+interface Group {
+  /** Absent for the daily pages. */
+  readonly title?: string;
+  readonly pages: readonly Page[];
+}
+
+const hasClouds = ({ has_clouds }: Session) => has_clouds === true;
+/** A policy can ask for approval without any provider. */
+const hasProposals = (session: Session) => hasClouds(session) || session.has_proposals === true;
+
+export const GROUPS: readonly Group[] = [
+  {
+    pages: [
+      { page: '', title: 'Overview', icon: 'tiles', permission: 'read' },
+      { page: 'networks', title: 'Networks', icon: 'tree', permission: 'read' },
+      { page: 'allocations', title: 'Allocations', icon: 'list', permission: 'read' },
+    ],
+  },
+  {
+    title: 'Capacity',
+    pages: [
+      { page: 'health', title: 'Health', icon: 'pulse', permission: 'read' },
+      { page: 'reports', title: 'Reports', icon: 'chart', permission: 'read' },
+      { page: 'plans', title: 'Plans', icon: 'blocks', permission: 'read' },
+    ],
+  },
+  {
+    title: 'Clouds',
+    pages: [
+      { page: 'discovery', title: 'Discovery', icon: 'cloud', permission: 'read', isInUse: hasClouds },
+      { page: 'drift', title: 'Drift', icon: 'arrows', permission: 'read', isInUse: hasClouds },
+      { page: 'proposals', title: 'Proposals', icon: 'check', permission: 'read', isInUse: hasProposals },
+    ],
+  },
+  {
+    title: 'Administration',
+    pages: [
+      { page: 'audit', title: 'Audit', icon: 'clock', permission: 'audit' },
+      { page: 'access', title: 'Access', icon: 'lock', permission: 'admin' },
+      { page: 'api', title: 'API', icon: 'code', permission: 'public' },
+    ],
+  },
+];
+
+export const PAGES: readonly Page[] = GROUPS.flatMap(({ pages }) => pages);
+
+/** What the palette offers beside the pages. */
+const ACTIONS = [
+  ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
+  ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
+  ['Reserve a range', 'of addresses', linkTo('networks', undefined, { reserve: '1' }), 'operate'],
+  ['New plan', 'find room for networks', linkTo('plans', 'new'), 'operate'],
+  ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'admin'],
+  ['Approve a proposal', 'those that wait', linkTo('proposals', undefined, { status: 'pending' }), 'approve'],
+  ['Create a token', 'for a person or a program', linkTo('access', undefined, { add: '1' }), 'admin'],
+] as const satisfies readonly (readonly [string, string, string, Permission])[];
+
+/** The pages and actions of the palette. */
+export function commandsFor(can: (permission: Permission) => boolean): Entry[] {
+  return [
+    ...PAGES.map(
+      ({ page, title, permission }) => ({ kind: 'page', title, note: '', href: linkTo(page), permission }) as const,
+    ),
+    ...ACTIONS.map(([title, note, href, permission]) => ({ kind: 'action', title, note, href, permission }) as const),
+  ].filter(({ permission }) => can(permission));
+}

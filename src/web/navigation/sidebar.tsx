@@ -1,0 +1,78 @@
+import { useRef, useState } from 'preact/hooks';
+import type { PageProps } from '../page.ts';
+import { linkTo } from '../route.ts';
+import { type Session, signOut } from '../session.ts';
+import { Icon } from './icon.tsx';
+import { GROUPS, type Page } from './pages.ts';
+
+interface SidebarProps extends Pick<PageProps, 'live' | 'can'> {
+  readonly session: Session;
+  /** The page that is shown. */
+  readonly current: string;
+  readonly onSearch: () => void;
+}
+
+/** The search, the pages, and who is signed in. In a narrow window, it is a bar whose button opens the rest. */
+export function Sidebar({ live, can, session, current, onSearch }: SidebarProps) {
+  const [isOpen, setOpen] = useState(false);
+  const menu = useRef<HTMLButtonElement>(null);
+  const close = () => {
+    if (isOpen) menu.current?.focus(); // the link that has the focus is about to be hidden
+    setOpen(false);
+  };
+  const isListed = ({ page, permission, isInUse }: Page) =>
+    can(permission) && (page === current || (isInUse?.(session) ?? true));
+  const groups = GROUPS.map(({ title, pages }) => ({ title, pages: pages.filter(isListed) }));
+  return (
+    <header class={isOpen ? 'sidebar open' : 'sidebar'} onKeyDown={({ key }) => key === 'Escape' && close()}>
+      <button type="button" class="skip" onClick={() => document.querySelector('main')?.focus()}>
+        Skip to the content
+      </button>
+      <a class="brand" href={linkTo('')}>
+        ippool
+      </a>
+      <span class={live.isLost ? 'state lost' : 'state live'} role="status">
+        {live.isLost ? 'connecting …' : 'live'}
+      </span>
+      <button type="button" class="go" onClick={onSearch}>
+        <Icon name="search" />
+        <span>Search</span> <kbd>Ctrl K</kbd>
+      </button>
+      <button type="button" class="menu" ref={menu} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Icon name="menu" />
+        <span class="hidden">Menu</span>
+      </button>
+      <nav aria-label="Pages">
+        {groups
+          .filter(({ pages }) => pages.length > 0)
+          .map(({ title, pages }) => (
+            <div key={title} role="group" aria-label={title ?? 'Inventory'}>
+              {title !== undefined && <p aria-hidden="true">{title}</p>}
+              {pages.map(({ page, title: name, icon }) => (
+                <a key={page} href={linkTo(page)} aria-current={page === current ? 'page' : undefined} onClick={close}>
+                  <Icon name={icon} />
+                  {name}
+                </a>
+              ))}
+            </div>
+          ))}
+        {!session.has_clouds && can('admin') && (
+          <a class="connect" href={linkTo('discovery', undefined, { add: '1' })} onClick={close}>
+            <Icon name="plus" />
+            Connect a provider
+          </a>
+        )}
+      </nav>
+      <div class="who">
+        <span class="text">
+          {session.actor} <small>{session.role}</small>
+        </span>
+        {session.csrf_token !== null && (
+          <button type="button" onClick={() => void signOut(session)}>
+            Sign out
+          </button>
+        )}
+      </div>
+    </header>
+  );
+}
