@@ -101,7 +101,8 @@ export const LAYERS = {
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
-  'web/': { imports: ['net/', 'access/', 'api/', 'client/'], packages: ['preact', 'uplot'] },
+  'importer/': { imports: ['net/', 'errors.ts', 'input/', 'api/', 'client/'] },
+  'web/': { imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/'], packages: ['preact', 'uplot'] },
   'compose/': {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
@@ -121,6 +122,7 @@ export const LAYERS = {
         'provider/canonical.ts',
         'provider/present.ts',
         'input/',
+        'importer/',
         '../config/',
       ],
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.

@@ -1,9 +1,9 @@
 import type { Command, Context } from '../command.ts';
-import type { FileRows } from '../exchange/file-rows.ts';
-import type { ExportFile } from '../exchange/import-file.ts';
-import type { ImportStop } from '../exchange/import-run.ts';
+import type { FileRows } from '../../importer/file-rows.ts';
+import type { ExportFile } from '../../importer/import-file.ts';
+import type { ImportStop } from '../../importer/import-run.ts';
 import { choicesOf, DATE_FLAGS, FORMATS, MAP_FLAG } from '../exchange/read-flags.ts';
-import type { Totals } from '../exchange/totals.ts';
+import type { Totals } from '../../importer/totals.ts';
 import { startProgress } from '../output/progress.ts';
 
 export const importing: Command = {
@@ -39,7 +39,7 @@ export const importing: Command = {
     const { input, out } = context;
     const { operand: file = '' } = input;
     const [{ openImportFile }, { reportImport }] = await Promise.all([
-      import('../exchange/import-file.ts'),
+      import('../../importer/import-file.ts'),
       import('../exchange/import-summary.ts'),
     ]);
     const source = await openImportFile({
@@ -56,7 +56,7 @@ export const importing: Command = {
 };
 
 async function addRows({ input, out, client }: Context, rows: FileRows, file: string): Promise<Totals> {
-  const { checkRows, importRows } = await import('../exchange/import-rows.ts');
+  const { checkRows, importRows } = await import('../../importer/import-rows.ts');
   const options = {
     client: await client(),
     file,
@@ -70,9 +70,9 @@ async function addRows({ input, out, client }: Context, rows: FileRows, file: st
 
 async function restore({ input, out, client }: Context, { records }: ExportFile): Promise<Totals> {
   const [{ checkImport, runImport }, { describeStop }, { partsOf }] = await Promise.all([
-    import('../exchange/import-run.ts'),
+    import('../../importer/import-run.ts'),
     import('../exchange/import-summary.ts'),
-    import('../exchange/parts.ts'),
+    import('../../importer/parts.ts'),
   ]);
   const progress = await startProgress(out.stderr, 0, 'importing');
   try {

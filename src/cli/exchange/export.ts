@@ -4,7 +4,7 @@ import type { Client } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { cellsOf, COLUMNS } from './columns.ts';
 import { csvWriter } from './csv.ts';
-import { cellsOfNetwork, NETWORK_COLUMNS } from './network-columns.ts';
+import { cellsOfNetwork, NETWORK_COLUMNS } from '../../importer/network-columns.ts';
 
 /** What a CSV file lacks: it has one row for each allocation. */
 export const CSV_LEAVES_OUT = 'networks, reservations, cooling addresses, and idempotency keys';

@@ -3,9 +3,9 @@ import { type Output, plural } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { LISTS, type ListName } from './export-file.ts';
-import { describePlace, type FileRows } from './file-rows.ts';
-import type { ImportStop } from './import-run.ts';
-import type { RowNote, Totals } from './totals.ts';
+import { describePlace, type FileRows } from '../../importer/file-rows.ts';
+import type { ImportStop } from '../../importer/import-run.ts';
+import type { RowNote, Totals } from '../../importer/totals.ts';
 
 export interface ImportSummary {
   readonly file: string;

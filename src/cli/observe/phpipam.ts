@@ -13,9 +13,9 @@ import { fileError, lineError, quoted } from '../../input/file-error.ts';
 import { macIn, networkIn, onOneLine } from '../../input/spelling.ts';
 import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
 import { present } from '../../provider/present.ts';
-import { flagOf } from '../exchange/cells.ts';
-import { checkChoices, type Content, nameOf, tablesOf, warnOfUnused } from '../exchange/tables.ts';
-import { ADDRESS_FIELDS } from '../exchange/vocabulary.ts';
+import { flagOf } from '../../importer/cells.ts';
+import { checkChoices, type Content, nameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { ADDRESS_FIELDS } from '../../importer/vocabulary.ts';
 import type { Warn } from '../file.ts';
 import { addressAt } from './lease.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ExportRecord, ListName } from '../../../src/cli/exchange/export-file.ts';
-import { type ImportPart, partsOf } from '../../../src/cli/exchange/parts.ts';
+import { type ImportPart, partsOf } from '../../../src/importer/parts.ts';
 
 function* records(list: ListName, count: number, make: (index: number) => object): Generator<ExportRecord> {
   for (let index = 0; index < count; index++) yield { list, line: index + 2, value: make(index) };

@@ -1,11 +1,11 @@
-import { type ColumnChoice, IGNORE, isChoiceOf } from '../../input/columns.ts';
-import { readCsv } from '../../input/csv.ts';
-import { isZip } from '../../input/decode.ts';
-import { quoted } from '../../input/file-error.ts';
-import { formatOf, type TextFormat } from '../../input/format.ts';
-import type { HeadingCounter, Table } from '../../input/table.ts';
-import { readBytes, textOf, type Warn } from '../file.ts';
-import { flagError } from '../parse/input.ts';
+import { type ColumnChoice, IGNORE, isChoiceOf } from '../input/columns.ts';
+import { readCsv } from '../input/csv.ts';
+import { isZip } from '../input/decode.ts';
+import { quoted } from '../input/file-error.ts';
+import { formatOf, type TextFormat } from '../input/format.ts';
+import type { HeadingCounter, Table } from '../input/table.ts';
+import { readBytes, textOf, type Warn } from '../cli/file.ts';
+import { flagError } from '../cli/parse/input.ts';
 
 // What all commands that read tables share.
 
@@ -23,7 +23,7 @@ export function readContent(file: string, warn: Warn): Content {
 /** The sheets of a workbook, or a text as one table. @throws PoolError `import_refused` */
 export async function tablesOf(content: Content, file: string, count: HeadingCounter): Promise<Table[]> {
   if (content.format !== 'workbook') return [readCsv(content.text, file, count)];
-  const { readWorkbook } = await import('../../input/workbook.ts');
+  const { readWorkbook } = await import('../input/workbook.ts');
   return readWorkbook(content.bytes, file, count);
 }
 

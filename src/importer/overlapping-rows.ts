@@ -1,6 +1,6 @@
-import { isObject } from '../../input/json.ts';
-import { BITS, parseAddress } from '../../net/address.ts';
-import { parseRange, type Range } from '../../net/range.ts';
+import { isObject } from '../input/json.ts';
+import { BITS, parseAddress } from '../net/address.ts';
+import { parseRange, type Range } from '../net/range.ts';
 import type { Batch } from './batches.ts';
 import type { RowList } from './row-list.ts';
 

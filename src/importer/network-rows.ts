@@ -1,9 +1,9 @@
-import type { Fields } from '../../input/columns.ts';
-import { quoted } from '../../input/file-error.ts';
-import { addressIn, prefixLengthIn, withoutPadding } from '../../input/spelling.ts';
-import { BITS } from '../../net/address.ts';
-import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Fields } from '../input/columns.ts';
+import { quoted } from '../input/file-error.ts';
+import { addressIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import { BITS } from '../net/address.ts';
+import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { commonOf, FREE, wholeOf } from './cells.ts';
 import type { Converted } from './file-rows.ts';
 import { asName, type VrfNames } from './foreign-names.ts';

@@ -1,7 +1,7 @@
-import { BULK_BODY_LIMIT } from '../../api/limits.ts';
-import type { ImportRequest } from '../../client/client.ts';
-import { fileError } from '../../input/file-error.ts';
-import { isObject } from '../../input/json.ts';
+import { BULK_BODY_LIMIT } from '../api/limits.ts';
+import type { ImportRequest } from '../client/client.ts';
+import { fileError } from '../input/file-error.ts';
+import { isObject } from '../input/json.ts';
 import { describePlace, type FileRows, type RowListName } from './file-rows.ts';
 import type { ImportPart } from './parts.ts';
 

@@ -1,4 +1,4 @@
-import { isObject } from '../../input/json.ts';
+import { isObject } from '../input/json.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
-import { addressIn, networkIn, prefixLengthIn } from '../../input/spelling.ts';
-import type { Table } from '../../input/table.ts';
-import { formatCidr } from '../../net/cidr.ts';
+import { addressIn, networkIn, prefixLengthIn } from '../input/spelling.ts';
+import type { Table } from '../input/table.ts';
+import { formatCidr } from '../net/cidr.ts';
 import type { ImpliedNetwork } from './file-rows.ts';
 
 export type TitledNetwork = Pick<ImpliedNetwork, 'cidr' | 'gateway'>;

@@ -1,4 +1,4 @@
-import { type Cidr, formatCidr } from '../../net/cidr.ts';
+import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { RowList } from './row-list.ts';
 import type { RefusedRow, RowNote } from './totals.ts';
 

@@ -1,17 +1,17 @@
-import { METADATA_FIELDS } from '../../api/metadata-fields.ts';
-import type { Fields } from '../../input/columns.ts';
-import { dateIn } from '../../input/date.ts';
-import { lineError, quoted } from '../../input/file-error.ts';
-import { addressIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../../input/spelling.ts';
-import { BITS, parseAddress } from '../../net/address.ts';
-import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
-import type { Warn } from '../file.ts';
-import { parseMetadata } from '../metadata.ts';
+import { METADATA_FIELDS } from '../api/metadata-fields.ts';
+import type { Fields } from '../input/columns.ts';
+import { dateIn } from '../input/date.ts';
+import { lineError, quoted } from '../input/file-error.ts';
+import { addressIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import { BITS, parseAddress } from '../net/address.ts';
+import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
+import type { Warn } from '../cli/file.ts';
+import { parseMetadata } from '../cli/metadata.ts';
 import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
 import type { Layout } from './layout.ts';
-import type { ReadChoices } from './read-flags.ts';
+import type { ReadChoices } from '../cli/exchange/read-flags.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 
 export interface AddressRowsOptions {

@@ -1,7 +1,7 @@
-import type { Client, ImportResult } from '../../client/client.ts';
-import { isObject } from '../../input/json.ts';
-import { addressIn } from '../../input/spelling.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Client, ImportResult } from '../client/client.ts';
+import { isObject } from '../input/json.ts';
+import { addressIn } from '../input/spelling.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { type Batch, partOfBatch, remainingOf } from './batches.ts';
 import type { FileRows, RowListName } from './file-rows.ts';
 import { send } from './import-run.ts';

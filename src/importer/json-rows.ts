@@ -1,6 +1,6 @@
-import { fileError } from '../../input/file-error.ts';
-import { isObject, linesOfItems } from '../../input/json.ts';
-import { ROW_LIMIT } from '../../input/limits.ts';
+import { fileError } from '../input/file-error.ts';
+import { isObject, linesOfItems } from '../input/json.ts';
+import { ROW_LIMIT } from '../input/limits.ts';
 import { fromEarlierExport, lacksRangeLengths } from './earlier-exports.ts';
 import { FileRows } from './file-rows.ts';
 

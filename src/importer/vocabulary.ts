@@ -1,4 +1,4 @@
-import type { Vocabulary } from '../../input/columns.ts';
+import type { Vocabulary } from '../input/columns.ts';
 import { NETWORK_COLUMNS } from './network-columns.ts';
 
 // The headings that people, NetBox, Nautobot, and phpIPAM use for our fields. docs/guides/import.md lists the usual ones.

@@ -1,9 +1,9 @@
-import { IGNORE } from '../../input/columns.ts';
-import { fileError, quoted } from '../../input/file-error.ts';
-import type { StaticHost, StaticHosts } from '../../input/hosts/static-hosts.ts';
-import { addressIn, macIn, withoutPadding } from '../../input/spelling.ts';
-import { parseCidr } from '../../net/cidr.ts';
-import { flagError } from '../parse/input.ts';
+import { IGNORE } from '../input/columns.ts';
+import { fileError, quoted } from '../input/file-error.ts';
+import type { StaticHost, StaticHosts } from '../input/hosts/static-hosts.ts';
+import { addressIn, macIn, withoutPadding } from '../input/spelling.ts';
+import { parseCidr } from '../net/cidr.ts';
+import { flagError } from '../cli/parse/input.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import type { ReadOptions } from './table-rows.ts';
 

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { ApiError, type Client, type ImportRequest, type ImportResult } from '../../client/client.ts';
+import { ApiError, type Client, type ImportRequest, type ImportResult } from '../client/client.ts';
 import type { ImportPart } from './parts.ts';
 import { Totals } from './totals.ts';
 

@@ -1,9 +1,9 @@
-import { countLines } from '../../input/csv.ts';
-import { fileError } from '../../input/file-error.ts';
-import { readStaticHosts } from '../../input/hosts/read.ts';
-import { isObject, readJson } from '../../input/json.ts';
-import { flagError } from '../parse/input.ts';
-import { type ExportRecord, isStreamable, recordsOf, recordsOfDocument } from './export-file.ts';
+import { countLines } from '../input/csv.ts';
+import { fileError } from '../input/file-error.ts';
+import { readStaticHosts } from '../input/hosts/read.ts';
+import { isObject, readJson } from '../input/json.ts';
+import { flagError } from '../cli/parse/input.ts';
+import { type ExportRecord, isStreamable, recordsOf, recordsOfDocument } from '../cli/exchange/export-file.ts';
 import type { FileRows } from './file-rows.ts';
 import { rowsOfHosts } from './host-rows.ts';
 import { rowsOfJson } from './json-rows.ts';

@@ -1,5 +1,5 @@
-import { isObject } from '../../input/json.ts';
-import { addressIn } from '../../input/spelling.ts';
+import { isObject } from '../input/json.ts';
+import { addressIn } from '../input/spelling.ts';
 import type { Batch } from './batches.ts';
 import { overlappingRows } from './overlapping-rows.ts';
 import type { RowList } from './row-list.ts';

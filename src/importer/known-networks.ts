@@ -1,9 +1,9 @@
-import type { Client, Network } from '../../client/client.ts';
-import { isObject } from '../../input/json.ts';
-import { formatAddress } from '../../net/address.ts';
-import { type Cidr, formatCidr, lastAddress, overlaps, parseCidr } from '../../net/cidr.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { Warn } from '../file.ts';
+import type { Client, Network } from '../client/client.ts';
+import { isObject } from '../input/json.ts';
+import { formatAddress } from '../net/address.ts';
+import { type Cidr, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
+import type { Warn } from '../cli/file.ts';
 import { MAX_NETWORKS } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
 

@@ -1,4 +1,4 @@
-import { suggestionFor } from '../../api/suggestion.ts';
+import { suggestionFor } from '../api/suggestion.ts';
 import {
   type Column,
   type ColumnChoice,
@@ -7,9 +7,9 @@ import {
   keyOf,
   matchColumns,
   type Vocabulary,
-} from '../../input/columns.ts';
-import { fileError } from '../../input/file-error.ts';
-import type { HeadingCounter, Row } from '../../input/table.ts';
+} from '../input/columns.ts';
+import { fileError } from '../input/file-error.ts';
+import type { HeadingCounter, Row } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
 import { ADDRESS_FIELDS, FOREIGN_FIELDS, NETWORK_FIELDS } from './vocabulary.ts';
 

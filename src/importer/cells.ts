@@ -1,6 +1,6 @@
-import { unescapeFormula } from '../../api/csv-cell.ts';
-import type { Fields } from '../../input/columns.ts';
-import { onOneLine } from '../../input/spelling.ts';
+import { unescapeFormula } from '../api/csv-cell.ts';
+import type { Fields } from '../input/columns.ts';
+import { onOneLine } from '../input/spelling.ts';
 import { asTags, type VrfNames } from './foreign-names.ts';
 
 // The cells that rows of addresses and rows of networks have in common.
