@@ -9,7 +9,7 @@ import { addressesOf, ALLOCATIONS } from './allocation.ts';
 import type { Context } from './command.ts';
 import { withTtl } from './exchange/columns.ts';
 import { describePlace, type FileRows } from '../importer/file-rows.ts';
-import { openImportFile } from '../importer/import-file.ts';
+import { openImportFile } from './exchange/open-file.ts';
 import { choicesOf } from './exchange/read-flags.ts';
 import { EXIT_REFUSED } from './exit.ts';
 import { startProgress } from './output/progress.ts';

@@ -1,10 +1,9 @@
 import { readUpTo, STANDARD_INPUT } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
-import { decode } from '../input/decode.ts';
+import { textOf, type Warn } from '../input/decode.ts';
 import { FILE_BYTES } from '../input/limits.ts';
 
-/** Receives what the user should know about how a file was read. */
-export type Warn = (text: string) => void;
+export type { Warn };
 
 interface ReadOptions {
   /** In bytes. */
@@ -30,14 +29,6 @@ export function readBytes(file: string, field: string, limit = FILE_BYTES): Uint
 /** Reads a text in any usual encoding, with \n for line ends. @throws PoolError `usage`, `import_refused` */
 export function readText(file: string, field: string, { limit, warn }: ReadOptions = {}): string {
   return textOf(readBytes(file, field, limit), file, warn);
-}
-
-/** Decodes a file, and warns if its encoding is a guess. @throws PoolError `import_refused` */
-export function textOf(bytes: Uint8Array, file: string, warn: Warn | undefined): string {
-  const { text, encoding } = decode(bytes, file);
-  if (encoding === 'windows-1252')
-    warn?.(`${file} is not UTF-8, and was read as Windows-1252. If it has another encoding, save it as UTF-8`);
-  return text;
 }
 
 export function isStandardInput(file: string): boolean {

@@ -1,8 +1,9 @@
 import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
+import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
 import type { Flag } from './parse/flag.ts';
 import { type Input, flagError } from './parse/input.ts';
 
-// Metadata as text: in flags, in columns of CSV files, and for people.
+// Metadata in flags, and for people.
 
 /** Values by name, as the API has them. */
 export type Metadata = Readonly<Record<string, unknown>>;
@@ -40,42 +41,7 @@ export function metadataFacts(network: object): [string, string][] {
   return FIELDS.map(([name, { kind }]) => [NAMES[name] ?? capital(name), formatMetadata(kind, values[name], ', ')]);
 }
 
-/** Undefined: the text is not of this kind. The service checks the rest. */
-export function parseMetadata({ kind }: MetadataField, text: string): unknown {
-  if (kind === 'whole') return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
-  if (kind === 'text' || kind === 'domain') return text;
-  const items = itemsOf(text);
-  if (kind === 'addresses') return items;
-  const pairs = items.map((item) => [item.slice(0, item.indexOf('=')), item.slice(item.indexOf('=') + 1)] as const);
-  if (items.some((item) => !item.includes('='))) return undefined;
-  return kind === 'labels' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
-}
-
-/** The text that {@link parseMetadata} takes back. @param between the items of a list */
-export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
-  if (value === undefined || value === null) return '';
-  if (kind === 'labels') return pairsOf(Object.entries(value as Record<string, string>), between);
-  if (kind === 'routes')
-    return pairsOf(
-      (value as { to: string; via: string }[]).map(({ to, via }) => [to, via] as const),
-      between,
-    );
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : (value as string[]).join(between);
-}
-
 const NAMES: Readonly<Record<string, string>> = { vlan: 'VLAN', mtu: 'MTU', dns_servers: 'DNS servers' };
-
-function pairsOf(pairs: readonly (readonly [string, string])[], between: string): string {
-  return pairs.map(([key, value]) => `${key}=${value.replaceAll(/[\\,]|\s(?=\s*$)/g, String.raw`\$&`)}`).join(between);
-}
-
-/** Separated by commas, and blanks around them; a backslash before one makes it a part of the item. */
-function itemsOf(text: string): string[] {
-  const items = text.match(/(?:[^\\,]|\\.)+/gs) ?? [];
-  return items
-    .map((item) => item.replaceAll(/^\s+|(?<!\\)\s+$/g, '').replaceAll(/\\(.)/gs, '$1'))
-    .filter((item) => item !== '');
-}
 
 function flagOf(name: string): string {
   return name.replaceAll('_', '-');

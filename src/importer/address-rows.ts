@@ -5,13 +5,13 @@ import { lineError, quoted } from '../input/file-error.ts';
 import { addressIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
-import type { Warn } from '../cli/file.ts';
-import { parseMetadata } from '../cli/metadata.ts';
+import type { Warn } from '../input/decode.ts';
+import { parseMetadata } from '../api/metadata-text.ts';
 import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
 import type { Layout } from './layout.ts';
-import type { ReadChoices } from '../cli/exchange/read-flags.ts';
+import type { ReadChoices } from './choices.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 
 export interface AddressRowsOptions {

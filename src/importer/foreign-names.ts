@@ -1,6 +1,6 @@
 import { fileError, quoted } from '../input/file-error.ts';
 import { DEFAULT_VRF, isVrfName } from '../net/vrf.ts';
-import type { Warn } from '../cli/file.ts';
+import type { Warn } from '../input/decode.ts';
 
 // Other programs allow any text as the name of a VRF or a tag.
 

@@ -3,7 +3,7 @@ import { fileError, quoted } from '../input/file-error.ts';
 import type { StaticHost, StaticHosts } from '../input/hosts/static-hosts.ts';
 import { addressIn, macIn, withoutPadding } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
-import { flagError } from '../cli/parse/input.ts';
+import { choiceError } from './choices.ts';
 import { type Converted, FileRows } from './file-rows.ts';
 import type { ReadOptions } from './table-rows.ts';
 
@@ -16,7 +16,7 @@ import type { ReadOptions } from './table-rows.ts';
 export function rowsOfHosts({ hosts, networks, skipped }: StaticHosts, options: ReadOptions): FileRows {
   const { file, choices, warn } = options;
   if (choices.columns.some(({ column, field }) => column !== 'name' || (field !== 'vm_id' && field !== IGNORE)))
-    throw flagError('map', `can only be name=vm_id or name=${IGNORE} here: ${file} is not a table`);
+    throw choiceError('map', `can only be name=vm_id or name=${IGNORE} here: ${file} is not a table`);
   if (hosts.length + networks.length + skipped.length === 0) throw fileError(file, 'has no static hosts or subnets');
   const isOwner = choices.columns.some(({ field }) => field === 'vm_id');
   const rows = new FileRows();

@@ -2,14 +2,14 @@ import { countLines } from '../input/csv.ts';
 import { fileError } from '../input/file-error.ts';
 import { readStaticHosts } from '../input/hosts/read.ts';
 import { isObject, readJson } from '../input/json.ts';
-import { flagError } from '../cli/parse/input.ts';
-import { type ExportRecord, isStreamable, recordsOf, recordsOfDocument } from '../cli/exchange/export-file.ts';
+import { choiceError, isMapped } from './choices.ts';
+import { type ExportRecord, recordsOfDocument } from './export-records.ts';
 import type { FileRows } from './file-rows.ts';
 import { rowsOfHosts } from './host-rows.ts';
 import { rowsOfJson } from './json-rows.ts';
 import { counterOf } from './layout.ts';
 import { type ReadOptions, rowsOfTables } from './table-rows.ts';
-import { chosenSheets, type Content, readContent, tablesOf } from './tables.ts';
+import { chosenSheets, type Content, tablesOf } from './tables.ts';
 
 /** An export of ippool, which is restored unchanged. */
 export interface ExportFile {
@@ -17,22 +17,20 @@ export interface ExportFile {
   readonly records: () => AsyncIterable<ExportRecord> | Iterable<ExportRecord>;
 }
 
-/** Opens a file of any known format. @throws PoolError `usage`, `import_refused` */
-export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
+/** Reads a file of any known format. @throws PoolError `usage`, `import_refused` */
+export async function readImportFile(found: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
-  const isMapped = choices.columns.length > 0 || choices.vrfs.size > 0 || choices.sheets.length > 0;
-  if (choices.format !== 'csv' && !isMapped && (await isStreamable(file))) return { records: () => recordsOf(file) };
-  const content = overridden(readContent(file, warn), options);
+  const content = overridden(found, options);
   if (content.format !== 'workbook') {
     const { format, text } = content;
-    if (choices.sheets.length > 0) throw flagError('sheet', `needs a workbook, which ${file} is not`);
+    if (choices.sheets.length > 0) throw choiceError('sheet', `needs a workbook, which ${file} is not`);
     if (!/\S/.test(text)) throw fileError(file, 'is empty');
     if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text)))
       throw fileError(file, 'is a lease file: report it with ippool observe');
     if (format !== 'table' && choices.vrfs.size > 0)
-      throw flagError('rename-vrf', `needs a table, which ${file} is not`);
+      throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
     if (format === 'json') {
-      if (isMapped) throw flagError('map', `needs a table, but ${file} is JSON`);
+      if (isMapped(choices)) throw choiceError('map', `needs a table, but ${file} is JSON`);
       const value = readJson(text, file);
       const isExport = isObject(value) && value.format === 'ippool';
       return isExport ? { records: () => recordsOfDocument(value, text, file) } : rowsOfJson(value, text, file, warn);

@@ -1,10 +1,10 @@
 import type { Client } from '../client/client.ts';
-import type { Warn } from '../cli/file.ts';
-import type { Progress } from '../cli/output/progress.ts';
+import type { Warn } from '../input/decode.ts';
+import type { Progress } from './progress.ts';
 import { type Batch, batchesOf, batchesOfGroups, partOfBatch } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
 import { runImport } from './import-run.ts';
-import { describeStop } from '../cli/exchange/import-summary.ts';
+import { describeStop } from './outcome.ts';
 import { KnownNetworks } from './known-networks.ts';
 import { rivalsOf } from './rivals.ts';
 import { checkBatch } from './row-check.ts';

@@ -3,7 +3,7 @@ import { isObject } from '../input/json.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import type { Warn } from '../cli/file.ts';
+import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
 

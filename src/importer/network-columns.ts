@@ -2,7 +2,7 @@ import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
 import type { ListedNetwork } from '../client/client.ts';
 import type { Fields } from '../input/columns.ts';
 import { readJson } from '../input/json.ts';
-import { formatMetadata, parseMetadata } from '../cli/metadata.ts';
+import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
 import { flagOf, wholeOf } from './cells.ts';
 
 // Networks and containers with all of their settings as rows of a CSV file: what `export --networks` writes and `import` takes back.

@@ -1,6 +1,6 @@
 import { BULK_BODY_LIMIT } from '../api/limits.ts';
 import type { ImportRequest } from '../client/client.ts';
-import type { ExportRecord, ListName } from '../cli/exchange/export-file.ts';
+import type { ExportRecord, ListName } from './export-records.ts';
 
 /** What one request imports. */
 export interface ImportPart {

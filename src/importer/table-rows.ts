@@ -1,8 +1,8 @@
 import { ColumnReader, type Fields, keyOf } from '../input/columns.ts';
 import { fileError } from '../input/file-error.ts';
 import type { Row, Table } from '../input/table.ts';
-import type { Warn } from '../cli/file.ts';
-import type { Progress } from '../cli/output/progress.ts';
+import type { Warn } from '../input/decode.ts';
+import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { valuesOf } from './cells.ts';
 import { FileRows } from './file-rows.ts';
@@ -17,7 +17,7 @@ import {
   type Purpose,
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
-import type { ReadChoices } from '../cli/exchange/read-flags.ts';
+import type { ReadChoices } from './choices.ts';
 import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
 

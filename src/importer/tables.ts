@@ -1,20 +1,18 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../input/columns.ts';
 import { readCsv } from '../input/csv.ts';
-import { isZip } from '../input/decode.ts';
+import { isZip, textOf, type Warn } from '../input/decode.ts';
 import { quoted } from '../input/file-error.ts';
 import { formatOf, type TextFormat } from '../input/format.ts';
 import type { HeadingCounter, Table } from '../input/table.ts';
-import { readBytes, textOf, type Warn } from '../cli/file.ts';
-import { flagError } from '../cli/parse/input.ts';
+import { choiceError } from './choices.ts';
 
 // What all commands that read tables share.
 
 export type Content =
   { readonly format: 'workbook'; readonly bytes: Uint8Array } | { readonly format: TextFormat; readonly text: string };
 
-/** Reads a file, and recognizes its format. @throws PoolError `usage`, `import_refused` */
-export function readContent(file: string, warn: Warn): Content {
-  const bytes = readBytes(file, 'FILE');
+/** Recognizes the format of a file. @throws PoolError `import_refused` */
+export function contentOf(bytes: Uint8Array, file: string, warn: Warn): Content {
   if (isZip(bytes)) return { format: 'workbook', bytes };
   const text = textOf(bytes, file, warn);
   return { format: formatOf(text), text };
@@ -33,7 +31,7 @@ export function chosenSheets(tables: readonly Table[], names: readonly string[])
   const missing = names.find((name) => !tables.some((table) => isNamed(table, name)));
   if (missing !== undefined) {
     const found = tables.map(({ sheet = '' }) => quoted(sheet)).join(', ');
-    throw flagError('sheet', `names ${quoted(missing)}, which is missing or empty (found: ${found.slice(0, 1000)})`);
+    throw choiceError('sheet', `names ${quoted(missing)}, which is missing or empty (found: ${found.slice(0, 1000)})`);
   }
   return names.length === 0 ? tables : tables.filter((table) => names.some((name) => isNamed(table, name)));
 }
@@ -47,9 +45,12 @@ export function nameOf({ sheet }: Table, file: string): string {
 export function checkChoices(choices: readonly ColumnChoice[], tables: readonly Table[], fields: readonly string[]) {
   for (const choice of choices) {
     if (choice.field !== IGNORE && !fields.includes(choice.field))
-      throw flagError('map', `names the unknown field ${choice.field}: use ${fields.join(', ')}, or ${IGNORE}`);
+      throw choiceError('map', `names the unknown field ${choice.field}: use ${fields.join(', ')}, or ${IGNORE}`);
     if (!tables.some(({ header }) => header.cells.some((heading, index) => isChoiceOf(choice, heading, index))))
-      throw flagError('map', `names the column ${quoted(choice.column)}, which is missing (${headingsOf(tables[0])})`);
+      throw choiceError(
+        'map',
+        `names the column ${quoted(choice.column)}, which is missing (${headingsOf(tables[0])})`,
+      );
   }
 }
 

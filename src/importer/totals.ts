@@ -1,5 +1,5 @@
 import type { ImportResult } from '../client/client.ts';
-import { LISTS, type ListName } from '../cli/exchange/export-file.ts';
+import { LISTS, type ListName } from './export-records.ts';
 import type { ImportPart } from './parts.ts';
 
 /** A row with what became of it. */

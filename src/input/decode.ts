@@ -2,6 +2,9 @@ import { fileError, lineError } from './file-error.ts';
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
 
+/** Receives what the user should know about how a file was read. */
+export type Warn = (text: string) => void;
+
 export interface Decoded {
   /** Without byte order marks, and with \n at the end of each line. */
   readonly text: string;
@@ -38,6 +41,14 @@ export function decode(bytes: Uint8Array, file: string): Decoded {
   const lines = text.includes('\r') ? text.replaceAll(/\r\r\n|\r\n?/g, '\n') : text;
   // Files that were joined have a mark on a later line.
   return { text: lines.includes('\uFEFF') ? lines.replaceAll(/^\uFEFF+/gm, '') : lines, encoding };
+}
+
+/** Decodes a file, and warns if its encoding is a guess. @throws PoolError `import_refused` */
+export function textOf(bytes: Uint8Array, file: string, warn: Warn | undefined): string {
+  const { text, encoding } = decode(bytes, file);
+  if (encoding === 'windows-1252')
+    warn?.(`${file} is not UTF-8, and was read as Windows-1252. If it has another encoding, save it as UTF-8`);
+  return text;
 }
 
 /** Whether a file is a ZIP archive, as every .xlsx workbook is. */

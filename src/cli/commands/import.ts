@@ -1,8 +1,9 @@
 import type { Command, Context } from '../command.ts';
+import { FORMATS } from '../../importer/choices.ts';
 import type { FileRows } from '../../importer/file-rows.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportStop } from '../../importer/import-run.ts';
-import { choicesOf, DATE_FLAGS, FORMATS, MAP_FLAG } from '../exchange/read-flags.ts';
+import { choicesOf, DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { startProgress } from '../output/progress.ts';
 
@@ -39,7 +40,7 @@ export const importing: Command = {
     const { input, out } = context;
     const { operand: file = '' } = input;
     const [{ openImportFile }, { reportImport }] = await Promise.all([
-      import('../../importer/import-file.ts'),
+      import('../exchange/open-file.ts'),
       import('../exchange/import-summary.ts'),
     ]);
     const source = await openImportFile({
@@ -71,7 +72,7 @@ async function addRows({ input, out, client }: Context, rows: FileRows, file: st
 async function restore({ input, out, client }: Context, { records }: ExportFile): Promise<Totals> {
   const [{ checkImport, runImport }, { describeStop }, { partsOf }] = await Promise.all([
     import('../../importer/import-run.ts'),
-    import('../exchange/import-summary.ts'),
+    import('../../importer/outcome.ts'),
     import('../../importer/parts.ts'),
   ]);
   const progress = await startProgress(out.stderr, 0, 'importing');

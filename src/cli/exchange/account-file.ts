@@ -6,7 +6,8 @@ import { PoolError } from '../../errors.ts';
 import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
 import { fileError, lineError } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
-import { checkChoices, headingsOf, nameOf, readContent, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { checkChoices, headingsOf, nameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
+import { readContent } from './content.ts';
 
 const FIELDS: Vocabulary = {
   ...Object.fromEntries(Object.keys(AccountRequest.properties).map((name) => [name, []])),

@@ -1,7 +1,7 @@
+import { formatMetadata } from '../../api/metadata-text.ts';
 import { parseTime } from '../../api/time.ts';
 import type { BulkItem, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { formatMetadata } from '../metadata.ts';
 
 // Our own columns: what `export --format csv` writes and `import` and `allocate --from` take back.
 

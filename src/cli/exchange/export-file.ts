@@ -2,20 +2,11 @@ import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { PoolError } from '../../errors.ts';
-import { linesOfItems, readJson } from '../../input/json.ts';
+import { type ExportRecord, type ListName, listNamed } from '../../importer/export-records.ts';
+import { readJson } from '../../input/json.ts';
 import { isStandardInput } from '../file.ts';
 
 // Reads what `ippool export` writes. See service/transfer/export-text.ts for the format.
-
-export const LISTS = ['networks', 'reservations', 'allocations', 'released', 'accounts'] as const;
-export type ListName = (typeof LISTS)[number];
-
-export interface ExportRecord {
-  readonly list: ListName;
-  /** Where it begins, counted from 1. */
-  readonly line: number;
-  readonly value: unknown;
-}
 
 const HEAD = /^\uFEFF?\{"format":"ippool","version":1,"\w+":\[[\r\n]/;
 const LIST = /(?:^\]|^\uFEFF?\{.*),"(\w+)":\[$/;
@@ -51,31 +42,6 @@ export async function* recordsOf(file: string): AsyncGenerator<ExportRecord> {
   throw new PoolError('usage', `${file} is truncated: export it again`, { field: 'FILE' });
 }
 
-/**
- * The same from a parsed export, whatever its layout and the order of its members.
- *
- * @param text what it was parsed from
- * @throws PoolError `usage`
- */
-export function* recordsOfDocument(
-  { format, version, ...lists }: Readonly<Record<string, unknown>>,
-  text: string,
-  file: string,
-): Generator<ExportRecord> {
-  if (version !== 1)
-    throw new PoolError(
-      'usage',
-      `${file} is not an export of version 1: import it with the version of ippool that wrote it`,
-      { field: 'FILE' },
-    );
-  const lines = linesOfItems(text);
-  for (const [name, items] of Object.entries(lists)) {
-    const list = listNamed(name, file);
-    if (!Array.isArray(items)) throw new PoolError('usage', `${file}: ${name} must be a list`, { field: 'FILE' });
-    for (const [index, value] of items.entries()) yield { list, line: lines.get(name)?.[index] ?? 1, value };
-  }
-}
-
 async function checkUtf8(file: string): Promise<true> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
@@ -89,12 +55,4 @@ async function checkUtf8(file: string): Promise<true> {
     );
   }
   return true;
-}
-
-function listNamed(name: string, file: string): ListName {
-  const list = LISTS.find((known) => known === name);
-  if (list !== undefined) return list;
-  throw new PoolError('usage', `${file} contains the unknown list ${name}: import it with a newer version of ippool`, {
-    field: 'FILE',
-  });
 }

@@ -1,25 +1,9 @@
-import type { ColumnChoice } from '../../input/columns.ts';
-import { DATE_ORDERS, type DateStyle } from '../../input/date.ts';
-import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
+import { FORMATS, type ReadChoices, validated } from '../../importer/choices.ts';
+import { DATE_ORDERS } from '../../input/date.ts';
 import type { Flag } from '../parse/flag.ts';
 import { flagError, type Input } from '../parse/input.ts';
 
 // The flags that settle what a file leaves open.
-
-export const FORMATS = ['csv', 'json'] as const;
-
-export interface ReadChoices {
-  /** Undefined: the content decides. */
-  readonly format: (typeof FORMATS)[number] | undefined;
-  readonly columns: readonly ColumnChoice[];
-  /** The sheets of a workbook to read; empty: all. */
-  readonly sheets: readonly string[];
-  readonly dates: DateStyle;
-  /** New names of VRFs, by their names in the file. */
-  readonly vrfs: ReadonlyMap<string, string>;
-  /** Whether rows that have only an address are free. */
-  readonly skipsUnnamed: boolean;
-}
 
 export const MAP_FLAG: Flag = {
   name: 'map',
@@ -34,20 +18,14 @@ export const DATE_FLAGS: readonly Flag[] = [
 
 /** @throws PoolError `usage` */
 export function choicesOf(input: Input): ReadChoices {
-  const offset = input.text('utc-offset');
-  if (offset !== undefined && !/^(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i.test(offset))
-    throw flagError('utc-offset', `must be Z or an offset such as +01:00, not ${offset}`);
-  const vrfs = pairsOf(input, 'rename-vrf', 'OLD=NEW');
-  const invalid = vrfs.find(([, name]) => !isVrfName(name));
-  if (invalid) throw flagError('rename-vrf', `needs a new name of ${VRF_RULE}, not ${invalid[1]}`);
-  return {
+  return validated({
     format: input.oneOf('format', FORMATS),
     columns: pairsOf(input, 'map', 'HEADING=FIELD').map(([column, field]) => ({ column, field: field.toLowerCase() })),
     sheets: [input.flags.sheet ?? []].flat().map(String), // a name may contain commas
-    dates: { order: input.oneOf('date-order', DATE_ORDERS), offset },
-    vrfs: new Map(vrfs),
+    dates: { order: input.oneOf('date-order', DATE_ORDERS), offset: input.text('utc-offset') },
+    vrfs: new Map(pairsOf(input, 'rename-vrf', 'OLD=NEW')),
     skipsUnnamed: input.on('skip-unnamed'),
-  };
+  });
 }
 
 /** A heading may contain commas and equals signs, so each flag has one pair, which is split at its last `=`. */

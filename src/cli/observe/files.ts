@@ -8,7 +8,7 @@ import { parseStatements } from '../../input/hosts/dhcpd-syntax.ts';
 import { readDhcpd } from '../../input/hosts/dhcpd.ts';
 import { readStaticHosts } from '../../input/hosts/read.ts';
 import type { StaticHosts } from '../../input/hosts/static-hosts.ts';
-import { readContent } from '../../importer/tables.ts';
+import { readContent } from '../exchange/content.ts';
 import { readText, type Warn } from '../file.ts';
 import { flagError } from '../parse/input.ts';
 import { leasesOfDhcpd } from './dhcpd.ts';

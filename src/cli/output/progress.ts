@@ -1,10 +1,7 @@
+import type { Progress } from '../../importer/progress.ts';
 import type { Sink } from './output.ts';
 
-/** The progress of a long operation. */
-export interface Progress {
-  advance(count: number, what?: string): void;
-  stop(): void;
-}
+export type { Progress };
 
 const SILENT: Progress = { advance: () => undefined, stop: () => undefined };
 

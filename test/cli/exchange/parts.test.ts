@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ExportRecord, ListName } from '../../../src/cli/exchange/export-file.ts';
+import type { ExportRecord, ListName } from '../../../src/importer/export-records.ts';
 import { type ImportPart, partsOf } from '../../../src/importer/parts.ts';
 
 function* records(list: ListName, count: number, make: (index: number) => object): Generator<ExportRecord> {

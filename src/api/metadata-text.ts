@@ -1,0 +1,38 @@
+import type { MetadataField } from './metadata-fields.ts';
+
+// Metadata as text, in flags and in the columns of tables.
+
+/** Undefined: the text is not of this kind. The service checks the rest. */
+export function parseMetadata({ kind }: MetadataField, text: string): unknown {
+  if (kind === 'whole') return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
+  if (kind === 'text' || kind === 'domain') return text;
+  const items = itemsOf(text);
+  if (kind === 'addresses') return items;
+  const pairs = items.map((item) => [item.slice(0, item.indexOf('=')), item.slice(item.indexOf('=') + 1)] as const);
+  if (items.some((item) => !item.includes('='))) return undefined;
+  return kind === 'labels' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
+}
+
+/** The text that {@link parseMetadata} takes back. @param between the items of a list */
+export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
+  if (value === undefined || value === null) return '';
+  if (kind === 'labels') return pairsOf(Object.entries(value as Record<string, string>), between);
+  if (kind === 'routes')
+    return pairsOf(
+      (value as { to: string; via: string }[]).map(({ to, via }) => [to, via] as const),
+      between,
+    );
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : (value as string[]).join(between);
+}
+
+function pairsOf(pairs: readonly (readonly [string, string])[], between: string): string {
+  return pairs.map(([key, value]) => `${key}=${value.replaceAll(/[\\,]|\s(?=\s*$)/g, String.raw`\$&`)}`).join(between);
+}
+
+/** Separated by commas, and blanks around them; a backslash before one makes it a part of the item. */
+function itemsOf(text: string): string[] {
+  const items = text.match(/(?:[^\\,]|\\.)+/gs) ?? [];
+  return items
+    .map((item) => item.replaceAll(/^\s+|(?<!\\)\s+$/g, '').replaceAll(/\\(.)/gs, '$1'))
+    .filter((item) => item !== '');
+}

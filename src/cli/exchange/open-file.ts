@@ -1,0 +1,14 @@
+import { isMapped } from '../../importer/choices.ts';
+import type { FileRows } from '../../importer/file-rows.ts';
+import { type ExportFile, readImportFile } from '../../importer/import-file.ts';
+import type { ReadOptions } from '../../importer/table-rows.ts';
+import { readContent } from './content.ts';
+import { isStreamable, recordsOf } from './export-file.ts';
+
+/** Opens a file of any known format. An export of ippool is read a line at a time. @throws PoolError `usage`, `import_refused` */
+export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
+  const { file, choices, warn } = options;
+  if (choices.format !== 'csv' && !isMapped(choices) && (await isStreamable(file)))
+    return { records: () => recordsOf(file) };
+  return readImportFile(readContent(file, warn), options);
+}

@@ -1,0 +1,40 @@
+import { PoolError } from '../errors.ts';
+import type { ColumnChoice } from '../input/columns.ts';
+import type { DateStyle } from '../input/date.ts';
+import { isVrfName, VRF_RULE } from '../net/vrf.ts';
+
+// What the user settles where a file leaves it open. Messages name each choice by its flag of `ippool import`.
+
+export const FORMATS = ['csv', 'json'] as const;
+
+export interface ReadChoices {
+  /** Undefined: the content decides. */
+  readonly format: (typeof FORMATS)[number] | undefined;
+  readonly columns: readonly ColumnChoice[];
+  /** The sheets of a workbook to read; empty: all. */
+  readonly sheets: readonly string[];
+  readonly dates: DateStyle;
+  /** New names of VRFs, by their names in the file. */
+  readonly vrfs: ReadonlyMap<string, string>;
+  /** Whether rows that have only an address are free. */
+  readonly skipsUnnamed: boolean;
+}
+
+/** @returns the same choices. @throws PoolError `usage` */
+export function validated(choices: ReadChoices): ReadChoices {
+  const { offset } = choices.dates;
+  if (offset !== undefined && !/^(?:Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/i.test(offset))
+    throw choiceError('utc-offset', `must be Z or an offset such as +01:00, not ${offset}`);
+  const invalid = [...choices.vrfs.values()].find((name) => !isVrfName(name));
+  if (invalid !== undefined) throw choiceError('rename-vrf', `needs a new name of ${VRF_RULE}, not ${invalid}`);
+  return choices;
+}
+
+/** Whether any choice is about the columns, sheets, or VRFs of a table. */
+export function isMapped({ columns, vrfs, sheets }: ReadChoices): boolean {
+  return columns.length > 0 || vrfs.size > 0 || sheets.length > 0;
+}
+
+export function choiceError(flag: string, rule: string): PoolError {
+  return new PoolError('usage', `--${flag} ${rule}`, { field: `--${flag}` });
+}

@@ -1,0 +1,80 @@
+import { LISTS, type ListName } from './export-records.ts';
+import { describePlace, type FileRows } from './file-rows.ts';
+import type { ImportStop } from './import-run.ts';
+import type { RefusedRow, RowNote, Totals } from './totals.ts';
+
+/** What becomes of the rows of a list. */
+export interface ListOutcome {
+  readonly list: ListName;
+  readonly take: number;
+  readonly change: number;
+  readonly leaveOut: number;
+  readonly refuse: number;
+}
+
+/** What becomes of a file. The rows are in the order of their lines. */
+export interface Outcome {
+  readonly lists: readonly ListOutcome[];
+  readonly changed: readonly RowNote[];
+  readonly leftOut: readonly RowNote[];
+  readonly refused: readonly RefusedRow[];
+}
+
+/** @param source has the rows that were changed or not sent; an export has none */
+export function outcomeOf(totals: Totals, source: FileRows | undefined): Outcome {
+  const refused = totals.refused.toSorted(byLine);
+  const leftOut = [...(source?.leftOut ?? []), ...totals.leftOut].sort(byLine);
+  const gone = new Set(leftOut.map(({ list, line }) => `${list} ${line}`));
+  const changed = (source?.changed ?? []).filter(({ list, line }) => !gone.has(`${list} ${line}`)).sort(byLine);
+  return { lists: linesOf(totals.counts, changed, leftOut, refused), changed, leftOut, refused };
+}
+
+/** Says what an import that stopped partway has done, and how to finish it. */
+export function describeStop({ totals, failed }: ImportStop, source?: FileRows): string {
+  const { networks = [], ...others } = failed.lines;
+  const rows = Object.values(others).flat();
+  const lines = (rows.length > 0 ? rows : networks).toSorted((a, b) => a - b);
+  const [first, last] = [lines[0], lines.at(-1)].map((line = 1) => describePlace(source?.placeOf(line) ?? { line }));
+  return (
+    `${sentenceOf(totals, 0, 'Before it stopped, this run imported')}. The request for ${first} to ${last} was not confirmed, ` +
+    'and no later one was sent. Run the same command again to import the rest'
+  );
+}
+
+function byLine(a: RowNote, b: RowNote): number {
+  return a.line - b.line;
+}
+
+function linesOf(counts: Totals['counts'], ...notes: readonly (readonly RowNote[])[]): ListOutcome[] {
+  const [changed = [], leftOut = [], refused = []] = notes;
+  return LISTS.flatMap((list) => {
+    const linesIn = (some: readonly RowNote[]) =>
+      new Set(some.filter((row) => row.list === list).map(({ line }) => line));
+    const [change, leaveOut, refuse] = [linesIn(changed).size, linesIn(leftOut).size, linesIn(refused).size];
+    const take = Math.max(counts[list] - change, 0);
+    return take + change + leaveOut + refuse === 0 ? [] : [{ list, take, change, leaveOut, refuse }];
+  });
+}
+
+/** Such as `Imported 1 network and 2 allocations (1 left out)`. */
+export function sentenceOf({ counts, unchanged }: Totals, leftOut: number, verb: string): string {
+  const { networks, reservations, allocations, released, accounts } = counts;
+  const parts = [
+    plural(networks, 'network'),
+    ...(reservations === 0 ? [] : [plural(reservations, 'reservation')]),
+    ...(accounts === 0 ? [] : [plural(accounts, 'account')]),
+    plural(allocations, 'allocation'),
+    ...(released === 0 ? [] : [`${released} cooling or sticky ${released === 1 ? 'address' : 'addresses'}`]),
+  ];
+  const apart = [
+    ...(unchanged === 0 ? [] : [`${unchanged} already there`]),
+    ...(leftOut === 0 ? [] : [`${leftOut} left out`]),
+  ];
+  const last = parts.pop() ?? '';
+  const list = parts.length === 0 ? last : `${parts.join(', ')} and ${last}`;
+  return `${verb} ${list}${apart.length === 0 ? '' : ` (${apart.join(', ')})`}`;
+}
+
+function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
