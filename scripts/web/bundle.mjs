@@ -31,6 +31,7 @@ export async function bundleConsole() {
     legalComments: 'none',
     // The client loads it for Unix sockets only.
     external: ['*/node-fetch.ts'],
+    alias: { 'csv-parse/sync': 'csv-parse/browser/esm/sync' },
     tsconfigRaw: {},
     logLevel: 'warning',
   });

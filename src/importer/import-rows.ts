@@ -1,9 +1,8 @@
-import type { Client } from '../client/client.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { type Batch, batchesOf, batchesOfGroups, partOfBatch } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
-import { runImport } from './import-run.ts';
+import { type ImportClient, runImport } from './import-run.ts';
 import { describeStop } from './outcome.ts';
 import { KnownNetworks } from './known-networks.ts';
 import { rivalsOf } from './rivals.ts';
@@ -11,7 +10,7 @@ import { checkBatch } from './row-check.ts';
 import { Totals } from './totals.ts';
 
 export interface RowImportOptions {
-  readonly client: Client;
+  readonly client: ImportClient;
   readonly file: string;
   readonly isStrict: boolean;
   readonly warn: Warn;

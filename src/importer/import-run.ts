@@ -1,10 +1,12 @@
-import { setImmediate } from 'node:timers/promises';
 import { ApiError, type Client, type ImportRequest, type ImportResult } from '../client/client.ts';
 import type { ImportPart } from './parts.ts';
 import { Totals } from './totals.ts';
 
+/** The calls that an import makes. */
+export type ImportClient = Pick<Client, 'import' | 'networks'>;
+
 export interface ImportRunOptions {
-  readonly client: Client;
+  readonly client: ImportClient;
   /** Reads the file again for each call. */
   readonly parts: () => AsyncIterable<ImportPart> | Iterable<ImportPart>;
   /** Called with the number of rows of each finished part. */
@@ -52,11 +54,7 @@ export async function runImport(options: ImportRunOptions): Promise<Totals> {
 }
 
 /** Rows that are refused between the check and the import arrive as an error. */
-export async function send(client: Client, request: ImportRequest, dryRun: boolean): Promise<ImportResult> {
-  // The service may have closed an idle connection while a large file was prepared. That is noticed only after a poll for I/O,
-  // which comes between two turns of the event loop.
-  await setImmediate();
-  await setImmediate();
+export async function send(client: ImportClient, request: ImportRequest, dryRun: boolean): Promise<ImportResult> {
   try {
     return await client.import(request, { dryRun });
   } catch (error) {

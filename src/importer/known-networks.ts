@@ -1,4 +1,4 @@
-import type { Client, Network } from '../client/client.ts';
+import type { Network } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
@@ -6,6 +6,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
+import type { ImportClient } from './import-run.ts';
 
 interface Known {
   readonly cidr: Cidr;
@@ -15,12 +16,12 @@ interface Known {
 
 /** The networks of the service and of a file. The service is asked once, and only if a file needs it. */
 export class KnownNetworks {
-  readonly #client: Client;
+  readonly #client: ImportClient;
   readonly #rows: FileRows;
   #existing: Promise<Network[]> | undefined;
   #roles: Map<unknown, string> | undefined;
 
-  constructor(client: Client, rows: FileRows) {
+  constructor(client: ImportClient, rows: FileRows) {
     this.#client = client;
     this.#rows = rows;
   }

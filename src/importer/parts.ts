@@ -25,11 +25,12 @@ export async function* partsOf(
   records: AsyncIterable<ExportRecord> | Iterable<ExportRecord>,
 ): AsyncGenerator<ImportPart> {
   const networks = new Map<unknown, ExportRecord>();
+  const encoder = new TextEncoder();
   let rows: ExportRecord[] = [];
   let bytes = 0;
   let isFirst = true;
   for await (const record of records) {
-    const length = Buffer.byteLength(JSON.stringify(record.value));
+    const length = encoder.encode(JSON.stringify(record.value)).length;
     const isNetwork = record.list === 'networks';
     const isFull = bytes + length > MAX_BYTES || rows.length >= (isNetwork ? MAX_NETWORKS : MAX_ROWS);
     const isBehindNetworks = !isFirst && !isNetwork && rows.at(-1)?.list === 'networks';

@@ -1,10 +1,10 @@
-import type { Client, ImportResult } from '../client/client.ts';
+import type { ImportResult } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { type Batch, partOfBatch, remainingOf } from './batches.ts';
 import type { FileRows, RowListName } from './file-rows.ts';
-import { send } from './import-run.ts';
+import { type ImportClient, send } from './import-run.ts';
 import type { KnownNetworks } from './known-networks.ts';
 import type { ImportPart } from './parts.ts';
 
@@ -17,7 +17,7 @@ const OPTIONAL: ReadonlySet<string> = new Set([
 ]);
 
 export interface RowCheckOptions {
-  readonly client: Client;
+  readonly client: ImportClient;
   readonly rows: FileRows;
   readonly networks: KnownNetworks;
   /** Whether a refused row is taken without the refused field, or left out. Otherwise, it stays refused. */

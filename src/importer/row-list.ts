@@ -3,8 +3,10 @@
  * million objects would not fit beside a data folder.
  */
 export class RowList {
-  #bytes = Buffer.allocUnsafe(64 * 1024);
+  #bytes = new Uint8Array(64 * 1024);
   #used = 0;
+  readonly #encoder = new TextEncoder();
+  readonly #decoder = new TextDecoder();
   readonly #starts: number[] = [];
   /** 0 for a row that was removed. */
   readonly #sizes: number[] = [];
@@ -17,8 +19,12 @@ export class RowList {
   replace(index: number, value: unknown): void {
     const json = JSON.stringify(value);
     const needed = this.#used + 3 * json.length;
-    if (needed > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * needed);
-    const size = this.#bytes.write(json, this.#used);
+    if (needed > this.#bytes.length) {
+      const larger = new Uint8Array(2 * needed);
+      larger.set(this.#bytes);
+      this.#bytes = larger;
+    }
+    const size = this.#encoder.encodeInto(json, this.#bytes.subarray(this.#used)).written;
     this.#starts[index] = this.#used;
     this.#sizes[index] = size;
     this.#used += size;
@@ -39,7 +45,7 @@ export class RowList {
 
   at(index: number): unknown {
     const start = this.#starts[index] ?? 0;
-    return JSON.parse(this.#bytes.toString('utf8', start, start + this.sizeOf(index)));
+    return JSON.parse(this.#decoder.decode(this.#bytes.subarray(start, start + this.sizeOf(index))));
   }
 
   lineOf(index: number): number {

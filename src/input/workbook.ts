@@ -24,7 +24,7 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
   try {
     const parts = unpack(bytes, file);
     refuseUncalculated(parts, file);
-    const sheets = await readXlsxFile<string>(withErrorsAsText(parts) ?? bytes, { parseNumber: numberAsShown });
+    const sheets = await readXlsxFile<string>(repack(parts), { parseNumber: numberAsShown });
     return sheets.flatMap(({ sheet, data }) => {
       const all = data.flatMap((values, index) => rowOf(index + 1, values.map(textOf)) ?? []);
       const { titles, header } = headOf(all.slice(0, HEADER_WITHIN), count);
@@ -85,9 +85,11 @@ function refuseUncalculated(parts: Parts, file: string): void {
   }
 }
 
-/** The library reads an error such as #REF! as an empty cell. Undefined if the workbook has none. */
-function withErrorsAsText(parts: Parts): Uint8Array | undefined {
-  if (!parts.some(({ xml }) => ERROR_TYPE.test(xml))) return undefined;
+/**
+ * The workbook as the library needs it. It would read an error such as #REF! as an empty cell, and unpack a large compressed sheet
+ * in a worker, which the console's content security policy forbids.
+ */
+function repack(parts: Parts): Uint8Array {
   const files = parts.map(
     ({ path, xml }) => [path, strToU8(xml.replaceAll(new RegExp(ERROR_TYPE, 'g'), '$1t="str"'))] as const,
   );

@@ -1,8 +1,10 @@
+import { setImmediate } from 'node:timers/promises';
+import type { Client } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
 import { FORMATS } from '../../importer/choices.ts';
 import type { FileRows } from '../../importer/file-rows.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
-import type { ImportStop } from '../../importer/import-run.ts';
+import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { startProgress } from '../output/progress.ts';
@@ -59,7 +61,7 @@ export const importing: Command = {
 async function addRows({ input, out, client }: Context, rows: FileRows, file: string): Promise<Totals> {
   const { checkRows, importRows } = await import('../../importer/import-rows.ts');
   const options = {
-    client: await client(),
+    client: importClientOf(await client()),
     file,
     isStrict: input.on('strict'),
     warn: (text: string) => out.warn(text),
@@ -78,7 +80,7 @@ async function restore({ input, out, client }: Context, { records }: ExportFile)
   const progress = await startProgress(out.stderr, 0, 'importing');
   try {
     const options = {
-      client: await client(),
+      client: importClientOf(await client()),
       parts: () => partsOf(records()),
       advance: (rows: number) => progress.advance(rows),
       stopped: (stop: ImportStop) => {
@@ -91,4 +93,17 @@ async function restore({ input, out, client }: Context, { records }: ExportFile)
   } finally {
     progress.stop();
   }
+}
+
+function importClientOf(client: Client): ImportClient {
+  return {
+    networks: client.networks,
+    import: async (request, options) => {
+      // The service may have closed an idle connection while a large file was prepared. Node notices that only after a poll
+      // for I/O, which comes between two turns of the event loop.
+      await setImmediate();
+      await setImmediate();
+      return client.import(request, options);
+    },
+  };
 }
