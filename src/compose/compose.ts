@@ -141,7 +141,7 @@ export async function openFolder(dir: string | undefined, fatal: (error: PoolErr
   await open();
   await sweep();
   health.phase = 'ready';
-  // Whoever has the data folder needs no token.
+  // A caller with access to the data folder needs no token.
   return { handle: createHandler({ ...http, identify: anonymous }), close };
 }
 

@@ -6,9 +6,9 @@ export const MIB = 1024 * 1024;
 export const FILE_BYTES = 500 * MIB;
 /** Maximum size of a file of settings, templates, or a secret. */
 export const SETTINGS_BYTES = 16 * MIB;
-/** Maximum number of rows in a table. A sheet of Excel has half as many. */
+/** Maximum number of rows in a table. An Excel sheet has about half as many. */
 export const ROW_LIMIT = 2_000_000;
-/** Maximum number of columns, which is that of Excel. */
+/** Maximum number of columns, the same as in Excel. */
 export const COLUMN_LIMIT = 16_384;
 /** Maximum depth of nested lists, objects, elements, or blocks. */
 export const DEPTH_LIMIT = 64;

@@ -85,7 +85,7 @@ export function layOut(options: LayoutOptions): Layout {
   return layout;
 }
 
-/** What no block uses of a CIDR that is no container. */
+/** Returns the unused parts of a CIDR that is not a container. */
 export function vacantIn({ tree }: AddressSpace, vrf: string, cidr: Cidr): FreeBlocks {
   const free = new FreeBlocks(cidr);
   for (const child of tree.children({ vrf, cidr })) free.learn(child.cidr);
