@@ -1,6 +1,7 @@
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { PoolError } from '../errors.ts';
+import { CoolingNetworks } from './cooling-networks.ts';
 import { creatorOf } from './creator.ts';
 import { DeletedBlocks } from './deleted.ts';
 import type { NetworkPart, PoolEvent } from './events.ts';
@@ -9,6 +10,7 @@ import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } f
 import { settingsOf } from './network-settings.ts';
 import type { MetadataFilter } from './tree/metadata-index.ts';
 import { Network } from './network.ts';
+import { NetworkViews } from './network-views.ts';
 import { spellingsOf } from './normalize.ts';
 import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
@@ -31,8 +33,8 @@ export class AddressSpace {
   readonly deleted = new DeletedBlocks();
   readonly timed = new TimedNetworks();
   readonly #records: AllocationRecords;
-  /** The networks in which time may end something: {@link advance} runs for every exact read, so it must not visit all. */
-  readonly #cooling = new Set<Network>();
+  readonly #cooling = new CoolingNetworks();
+  readonly #views = new NetworkViews();
   readonly #seed: number;
   #time = 0;
   /** How many networks have been added. */
@@ -51,6 +53,18 @@ export class AddressSpace {
   /** The networks of a VRF. */
   inVrf(vrf: string): readonly Network[] {
     return this.#networks.inVrf(vrf);
+  }
+
+  /** All networks, in the order of {@link ./tree/network-order.ts}. */
+  ordered(): Network[] {
+    const ordered: Network[] = [];
+    for (const vrf of this.tree.vrfs) for (const network of this.inVrf(vrf)) ordered.push(network);
+    return ordered;
+  }
+
+  /** What `capture` returns for each of some networks as they are now, however late it is read; see {@link NetworkViews}. */
+  view<T>(networks: readonly Network[], capture: (network: Network) => T): Generator<T> {
+    return this.#views.open(networks, this.#added, capture);
   }
 
   /** The latest time of an event; milliseconds since 1970. */
@@ -145,10 +159,7 @@ export class AddressSpace {
   /** Ends what ends by time: cool-downs, and what can be restored. @param now milliseconds since 1970 */
   advance(now: number): void {
     this.deleted.advance(now);
-    for (const network of this.#cooling) {
-      network.advance(now);
-      if (network.released?.isEmpty ?? true) this.#cooling.delete(network);
-    }
+    this.#cooling.advance(now);
   }
 
   /**
@@ -169,6 +180,7 @@ export class AddressSpace {
       if (isContainerEvent(event)) this.tree.apply(event);
       return;
     }
+    this.#views.keep(network);
     if ('expires_at' in event) this.timed.add(network);
     switch (event.type) {
       case 'network_updated': {
@@ -206,6 +218,7 @@ export class AddressSpace {
       case 'ip_allocated': {
         const allocation = allocationOf(network, event);
         network.put(allocation);
+        this.#cooling.add(network);
         if (!event.requested) cursorAt(network, allocation.offset).moveTo(allocation.last);
         return;
       }
@@ -241,6 +254,7 @@ export class AddressSpace {
   }
 
   #remove(network: Network): void {
+    this.#views.keep(network);
     this.#networks.remove(network);
     this.tree.removed(network);
     this.#cooling.delete(network);

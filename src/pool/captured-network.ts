@@ -34,7 +34,7 @@ export interface CapturedNetwork extends NetworkHead {
 
 const NONE: readonly never[] = [];
 
-/** A snapshot captures all networks in one turn of the event loop, so this copies references and leaves all other work to the reader. */
+/** A change may have to wait for this, so it copies references and leaves all other work to the reader. */
 export function capture(network: Network): CapturedNetwork {
   const { reservations, released } = network;
   return {

@@ -1,11 +1,12 @@
 import { attributesOf } from './allocation.ts';
 import { AllocationIds } from './allocation-id.ts';
-import { capture, type CapturedNetwork } from './captured-network.ts';
+import { capture } from './captured-network.ts';
 import type { Container } from './tree/container.ts';
 import type { Deletion } from './deleted.ts';
 import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from './events.ts';
 import { byPosition } from './tree/network-order.ts';
 import { type AddressSpace } from './address-space.ts';
+import type { Network } from './network.ts';
 import { settingsOf } from './network-settings.ts';
 import {
   allocationEventsOf,
@@ -29,53 +30,52 @@ export interface ExportFilter {
  * each node of a cluster has its own.
  */
 export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
-  // The index has the networks in the order of `byPosition`.
-  const networks = pool.tree.vrfs.flatMap((vrf) =>
-    pool
-      .inVrf(vrf)
-      .filter(({ id }) => includes(id))
-      .map(capture),
-  );
+  const networks = pool.ordered();
   const containers = [...pool.tree.containers]
     .filter(({ id }) => includes(id))
     .sort(byPosition)
     .map(containerRecord);
   const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
   const ids = new AllocationIds();
+  /** Each section has its own view, so that nothing is kept of a network once the section has passed it. */
+  const view = <T>(read: (network: Network) => T) =>
+    pool.view(networks, (network) => (includes(network.id) ? read(network) : undefined));
+  const added = view((network) => [networkAdded(network)]);
   return {
     networks: (function* () {
       yield* containers;
-      for (const network of networks) yield networkRecord(networkAdded(network));
+      yield* records(added, networkRecord);
       for (const deletion of deleted) yield deletedRecord(deletion, now);
     })(),
     reservations: records(
-      networks.filter(({ reservations }) => reservations.length > 0),
-      reservationEventsOf,
+      view((network) => (network.reservations.size > 0 ? reservationEventsOf(capture(network)) : undefined)),
       reservationRecord,
     ),
     allocations: records(
-      networks.filter(({ count }) => count > 0),
-      allocationEventsOf,
+      view((network) => (network.count > 0 ? allocationEventsOf(capture(network)) : undefined)),
       (event) => allocationRecord(event, ids.ofEvent(event)),
     ),
     released: records(
-      networks.filter(({ coolingOnly, returnable }) => coolingOnly.length + returnable.length > 0),
-      coolingEventsOf,
+      view((network) => (network.released?.isEmpty === false ? coolingEventsOf(capture(network)) : undefined)),
       (event) => releasedRecord(event, now),
     ),
   };
 }
 
-/** @param networks only those with events, because a reader can pause only after a record */
+/** Steps without a record after which a reader gets the chance to pause. */
+const IDLE_STEPS = 1000;
+
+/** @param networks the events of each; undefined: it has none */
 function* records<E>(
-  networks: readonly CapturedNetwork[],
-  eventsOf: (network: CapturedNetwork) => Iterable<E>,
+  networks: Iterable<Iterable<E> | undefined>,
   toRecord: (event: E) => object | undefined,
-): Generator<object> {
-  for (const network of networks) {
-    for (const event of eventsOf(network)) {
+): Generator<object | undefined> {
+  let idle = 0;
+  for (const events of networks) {
+    if (!events && ++idle % IDLE_STEPS === 0) yield undefined;
+    for (const event of events ?? []) {
       const record = toRecord(event);
-      if (record) yield record;
+      if (record || ++idle % IDLE_STEPS === 0) yield record;
     }
   }
 }

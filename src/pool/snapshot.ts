@@ -26,10 +26,10 @@ const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
  * The shortest history that leads to the current state: applied to an empty pool, it gives an equal pool.
  *
  * The state is that of the moment of the call. The events are created one by one as they are read, so that a caller can spread
- * the work while the pool changes. {@link ./table/snapshot-view.ts} says what that costs.
+ * the work while the pool changes. {@link ./network-views.ts} and {@link ./table/snapshot-view.ts} say what that costs.
  */
 export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
-  const captured = Array.from(pool.networks, capture);
+  const captured = pool.view([...pool.networks], capture);
   const containers = [...pool.tree.containers].map(containerAdded);
   const { time } = pool;
   const deleted = pool.deleted.at(time);

@@ -49,8 +49,9 @@ export interface Reducer<E extends DomainEvent = DomainEvent> {
   /**
    * The state of the moment of the call for people and programs, from which an import restores it: lists by the name of
    * their section, which belongs to one family. Equal states give equal lists. Read the sections in their order, once.
+   * Undefined in a list is not a record, but a chance to pause during a long search for one.
    */
-  export(filter: ExportFilter): Readonly<Record<string, Iterable<object>>>;
+  export(filter: ExportFilter): Readonly<Record<string, Iterable<object | undefined>>>;
   /** What events, which are decided on the current state, require of the state that they meet in a shared log. */
   requirementsOf(events: readonly E[]): Requirements;
   /** What claims are tested against. Each family answers for its own networks, spaces, and counters. */
@@ -208,7 +209,7 @@ export class Reducers implements ClaimedState {
   }
 
   /** All sections of all families at the moment of the call; see {@link Reducer.export}. */
-  export(filter: ExportFilter): (readonly [section: string, items: Iterable<object>])[] {
+  export(filter: ExportFilter): (readonly [section: string, items: Iterable<object | undefined>])[] {
     return this.#reducers.flatMap((reducer) => Object.entries(reducer.export(filter)));
   }
 

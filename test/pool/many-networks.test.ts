@@ -3,8 +3,10 @@ import { describe, it } from 'node:test';
 import { Bitset } from '../../src/collections/bitset.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { exportOf } from '../../src/pool/export.ts';
+import { Network } from '../../src/pool/network.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { statsOf } from '../../src/service/networks/network-stats.ts';
+import { exportText } from '../../src/service/transfer/export-text.ts';
 import { FillLevels } from '../../src/service/reports/fill-levels.ts';
 
 const ORIGIN = { at: 1_700_000_000_000, actor: 'test', request_id: 'r' };
@@ -13,7 +15,13 @@ const SETTINGS = { excluded: [], strategy: 'lowest' } as const;
 function poolOf(count: number): AddressSpace {
   const pool = new AddressSpace();
   for (let n = 0; n < count; n++) {
-    pool.apply({ type: 'network_added', network: `n${n}`, cidr: `10.0.${n}.0/24`, ...SETTINGS, ...ORIGIN });
+    pool.apply({
+      type: 'network_added',
+      network: `n${n}`,
+      cidr: `10.${n >> 8}.${n % 256}.0/24`,
+      ...SETTINGS,
+      ...ORIGIN,
+    });
   }
   return pool;
 }
@@ -44,6 +52,54 @@ describe('a pool with many networks', () => {
     const [first] = sectionsOf(pool).networks;
     assert.ok(first);
     assert.equal(formatted.mock.callCount(), 2); // created_at and updated_at
+  });
+
+  it('captures a network for a snapshot only when it is read or changed, and only once', (t) => {
+    const pool = poolOf(20);
+    const captured = t.mock.method(Network.prototype, 'snapshotView');
+    const events = snapshotOf(pool)[Symbol.iterator]();
+    assert.equal(captured.mock.callCount(), 0);
+    events.next();
+    for (const n of [0, 7]) for (const host of [2, 3]) allocate(pool, n, `vm-${host}`, host);
+    assert.deepEqual(
+      captured.mock.calls.map((call) => call.this.id),
+      ['n0', 'n7'],
+    );
+    events.return?.();
+  });
+
+  it('lets the reader of an export pause while it passes networks without records', () => {
+    const pool = poolOf(3000);
+    const sections = exportOf(pool, { now: ORIGIN.at, includes: (id) => id === 'n2999' });
+    const pieces = [...exportText(Object.entries(sections))];
+    assert.ok(pieces.length > 8, `${pieces.length} pieces`);
+    assert.equal(JSON.parse(pieces.join('')).networks.length, 1);
+  });
+
+  it('advances only the networks in which a cool-down ends', (t) => {
+    const pool = poolOf(20);
+    for (let n = 0; n < 20; n++) {
+      allocate(pool, n, 'a');
+      const released = { network: `n${n}`, ip: `10.0.${n}.2`, vm_id: 'a', nic: '', reason: 'released' } as const;
+      pool.apply({ type: 'ip_released', ...released, cooling_until: ORIGIN.at + 100 - n, ...ORIGIN });
+    }
+    const advanced = t.mock.method(Network.prototype, 'advance');
+    pool.advance(ORIGIN.at + 82);
+    assert.equal(advanced.mock.callCount(), 2);
+    assert.deepEqual(
+      ['n17', 'n18', 'n19'].map((id) => pool.network(id).available),
+      [253n, 254n, 254n],
+    );
+  });
+
+  it('shows merged networks as they were to a reader that has not reached them', () => {
+    const pool = poolOf(4);
+    for (const n of [2, 3]) allocate(pool, n, `vm-${n}`);
+    const [expected, events] = [[...snapshotOf(pool)], snapshotOf(pool)];
+    const parts = [{ network: 'n2', cidr: '10.0.2.0/23', ...SETTINGS }];
+    pool.apply({ type: 'networks_reshaped', network: 'n2', merged: ['n3'], parts, ...ORIGIN });
+    assert.equal(pool.network('n2').count, 2);
+    assert.deepEqual([...events], expected);
   });
 
   it('exports the state at the moment of the call, whatever changes before it is read', () => {

@@ -53,6 +53,11 @@ export class Cooldown {
     return this.#addresses;
   }
 
+  /** Before this time, {@link expire} has nothing to do; milliseconds since 1970. */
+  get nextEnd(): number {
+    return Math.min(this.#coolingEnds.peekValue() ?? Infinity, this.#stickyEnds.peekValue() ?? Infinity);
+  }
+
   /** The cooling span that includes an offset. */
   at(offset: bigint): CoolingSpan | undefined {
     return this.#cooling.get(offset);

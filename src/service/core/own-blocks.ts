@@ -43,11 +43,7 @@ export function orderedNetworks(
   tenants: TenantTable,
   scope: Pick<Scope, 'networks' | 'tenant'>,
 ): Network[] {
-  const own = ownBlocks(pool, tenants, scope);
-  if (own) return own.sort(byPosition);
-  const ordered: Network[] = [];
-  for (const vrf of pool.tree.vrfs) for (const network of pool.inVrf(vrf)) ordered.push(network);
-  return ordered;
+  return ownBlocks(pool, tenants, scope)?.sort(byPosition) ?? pool.ordered();
 }
 
 /**

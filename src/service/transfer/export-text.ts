@@ -15,19 +15,22 @@ const CHARACTERS = 32 * 1024;
  *   {"network":"default","ip":"10.0.0.3",…}
  *   ]}
  *
- * U+FFFD is written as \ufffd: a receiver can then tell it from bytes that are not UTF-8.
+ * U+FFFD is written as \ufffd: a receiver can then tell it from bytes that are not UTF-8. A piece may be empty: it lets
+ * the reader pause while no record is found.
  */
 export function* exportText(
-  sections: Iterable<readonly [section: string, items: Iterable<object>]>,
+  sections: Iterable<readonly [section: string, items: Iterable<object | undefined>]>,
 ): Generator<string> {
   let text = `{"format":"ippool","version":${EXPORT_VERSION}`;
   for (const [section, items] of sections) {
     text += `,${JSON.stringify(section)}:[`;
     let before = '\n';
     for (const item of items) {
-      text += before + JSON.stringify(item).replaceAll('\ufffd', '\\ufffd');
-      before = ',\n';
-      if (text.length < CHARACTERS) continue;
+      if (item) {
+        text += before + JSON.stringify(item).replaceAll('\ufffd', '\\ufffd');
+        before = ',\n';
+        if (text.length < CHARACTERS) continue;
+      }
       yield text;
       text = '';
     }
