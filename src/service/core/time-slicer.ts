@@ -1,7 +1,12 @@
+import { sortStepwise } from '../../collections/stepwise-sort.ts';
 import { PoolError } from '../../errors.ts';
 
 /** Steps between two turns of the event loop: about a millisecond of work. */
 const SLICE = 4000;
+/** Steps that it takes to look at a network, which is seldom in the processor's cache. */
+export const GLANCE = 4;
+/** Steps of a comparison in a sort. */
+const COMPARISON = 2;
 
 /** Lets only one of all long searches work in each turn of the event loop, so that many delay other requests no longer than one. */
 export class Scheduler {
@@ -27,7 +32,7 @@ export class TimeSlicer {
   readonly #isAbandoned: () => boolean;
   #steps = 0;
 
-  constructor(scheduler: Scheduler, isAbandoned: () => boolean) {
+  constructor(scheduler = new Scheduler(), isAbandoned = () => false) {
     this.#scheduler = scheduler;
     this.#isAbandoned = isAbandoned;
   }
@@ -43,5 +48,33 @@ export class TimeSlicer {
     this.#steps = 0;
     await this.#scheduler.next();
     if (this.#isAbandoned()) throw new PoolError('invalid_request', 'The client has disconnected');
+  }
+
+  /** Runs work that yields between its parts. @param steps of each unit that it yields; yielding anything but a number counts as one */
+  async run<T>(work: Iterator<unknown, T, void>, steps = 1): Promise<T> {
+    for (;;) {
+      const part = work.next();
+      if (part.done) return part.value;
+      if (this.isDue(steps * (typeof part.value === 'number' ? part.value : 1))) await this.pause();
+    }
+  }
+
+  /** @param steps of each visit */
+  async each<T>(items: Iterable<T>, visit: (item: T) => unknown, steps = GLANCE): Promise<void> {
+    for (const item of items) {
+      visit(item);
+      if (this.isDue(steps)) await this.pause();
+    }
+  }
+
+  async filter<T>(items: Iterable<T>, isKept: (item: T) => boolean, steps = GLANCE): Promise<T[]> {
+    const kept: T[] = [];
+    await this.each(items, (item) => isKept(item) && kept.push(item), steps);
+    return kept;
+  }
+
+  /** A stable sort, into a new list. */
+  sort<T extends object>(items: readonly T[], compare: (a: T, b: T) => number): Promise<T[]> {
+    return this.run(sortStepwise(items, compare), COMPARISON);
   }
 }
