@@ -1,6 +1,6 @@
 import type { AgentSettings } from '../settings.ts';
 
-/** Where config/libvirt/hook.sh looks for its settings. */
+/** Where the hooks in config/libvirt/ and config/proxmox/ look for their settings. */
 export const HOOK_SETTINGS_PATH = '/etc/ippool/hook.conf';
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot', "'": 'apos' };
@@ -9,7 +9,7 @@ const ENTITIES: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>':
 export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' | 'bindings'>): string {
   const names = (key: 'libvirt_network' | 'bridge') => bindings.flatMap((binding) => binding[key] ?? []);
   return [
-    '# Settings of the libvirt hook, which ippool setup libvirt derives from those of the agent.',
+    '# Settings of the hook, which ippool setup derives from those of the agent.',
     `IPPOOL_HOOK_SOCKET=${quoted(socket)}`,
     `IPPOOL_HOOK_NETWORKS=${quoted(names('libvirt_network').map(asInXml).join('\n'))}`,
     `IPPOOL_HOOK_BRIDGES=${quoted(names('bridge').map(asInXml).join('\n'))}`,

@@ -43,7 +43,7 @@ export async function serveSocket(path: string, routes: Routes): Promise<{ close
 async function answer(request: IncomingMessage, routes: Routes): Promise<[status: number, body: string]> {
   const route = `${request.method ?? ''} ${request.url ?? ''}`;
   const handler = routes[route];
-  if (!handler) return [404, `The agent does not know ${route}. Run ippool setup libvirt again to update the hook`];
+  if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
     return [200, await handler(await text(request))];
   } catch (error) {

@@ -41,7 +41,7 @@ export class Deletions {
     const suspects = [...this.#suspects].filter(isStopped);
     this.#suspects.clear();
     if (suspects.length === 0) return;
-    await this.#hooks.watch(async (touched) => {
+    await this.#hooks.activity.watch(async (touched) => {
       const missing = await this.#domains.missing(suspects);
       const deleted = missing.filter((uuid) => !touched.has(uuid) && isStopped(uuid));
       await Promise.all(deleted.map((uuid) => this.#agent.release(uuid)));

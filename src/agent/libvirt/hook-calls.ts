@@ -1,8 +1,9 @@
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
+import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
+import { FORCE_MINUTES, refusalOf } from '../hooks/refusal.ts';
 import { hasNic, localVmOf } from './nics.ts';
-import { refusalOf } from '../hooks/refusal.ts';
 
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.
@@ -24,7 +25,7 @@ import { refusalOf } from '../hooks/refusal.ts';
  */
 const MIGRATION_MS = 30_000;
 const PLUG_MS = 60_000;
-export const FORCE_MINUTES = 5;
+const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 
 interface Migration {
   readonly name: string;
@@ -34,14 +35,13 @@ interface Migration {
 
 /** Answers the hooks of libvirt, and remembers what reconciliation must not disturb. It never calls libvirt, which would deadlock. */
 export class HookCalls {
+  readonly activity = new Activity();
   readonly #agent: Agent;
   /** By UUID. `prepare` does not say whether it belongs to a migration. */
   readonly #migrations = new Expiring<Migration>(MIGRATION_MS);
   /** By UUID and MAC, the NICs that are being plugged in. The XML of a domain shows them only afterwards. */
   readonly #plugs = new Expiring<true>(PLUG_MS);
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
-  readonly #running = new Set<{ readonly uuid: string }>();
-  readonly #watches = new Set<Set<string>>();
 
   constructor(agent: Agent) {
     this.#agent = agent;
@@ -75,7 +75,7 @@ export class HookCalls {
 
   async release({ uuid }: DomainDefinition): Promise<void> {
     this.#migrations.delete(uuid);
-    await this.#tracked(uuid, () => this.#agent.stopped(uuid));
+    await this.activity.track(uuid, () => this.#agent.stopped(uuid));
   }
 
   /** Lets the next start of a domain take it from another host. */
@@ -105,17 +105,6 @@ export class HookCalls {
     this.#plugs.delete(`${uuid} ${mac}`);
   }
 
-  /** @param task gets the UUIDs of the domains whose hooks have run since it began. What libvirt has said about them may be outdated */
-  async watch<Result>(task: (touched: ReadonlySet<string>) => Promise<Result>): Promise<Result> {
-    const touched = new Set([...this.#running].map(({ uuid }) => uuid));
-    this.#watches.add(touched);
-    try {
-      return await task(touched);
-    } finally {
-      this.#watches.delete(touched);
-    }
-  }
-
   /** @param serve unless the start is forced or belongs to a migration */
   async #start(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
     if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.receive(vm);
@@ -134,19 +123,10 @@ export class HookCalls {
   ): Promise<Served | undefined> {
     const vm = localVmOf(domain, this.#agent.settings.bindings);
     if (vm.nics.length === 0) return undefined;
-    return this.#tracked(vm.id, () => serve(vm)).catch((error: unknown) => {
-      throw refusalOf(error, vm.id);
-    });
-  }
-
-  async #tracked<Result>(uuid: string, call: () => Result): Promise<Awaited<Result>> {
-    const running = { uuid };
-    this.#running.add(running);
-    for (const touched of this.#watches) touched.add(uuid);
-    try {
-      return await call();
-    } finally {
-      this.#running.delete(running);
-    }
+    return this.activity
+      .track(vm.id, () => serve(vm))
+      .catch((error: unknown) => {
+        throw refusalOf(error, { force: `${HOOK} force ${vm.id}`, remove: 'undefine' });
+      });
   }
 }

@@ -2,12 +2,13 @@ import { renderConfig } from '../../guest/render.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
+import { FORCE_MINUTES } from '../hooks/refusal.ts';
+import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
 import { followEvents } from './events.ts';
-import { FORCE_MINUTES, HookCalls } from './hook-calls.ts';
+import { HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
-import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { Watcher } from './watcher.ts';
 
 const URI = 'qemu:///system';

@@ -43,7 +43,7 @@ export class Reconciler {
    * @throws Error if libvirt cannot be asked; nothing has been changed then
    */
   pass(hasChanged: (name: string) => boolean): Promise<Outcome> {
-    return this.#hooks.watch((touched) => this.#pass(hasChanged, touched));
+    return this.#hooks.activity.watch((touched) => this.#pass(hasChanged, touched));
   }
 
   /** The UUID that had a name in the last pass. */

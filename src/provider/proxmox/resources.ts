@@ -4,6 +4,7 @@ import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
 import { present } from '../present.ts';
 import { parseAlias } from './alias.ts';
 import type { GuestConfig, Guest, IpamEntry, Subnet, Vnet } from './cluster.ts';
+import { macIn, parseProperties } from './properties.ts';
 
 export function toNetwork({ vnet, alias = '' }: Vnet): ObservedNetwork {
   return { kind: 'network', id: vnet, name: parseAlias(alias).name || vnet, cidrs: [] };
@@ -38,8 +39,7 @@ export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: R
     const { ip, ip6 } = type === 'lxc' ? device : parseProperties(text(nic.replace('net', 'ipconfig')));
     const known = present({
       network: vnets.has(device.bridge ?? '') ? device.bridge : undefined,
-      // Its key is `hwaddr`, `macaddr`, or the model of the device, as in `virtio=BC:24:11:00:00:01`.
-      mac: parseMac(/=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(text(nic))?.[1] ?? ''),
+      mac: macIn(text(nic)),
       hostname: text(type === 'lxc' ? 'hostname' : 'name'),
     });
     const ips = [ip, ip6].flatMap((each) => canonicalAddress(each?.split('/')[0]) ?? []);
@@ -73,9 +73,4 @@ function nicsOf(config: GuestConfig): string[] {
   return Object.keys(config)
     .filter((key) => /^net\d+$/.test(key))
     .sort();
-}
-
-/** Parses `key=value,key=value`. */
-function parseProperties(text: string): Partial<Record<string, string>> {
-  return Object.fromEntries([...text.matchAll(/([^,=]+)=([^,]*)/g)].map(([, key = '', value]) => [key, value]));
 }

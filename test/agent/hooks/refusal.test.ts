@@ -5,7 +5,12 @@ import { ApiError } from '../../../src/client/errors.ts';
 
 function textOf(details: Record<string, unknown>): string {
   const body = { error: 'No available IPs in pool', code: 'pool_exhausted', status: 503, request_id: 'r1' } as const;
-  return (refusalOf(new ApiError({ ...body, details: { cidr: '10.9.0.0/29', ...details } }), 'vm1') as Error).message;
+  return (
+    refusalOf(new ApiError({ ...body, details: { cidr: '10.9.0.0/29', ...details } }), {
+      force: 'hook force vm1',
+      remove: 'undefine',
+    }) as Error
+  ).message;
 }
 
 describe('what virsh shows of a full network', () => {
