@@ -71,9 +71,13 @@ function install() {
 }
 
 function compile() {
-  const embedded = ['ippool.service', 'ippool-agent.service', 'ippool-dnsmasq@.service', 'libvirt/hook.sh'].map(
-    (name) => `config/${name}`,
-  );
+  const embedded = [
+    'ippool.service',
+    'ippool-agent.service',
+    'ippool-dnsmasq@.service',
+    'libvirt/hook.sh',
+    'proxmox/hookscript.sh',
+  ].map((name) => `config/${name}`);
   const settings = ['package.json', 'tsconfig.json', 'tsconfig.build.json', ...embedded];
   const scripts = ['scripts/build.mjs', 'scripts/bundle.mjs', 'scripts/web/bundle.mjs'];
   const hash = createHash('sha256');

@@ -54,6 +54,8 @@ const SettingsFile = Type.Object(
     key_file: Type.Optional(Path),
     /** The name of this host. A token that is limited to a host must have the same name. */
     host: Type.Optional(Type.String({ pattern: '^[!-~]{1,255}$', description: HOST_RULE })),
+    /** Whose hooks the agent answers. Absent: `libvirt`. */
+    hypervisor: Type.Optional(Type.Enum(['libvirt', 'proxmox'], { description: 'libvirt or proxmox' })),
     socket: Type.Optional(Path),
     state_dir: Type.Optional(Path),
     bindings: Type.Array(Binding, { minItems: 1, maxItems: 256, description: 'a list of 1 to 256 bindings' }),
@@ -66,6 +68,12 @@ export type SettingsFile = Static<typeof SettingsFile>;
 /** The settings of an agent, with their defaults. */
 export type AgentSettings = SettingsFile & Required<Pick<SettingsFile, 'server' | 'host' | 'socket' | 'state_dir'>>;
 
+export type HypervisorName = NonNullable<SettingsFile['hypervisor']>;
+
+export function hypervisorOf({ hypervisor = 'libvirt' }: SettingsFile): HypervisorName {
+  return hypervisor;
+}
+
 /** @throws PoolError `usage` */
 export function readSettingsFile(path: string): SettingsFile {
   try {
@@ -73,7 +81,7 @@ export function readSettingsFile(path: string): SettingsFile {
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const text = isMissing
-      ? `${path} does not exist: create it with ippool setup libvirt, or run the agent with --dnsmasq DIR`
+      ? `${path} does not exist: create it with ippool setup libvirt or ippool setup proxmox, or run the agent with --dnsmasq DIR`
       : `Cannot use the settings in ${path}: ${(cause as Error).message}`;
     throw new PoolError('usage', text, { field: '--config' }, cause);
   }

@@ -48,7 +48,7 @@ import { resourceList } from './commands/cloud/resource.ts';
 import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
-import { setupLibvirt } from './commands/operate/setup.ts';
+import { setupLibvirt, setupProxmox } from './commands/operate/setup.ts';
 import { stats } from './commands/stats.ts';
 import { status } from './commands/status.ts';
 import { providerCancel, providerSync, providerSyncs } from './commands/cloud/sync.ts';
@@ -151,6 +151,7 @@ export const COMMANDS: readonly Command[] = [
   status,
   install,
   setupLibvirt,
+  setupProxmox,
   doctor,
   verify,
   jobList,

@@ -1,6 +1,7 @@
 import { Agent } from '../agent/agent.ts';
 import { clientOf } from '../agent/connect.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
+import { startProxmox } from '../agent/proxmox/proxmox.ts';
 import type { AgentSettings } from '../agent/settings.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
@@ -18,8 +19,9 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
   const log = await createLog('info');
   const agent = await Agent.open(settings, { client: clientOf(settings, environment.token), log, now: Date.now });
   const hasHook = settings.bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
-  const libvirt = hasHook
-    ? await startLibvirt({ agent, log, PATH: environment.PATH }).catch(async (error: unknown) => {
+  const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;
+  const hooks = hasHook
+    ? await startHooks({ agent, log, PATH: environment.PATH }).catch(async (error: unknown) => {
         await agent.close();
         throw error;
       })
@@ -29,7 +31,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
   return {
     stop: async () => {
       notify(environment.notifySocket, log, 'STOPPING=1');
-      await libvirt?.close();
+      await hooks?.close();
       await agent.close();
       log.info('stopped');
     },

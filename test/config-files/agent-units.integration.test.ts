@@ -14,9 +14,9 @@ function words(unit: string, key: string): string[] {
 
 // The tests of test/libvirt verify these units, and run them with their users and capabilities.
 describe('the units of a hypervisor', { skip: missingTools({ 'systemd-analyze': 'systemd' }) }, () => {
-  it('are ready before libvirt starts VMs, in the order service, agent, dnsmasq', () => {
+  it('are ready before libvirt or Proxmox starts VMs, in the order service, agent, dnsmasq', () => {
     for (const unit of ['ippool', 'ippool-agent', 'ippool-dnsmasq@']) {
-      for (const daemon of ['libvirtd.service', 'virtqemud.service'])
+      for (const daemon of ['libvirtd.service', 'virtqemud.service', 'pve-guests.service', 'pve-ha-lrm.service'])
         assert.ok(words(unit, 'Before').includes(daemon), unit);
       assert.match(words(unit, 'Type').join(), /^(?:notify|forking)$/);
       assert.deepEqual(words(unit, 'WantedBy'), ['multi-user.target']);

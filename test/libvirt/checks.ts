@@ -18,9 +18,9 @@ export async function assertRefused(host: Hypervisor, flags: string, code: numbe
 }
 
 /** What doctor finds wrong with the hypervisor. It also judges the clock and the disk, which these tests do not control. */
-export async function brokenLinks(host: Hypervisor): Promise<string[]> {
+export async function brokenLinks(host: Hypervisor, hypervisor = 'libvirt'): Promise<string[]> {
   const { findings } = JSON.parse((await host.machine.run('ippool doctor --json')).stdout);
-  const first = findings.findIndex(({ about }) => about === 'libvirt');
+  const first = findings.findIndex(({ about }) => about === hypervisor);
   assert.notEqual(first, -1);
   const chain = findings.slice(first);
   return chain

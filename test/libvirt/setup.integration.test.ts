@@ -133,7 +133,7 @@ describe('ippool setup libvirt without systemd', { skip }, () => {
       const { code, stdout } = await host.machine.run(`ippool setup libvirt ${flags}`);
       assert.equal(code, 75, stdout);
       await host.run('test ! -e /etc/libvirt/hooks');
-      await host.machine.start(/before libvirt: (.*)/.exec(stdout)?.[1] ?? '', 'manual.log');
+      await host.machine.start(/before VMs start: (.*)/.exec(stdout)?.[1] ?? '', 'manual.log');
       await host.machine.until(`test -e ${ready}`);
     }
     await host.run(`ippool setup libvirt ${flags}; test ! -e /etc/systemd/system/ippool-agent.service`);

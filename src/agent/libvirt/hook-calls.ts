@@ -2,8 +2,9 @@ import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
+import { hasNic } from '../hooks/nics.ts';
 import { FORCE_MINUTES, refusalOf } from '../hooks/refusal.ts';
-import { hasNic, localVmOf } from './nics.ts';
+import { localVmOf } from './nics.ts';
 
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.

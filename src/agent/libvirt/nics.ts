@@ -25,10 +25,6 @@ export function isStillDefined(nic: LocalNic, { interfaces }: DomainDefinition, 
   });
 }
 
-export function hasNic(nics: readonly LocalNic[], { mac, binding }: LocalNic): boolean {
-  return nics.some((nic) => nic.mac === mac && nic.binding === binding);
-}
-
 function bindingOf({ network, bridge }: Omit<Interface, 'mac'>, bindings: readonly Binding[]): Binding | undefined {
   return (
     bindings.find((binding) => network !== undefined && binding.libvirt_network === network) ??

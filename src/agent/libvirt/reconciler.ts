@@ -1,7 +1,8 @@
 import type { Agent, LocalNic } from '../agent.ts';
+import { hasNic } from '../hooks/nics.ts';
 import type { Definitions, Domains, ListedDomain, Survival } from './domains.ts';
 import type { HookCalls } from './hook-calls.ts';
-import { hasNic, isStillDefined, localVmOf } from './nics.ts';
+import { isStillDefined, localVmOf } from './nics.ts';
 
 /** What libvirt has said about a UUID. */
 interface Observed {

@@ -1,4 +1,4 @@
-import { type AgentSettings, type Binding, readSettings } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, readAgentStatus } from '../setup/agent-status.ts';
@@ -7,10 +7,12 @@ import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
 import { Programs } from '../setup/programs.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd, Unit } from '../setup/systemd.ts';
+import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
-import { checkLibvirt, REPAIR } from './libvirt.ts';
+import { checkLibvirt } from './libvirt.ts';
+import { checkProxmox } from './proxmox.ts';
 
-/** Follows the start of a VM: from libvirt to its hooks, the agent, the service, and dnsmasq. */
+/** Follows the start of a VM: from the hypervisor to its hooks, the agent, the service, and dnsmasq. */
 export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   if (process.getuid?.() !== 0)
     return [unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root')];
@@ -24,10 +26,11 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
   const status = await readAgentStatus(settings.socket);
   const service = await checkAccess(settings);
   const dnsmasqs = [];
-  for (const binding of settings.bindings) dnsmasqs.push(await checkDnsmasq(binding, status, programs));
+  for (const binding of settings.bindings)
+    dnsmasqs.push(await checkDnsmasq(binding, status, programs, repairOf(settings)));
   const isServiceFine = service.every(({ level }) => level !== 'problem');
   return [
-    ...(await checkLibvirt(settings, programs)),
+    ...(await (settings.hypervisor === 'proxmox' ? checkProxmox : checkLibvirt)(settings, programs)),
     await checkAgent(settings, status, isServiceFine, programs),
     ...service,
     ...dnsmasqs,
@@ -36,26 +39,29 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
 
 /** @param isServiceFine false: the agent's own complaints would only repeat that */
 async function checkAgent(
-  { socket, host }: AgentSettings,
+  settings: AgentSettings,
   status: AgentStatus | undefined,
   isServiceFine: boolean,
   programs: Programs,
 ): Promise<Diagnosis> {
   const about = 'Agent';
+  const { socket, host } = settings;
   const [start, log] = hasSystemd()
     ? ['systemctl start ippool-agent', 'see: journalctl -u ippool-agent']
     : ['run ippool agent', 'see its log'];
   if (!status) return problem(about, `nothing answers at ${socket}, so its VMs cannot start`, start);
-  const { agent, libvirt } = status;
+  const hypervisor = hypervisorOf(settings);
+  const { agent, [hypervisor]: watch } = status;
+  if (!watch) return problem(about, 'it runs with older settings', repairOf(settings));
   if (isServiceFine && agent.problems.length > 0) return problem(about, agent.problems.join('; '), log);
   if (isServiceFine && !agent.is_connected) return problem(about, `it is not connected to ${agent.server}`, log);
-  if (!libvirt.watching)
+  if (!watch.watching)
     return warning(
       about,
-      `it does not follow libvirt, so deleted VMs keep their addresses: ${libvirt.error ?? ''}`,
+      `it does not follow ${hypervisor}, so deleted VMs keep their addresses: ${watch.error ?? ''}`,
       log,
     );
-  if (libvirt.error) return warning(about, libvirt.error, log);
+  if (watch.error) return warning(about, watch.error, log);
   if (hasSystemd() && !(await new Unit(AGENT_UNIT_NAME, programs).isEnabled()))
     return warning(about, 'it does not start at boot, so VMs cannot autostart', 'systemctl enable ippool-agent');
   return ok(about, `running as the host ${host}; VMs: ${agent.vms}`);
@@ -70,19 +76,19 @@ async function checkAccess(settings: AgentSettings): Promise<Diagnosis[]> {
     await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings)
-      for (const network of networks) findings.push(await checkNetwork(client, network, vrf));
+      for (const network of networks) findings.push(await checkNetwork(client, network, vrf, repairOf(settings)));
     return findings;
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) {
       const what = `${server} ${token_file ? `refuses the token in ${token_file}` : 'needs a token, and the agent has none'}`;
-      return [problem(about, what, `with an admin token in IPPOOL_TOKEN, ${REPAIR}`)];
+      return [problem(about, what, `with an admin token in IPPOOL_TOKEN, ${repairOf(settings)}`)];
     }
     const remedy = 'start the service or correct its address; until then, only VMs that this host knows can start';
     return [problem(about, (error as Error).message, remedy)];
   }
 }
 
-async function checkNetwork(client: Client, name: string, vrf: string): Promise<Diagnosis> {
+async function checkNetwork(client: Client, name: string, vrf: string, repair: string): Promise<Diagnosis> {
   const about = 'Addresses';
   try {
     const { id, unique_mac, status } = await client.networks.get(name, { vrf });
@@ -102,20 +108,25 @@ async function checkNetwork(client: Client, name: string, vrf: string): Promise<
     return ok(about, `${name} has ${free} free`);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, REPAIR);
+    return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);
   }
 }
 
-async function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, programs: Programs): Promise<Diagnosis> {
+async function checkDnsmasq(
+  binding: Binding,
+  status: AgentStatus | undefined,
+  programs: Programs,
+  repair: string,
+): Promise<Diagnosis> {
   const about = 'dnsmasq';
   const { dnsmasq: folder, libvirt_network, bridge } = binding;
   const name = libvirt_network ?? bridge ?? folder;
   if (!status) return unknown(about, `${name}: only the agent can check it`);
   const served = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === folder);
-  if (!served) return problem(about, `${name}: the agent runs with older settings`, REPAIR);
-  if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, REPAIR);
+  if (!served) return problem(about, `${name}: the agent runs with older settings`, repair);
+  if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, repair);
   // The agent notices a crash only at its next change or repair.
-  if (!isRunning(binding)) return problem(about, `${name}: it is not running`, REPAIR);
+  if (!isRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   const unit = libvirt_network === undefined && bridge !== undefined ? dnsmasqUnit(bridge, programs) : undefined;
   if (unit?.isOurs === true && !(await unit.isEnabled()))
     return warning(about, `${name}: it does not start at boot`, `systemctl enable ${unit.name}`);

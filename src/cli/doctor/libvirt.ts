@@ -1,15 +1,12 @@
-import { existsSync } from 'node:fs';
-import { HOOK_SETTINGS_PATH, hookSettings } from '../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../agent/settings.ts';
-import { textOf } from '../setup/files.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { factsOf, includeOption } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
-import { labelOf } from '../setup/record.ts';
+import { checkBridge, checkHookSettings } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-export const REPAIR = 'run: ippool setup libvirt';
+const REPAIR = 'run: ippool setup libvirt';
 
 /** libvirt, its bound networks, and its hooks; nothing if the agent has no binding for a hook. */
 export async function checkLibvirt(settings: AgentSettings, programs: Programs): Promise<Diagnosis[]> {
@@ -27,9 +24,7 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
       const network = networks.find((each) => each.name === name);
       return checkNetwork(name, network, dnsmasq);
     }
-    const label = labelOf({ bridge });
-    if (existsSync(`/sys/class/net/${bridge}`)) return ok('libvirt', `${label} exists`);
-    return problem('libvirt', `${label} does not exist`, "create it in this host's network configuration");
+    return checkBridge('libvirt', bridge);
   });
   return [...findings, hooks];
 }
@@ -56,8 +51,8 @@ function checkHooks(settings: AgentSettings, programs: Programs): Diagnosis {
   const about = 'Hooks';
   const broken = HOOK_PATHS.find((path) => !isCurrentHook(path));
   if (broken !== undefined) return problem(about, `${broken} is missing, outdated, or not executable`, REPAIR);
-  if (textOf(HOOK_SETTINGS_PATH) !== hookSettings(settings))
-    return problem(about, `${HOOK_SETTINGS_PATH} does not match the agent's settings`, REPAIR);
+  const mismatch = checkHookSettings(settings);
+  if (mismatch) return mismatch;
   const [old] = oldHooks();
   if (old !== undefined) return problem(about, `the hook ${old} also allocates, with vm-hook.sh`, REPAIR);
   try {

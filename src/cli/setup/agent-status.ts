@@ -1,11 +1,17 @@
 import type { Agent } from '../../agent/agent.ts';
+import type { HypervisorName } from '../../agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 
 const TIMEOUT_MS = 20_000;
 
-export interface AgentStatus {
+/** Whether the agent follows its hypervisor. */
+interface Watch {
+  readonly watching: boolean;
+  readonly error?: string | null;
+}
+
+export interface AgentStatus extends Partial<Record<HypervisorName, Watch>> {
   readonly agent: ReturnType<Agent['status']>;
-  readonly libvirt: { readonly watching: boolean; readonly error?: string | null };
 }
 
 /** Asks the agent through its socket. @returns undefined if nothing answers */

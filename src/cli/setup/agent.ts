@@ -22,7 +22,9 @@ export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean
     const installs = unit.installSteps(AGENT_UNIT);
     starts.push(...installs, ...(await unit.startSteps(isOutdated || installs.length > 0)));
   } else if (!(await readAgentStatus(settings.socket))) {
-    starts.push({ text: 'Have your service manager run this as root, at every boot and before libvirt: ippool agent' });
+    starts.push({
+      text: 'Have your service manager run this as root, at every boot and before VMs start: ippool agent',
+    });
   } else if (isOutdated) starts.push({ text: 'Restart ippool agent, so that it reads its new settings' });
 
   const hasConfigs = () => settings.bindings.every(hasRanges);

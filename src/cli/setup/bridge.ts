@@ -7,6 +7,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import type { Link, Route } from './links.ts';
 import { findNetwork, isInRanges, type NewSegment } from './networks.ts';
+import { labelOf, readRecord, type Segment } from './record.ts';
 import { refusal } from './steps.ts';
 
 /** The name goes into a unit's name and a path. */
@@ -78,6 +79,17 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
       `is missing: pass the addresses of ${[...subnets.keys()].join(' or ')} that ippool may allocate, as FIRST-LAST. No other DHCP server or host may use them`,
     );
   return { bridge, is_local: false, networks: requests };
+}
+
+/** What the user should know about a bridge that is being added. @param more the hypervisor's own notes */
+export function bridgeNotes(segment: Segment, ...more: readonly string[]): string[] {
+  const { bridge } = segment;
+  if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
+  return [
+    `Any other DHCP server on ${bridge} must ignore the MACs of your VMs, or a guest may accept its offer instead.`,
+    `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
+    ...more,
+  ];
 }
 
 /** What the flags say about the guests of any new network. */

@@ -23,7 +23,7 @@ export async function dnsmasqSteps(segment: Segment, programs: Programs): Promis
   }
   if (isRunning(bindingOf(segment))) return [];
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
-  return [{ text: `Have your service manager run this as root, at every boot and before libvirt: dnsmasq ${flags}` }];
+  return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
 }
 
 export async function dnsmasqRemovalSteps(segment: Segment, programs: Programs): Promise<Step[]> {

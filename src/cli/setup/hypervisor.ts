@@ -1,4 +1,4 @@
-import type { AgentSettings } from '../../agent/settings.ts';
+import type { AgentSettings, HypervisorName } from '../../agent/settings.ts';
 import type { Network } from '../../client/client.ts';
 import type { Input } from '../parse/input.ts';
 import type { UsedAddress } from './addresses.ts';
@@ -8,6 +8,7 @@ import type { Plan, Step } from './steps.ts';
 
 /** The parts of a setup that depend on the hypervisor. Every method only reads; changes happen when a step runs. */
 export interface Hypervisor {
+  readonly name: HypervisorName;
   /** The segment that the flags ask for, when setup does not know it yet. @param networks what the service has */
   newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment>;
   /** Connects a segment to the agent's files. The steps run after the `used` addresses are in ippool and the agent is ready. */

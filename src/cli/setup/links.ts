@@ -6,6 +6,8 @@ import type { Programs } from './programs.ts';
 export interface Link {
   readonly name: string;
   readonly isBridge: boolean;
+  /** As a bridge, it keeps VLANs apart by itself. */
+  readonly isVlanAware: boolean;
   /** Without link-local ones. */
   readonly addresses: readonly { readonly ip: string; readonly cidr: Cidr }[];
   /** The bridge that it is a port of. */
@@ -24,7 +26,11 @@ export interface Route {
 interface ReportedLink {
   readonly ifname: string;
   readonly master?: string;
-  readonly linkinfo?: { readonly info_kind?: string; readonly info_slave_data?: { readonly isolated?: boolean } };
+  readonly linkinfo?: {
+    readonly info_kind?: string;
+    readonly info_data?: { readonly vlan_filtering?: number };
+    readonly info_slave_data?: { readonly isolated?: boolean };
+  };
   readonly addr_info: readonly { readonly local: string; readonly prefixlen: number; readonly scope: string }[];
 }
 
@@ -33,6 +39,7 @@ export async function readLinks(programs: Programs): Promise<Link[]> {
   return links.map(({ ifname, master, linkinfo, addr_info }) => ({
     name: ifname,
     isBridge: linkinfo?.info_kind === 'bridge' || linkinfo?.info_kind === 'openvswitch',
+    isVlanAware: linkinfo?.info_data?.vlan_filtering === 1,
     addresses: addr_info.flatMap(({ local, prefixlen, scope }) => {
       const cidr = enclosingNetwork(`${local}/${prefixlen}`);
       return cidr && scope !== 'link' ? [{ ip: local, cidr }] : [];

@@ -76,6 +76,7 @@ export async function planSegments(
   const { token_file: _, bindings, ...rest } = former;
   const settings = {
     ...rest,
+    ...(hypervisor.name !== 'libvirt' && { hypervisor: hypervisor.name }),
     ...(token?.file !== undefined && { token_file: token.file }),
     bindings: [...bindings.filter((each) => !labels.includes(labelOf(each))), ...record.segments.map(bindingOf)],
   };

@@ -7,6 +7,8 @@ const PACKAGES = {
   curl: 'curl',
   dnsmasq: 'dnsmasq-base',
   ip: 'iproute2',
+  pvesm: 'proxmox-ve',
+  qm: 'proxmox-ve',
   systemctl: 'systemd',
   virsh: 'libvirt-clients',
 } as const;

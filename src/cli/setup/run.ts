@@ -1,3 +1,4 @@
+import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
@@ -7,7 +8,7 @@ import { printable } from '../output/printable.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
-import { labelOf, type Segment } from './record.ts';
+import { labelOf, readRecord, type Segment } from './record.ts';
 import { Service } from './service.ts';
 import { refusal, runSteps, type Step } from './steps.ts';
 import { planUndo } from './undo.ts';
@@ -16,12 +17,15 @@ import { planUndo } from './undo.ts';
 export async function runSetup(
   context: Context,
   selected: Setup['selected'],
-  hypervisorOf: (programs: Programs) => Hypervisor,
+  open: (programs: Programs) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
   const { input, env } = context;
   if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
   const programs = new Programs(env);
-  const setup = { input, selected, programs, service: new Service(input, env), hypervisor: hypervisorOf(programs) };
+  const setup = { input, selected, programs, service: new Service(input, env), hypervisor: await open(programs) };
+  const former = hypervisorOf(setup.service.settings);
+  if (former !== setup.hypervisor.name && readRecord().segments.length > 0)
+    throw refusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);
   try {
     return await carryOut(setup, context);
   } catch (error) {

@@ -3,3 +3,4 @@ export { default as AGENT_UNIT } from '../../../config/ippool-agent.service';
 export { default as DNSMASQ_UNIT } from '../../../config/ippool-dnsmasq@.service';
 export { default as SERVICE_UNIT } from '../../../config/ippool.service';
 export { default as LIBVIRT_HOOK } from '../../../config/libvirt/hook.sh';
+export { default as PROXMOX_HOOK } from '../../../config/proxmox/hookscript.sh';

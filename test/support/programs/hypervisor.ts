@@ -44,13 +44,20 @@ export class Hypervisor {
     this.machine = machine;
   }
 
-  static async make(hostname = 'hv1'): Promise<Hypervisor> {
-    const host = new Hypervisor(await Machine.make());
-    try {
-      await host.run(installation(hostname));
+  static make(hostname = 'hv1'): Promise<Hypervisor> {
+    return Hypervisor.makeBare(hostname, async (host) => {
       await host.run(guestScript(join(host.machine.folder, 'guest')));
       await host.run(`mv guest ${GUEST}`);
       await host.startLibvirtd();
+    });
+  }
+
+  /** A host without a guest, on which libvirtd does not run. @param prepare if it fails, the host is removed */
+  static async makeBare(hostname: string, prepare: (host: Hypervisor) => Promise<void>): Promise<Hypervisor> {
+    const host = new Hypervisor(await Machine.make());
+    try {
+      await host.run(installation(hostname));
+      await prepare(host);
       return host;
     } catch (error) {
       await host.stop();
@@ -58,14 +65,18 @@ export class Hypervisor {
     }
   }
 
-  /** Joins two hosts by a cable between their bridges br0. @param addresses of the bridges, with the prefix length */
-  static async connect(hosts: readonly [Hypervisor, Hypervisor], addresses: readonly [string, string]): Promise<void> {
+  /** Joins two hosts by a cable between their bridges. @param addresses of the bridges, with the prefix length */
+  static async connect(
+    hosts: readonly [Hypervisor, Hypervisor],
+    addresses: readonly [string, string],
+    bridge = 'br0',
+  ): Promise<void> {
     const [first = '', second = ''] = await Promise.all(hosts.map(({ machine }) => machine.pid()));
     const cable = ['link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', second];
     execFileSync('nsenter', ['--target', first, '--net', 'ip', ...cable]);
     for (const [index, host] of hosts.entries()) {
-      await host.run(`ip link add br0 up address 02:00:00:00:01:0${index} type bridge; ip link set eth0 master br0 up
-        ip address add ${addresses[index] ?? ''} dev br0`);
+      await host.run(`ip link add ${bridge} up address 02:00:00:00:01:0${index} type bridge; ip link set eth0 master ${bridge} up
+        ip address add ${addresses[index] ?? ''} dev ${bridge}`);
     }
   }
 

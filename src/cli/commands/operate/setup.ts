@@ -13,6 +13,12 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   vrf: ['undo'],
 };
 
+const HOST_FLAGS = [
+  { name: 'host', kind: 'text', help: 'Unique name of this hypervisor (default: its host name)' },
+  { name: 'token-file', kind: 'text', completes: 'file', help: "Use this host's existing token; do not create one" },
+  { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
+] as const;
+
 export const setupLibvirt: Command = {
   words: 'setup libvirt',
   group: 'Service',
@@ -27,9 +33,7 @@ export const setupLibvirt: Command = {
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs (default for a new NAT network: vm.internal)' },
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this host's dnsmasq)" },
     { name: 'vrf', kind: 'text', help: "VRF (default: the host's own for NAT with a shared service, else default)" },
-    { name: 'host', kind: 'text', help: 'Unique name of this hypervisor (default: its host name)' },
-    { name: 'token-file', kind: 'text', completes: 'file', help: "Use this host's existing token; do not create one" },
-    { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
+    ...HOST_FLAGS,
     { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --name, --adopt, or --bridge' },
     ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db'),
   ],
@@ -47,6 +51,37 @@ export const setupLibvirt: Command = {
       import('../../setup/libvirt/libvirt.ts'),
     ]);
     return runSetup(context, selected, (programs) => new Libvirt(programs));
+  },
+};
+
+export const setupProxmox: Command = {
+  words: 'setup proxmox',
+  group: 'Service',
+  help: 'Make the VMs of this Proxmox VE node boot with their addresses',
+  flags: [
+    { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, vmbr0.20 or vmbr0v20' },
+    { name: 'range', kind: 'list', help: 'Addresses a-b that no other DHCP server or host uses' },
+    { name: 'gateway', kind: 'list', help: "The router (default: that of the bridge's default route)" },
+    { name: 'domain', kind: 'text', help: 'DNS domain of the VMs' },
+    { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this node's dnsmasq)" },
+    { name: 'vrf', kind: 'text', help: 'VRF of the network (default: default)' },
+    ...HOST_FLAGS,
+    { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --bridge' },
+    ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db'),
+  ],
+  examples: [
+    'setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199',
+    'setup proxmox --bridge vmbr0.20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1 --dry-run',
+    'setup proxmox --undo',
+  ],
+  isLocal: true,
+  run: async (context) => {
+    const selected = selectionOf(context.input);
+    const [{ runSetup }, { Proxmox }] = await Promise.all([
+      import('../../setup/run.ts'),
+      import('../../setup/proxmox/proxmox.ts'),
+    ]);
+    return runSetup(context, selected, (programs) => Proxmox.read(programs));
   },
 };
 

@@ -3,7 +3,7 @@ import { formatCidr } from '../../../net/cidr.ts';
 import { parseNetwork } from '../../../provider/libvirt/definition.ts';
 import { plural } from '../../output/output.ts';
 import { flagError, type Input } from '../../parse/input.ts';
-import { bridgeSegment, guestSettings } from '../bridge.ts';
+import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
 import { isRunning, needsRestart } from '../dnsmasq.ts';
 import { textOf } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
@@ -20,6 +20,7 @@ import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
 export class Libvirt implements Hypervisor {
+  readonly name = 'libvirt';
   readonly planHooks = planHooks;
   readonly hookRemovalSteps = hookRemovalSteps;
   readonly #programs: Programs;
@@ -134,14 +135,9 @@ export class Libvirt implements Hypervisor {
   }
 
   async #bridgeNotes(segment: Segment): Promise<string[]> {
-    const { bridge } = segment;
-    if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
     const { length } = await this.#vmsOn(segment);
-    return [
-      `Any other DHCP server on ${bridge} must ignore the MACs of your VMs, or a guest may accept its offer instead.`,
-      `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
-      ...(length === 0 ? [] : [`The ${plural(length, 'VM')} on ${bridge} will get new addresses from ippool.`]),
-    ];
+    const note = `The ${plural(length, 'VM')} on ${segment.bridge} will get new addresses from ippool.`;
+    return bridgeNotes(segment, ...(length === 0 ? [] : [note]));
   }
 
   async #vmsOn(segment: Segment): Promise<LibvirtDomain[]> {

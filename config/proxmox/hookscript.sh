@@ -1,0 +1,66 @@
+#!/bin/sh
+# The Proxmox VE hookscript of ippool. It passes each call to `ippool agent`, and returns when the guest's addresses are ready.
+# `ippool setup proxmox` installs it as local:snippets/ippool.
+#
+#   ippool VMID PHASE      as Proxmox calls it
+#   ippool VMID show       prints the addresses and settings of a VM as shell variables
+#   ippool VMID ipconfig   allocates the addresses of a VM, and writes them into its cloud-init options
+#   ippool VMID force      lets the next start take the VM from a host outside this cluster
+#
+# /etc/ippool/hook.conf may set IPPOOL_HOOK_SOCKET, the agent's socket, and IPPOOL_HOOK_WAIT, the seconds to wait for the agent.
+# Exit codes: 0 success, 1 the agent refused or is unreachable, 2 invalid usage.
+set -fu
+
+IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_WAIT=5
+# shellcheck source=/dev/null
+[ ! -e /etc/ippool/hook.conf ] || . /etc/ippool/hook.conf
+vmid=${1:-} action=${2:-}
+
+usage() {
+  echo "ippool: usage: $0 VMID show|ipconfig|force" >&2
+  exit 2
+}
+
+fail() {
+  printf 'ippool: %s\n' "$1" >&2
+  # Proxmox starts a stopped VM to back it up. A missing address is no reason to go without a backup.
+  [ "$action" = pre-start ] && grep -qsx 'lock: backup' "/etc/pve/qemu-server/$vmid.conf" && exit 0
+  exit 1
+}
+
+# post SECONDS: sets $status and $body. Returns the exit code of curl.
+post() {
+  body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$1" --data "$vmid" \
+    --write-out '%{http_code}' "http://agent/proxmox/$action") || return
+  status=${body#"${body%???}"} body=${body%???}
+}
+
+case $vmid in '' | *[!0-9]*) usage ;; esac
+# Containers are left alone.
+case $action in pre-* | post-*) [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; esac
+case $action in
+  pre-start | show | ipconfig | force) ;;
+  # The agent also notices these by itself.
+  post-start | post-stop) post 5; exit 0 ;;
+  pre-* | post-*) exit 0 ;;
+  *) usage ;;
+esac
+
+waited=0
+until post 60; do
+  case $? in
+    28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
+    127) fail 'curl is not installed. Install it: the hookscript needs it to reach the agent' ;;
+  esac
+  [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
+    fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
+  sleep 1
+  waited=$((waited + 1))
+done
+[ "$status" = 200 ] || fail "$body"
+[ "$action" = ipconfig ] || exec printf %s "$body"
+
+IFS='
+'
+# shellcheck disable=SC2086 # one argument on each line
+exec qm set "$vmid" $body

@@ -1,0 +1,96 @@
+import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { parseConfig, type VmConfig } from './config.ts';
+
+/** The VMs of a cluster at one moment, as one node sees them. A single node counts as a cluster. */
+export interface Cluster {
+  /** The name of this node. */
+  readonly node: string;
+  readonly nodes: readonly string[];
+  /** Without quorum, other nodes may have changed any VM. */
+  readonly isQuorate: boolean;
+  readonly vms: readonly VmConfig[];
+}
+
+/** The QEMU process of a VM on this node. It may be paused, or still receiving a migration. */
+export interface Process {
+  readonly vmid: string;
+  readonly uuid: string | undefined;
+}
+
+interface VmList {
+  readonly ids?: Readonly<Record<string, { readonly node: string; readonly type: string; readonly version: number }>>;
+}
+
+const ATTEMPTS = 5;
+
+/** Reads the files of Proxmox. It never runs `qm`, which takes a second and may wait for the lock that a hookscript holds. */
+export class ProxmoxFiles {
+  readonly #root: string;
+  /** By the start time of pmxcfs, the VMID, and the version of the file. */
+  #cache = new Map<string, VmConfig>();
+
+  constructor(root = '/') {
+    this.#root = root;
+  }
+
+  /** @throws Error unless every VM has been read: a missing one would look deleted */
+  async cluster(): Promise<Cluster> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#readCluster();
+      } catch (cause) {
+        if (attempt < ATTEMPTS) continue;
+        const text = `Cannot read the VMs in /etc/pve (${(cause as Error).message}). See: systemctl status pve-cluster`;
+        throw new Error(text, { cause });
+      }
+    }
+  }
+
+  async processes(): Promise<Process[]> {
+    const folder = join(this.#root, 'run/qemu-server');
+    const processes: Process[] = [];
+    for (const name of (await ifPresent(readdir(folder))) ?? []) {
+      if (!/^\d+\.pid$/.test(name)) continue;
+      const pid = Number(await ifPresent(readFile(join(folder, name), 'utf8')));
+      const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
+      // After a crash the file stays, and another process may get its number.
+      if (!args.includes(`/qemu-server/${name}\0`)) continue;
+      const uuid = /\0-smbios\0type=1[^\0]*,uuid=([\da-f-]{36})/i.exec(args)?.[1]?.toLowerCase();
+      processes.push({ vmid: basename(name, '.pid'), uuid });
+    }
+    return processes;
+  }
+
+  async #readCluster(): Promise<Cluster> {
+    const path = (name: string) => join(this.#root, 'etc/pve', name);
+    const read = (name: string) => readFile(path(name), 'utf8');
+    const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
+    const list = await read('.vmlist');
+    const vms = new Map<string, VmConfig>();
+    for (const [vmid, { node, type, version }] of Object.entries((JSON.parse(list) as VmList).ids ?? {})) {
+      if (type !== 'qemu') continue;
+      const key = `${starttime} ${vmid} ${version}`;
+      const file = `nodes/${node}/qemu-server/${vmid}.conf`;
+      const vm = this.#cache.get(key) ?? { vmid, node, ...parseConfig(await read(file)) };
+      this.#cache.set(key, vm);
+      vms.set(key, vm);
+    }
+    // Without quorum, pmxcfs shows its folders as read-only.
+    const isQuorate = ((await stat(path('nodes'))).mode & 0o200) !== 0;
+    const [node, nodes] = [basename(await readlink(path('local'))), await readdir(path('nodes'))];
+    // For a moment, the list lacks a VM that moves to another node.
+    if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
+    this.#cache = vms;
+    return { node, nodes, isQuorate, vms: [...vms.values()] };
+  }
+}
+
+async function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
+  try {
+    return await read;
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    throw error;
+  }
+}

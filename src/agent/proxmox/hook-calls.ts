@@ -1,0 +1,145 @@
+import { ApiError } from '../../client/client.ts';
+import type { Agent, LocalVm, Served } from '../agent.ts';
+import { Activity } from '../hooks/activity.ts';
+import { Expiring } from '../hooks/expiring.ts';
+import { FORCE_MINUTES, refusalOf } from '../hooks/refusal.ts';
+import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
+import type { Cluster, ProxmoxFiles } from './cluster.ts';
+import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
+
+/*
+ * When Proxmox calls a hookscript (QemuServer.pm and QemuMigrate.pm):
+ *
+ *     start, resume from disk, backup of a stopped VM    pre-start  post-start   (nothing follows if QEMU fails to start)
+ *     stop                                               pre-stop   post-stop
+ *     live migration, on the target                      pre-start  post-start   (the source has the file until the end)
+ *     live migration, on the source                      nothing
+ *     offline migration, recovery by HA                  nothing; the file moves, and an ordinary start may follow
+ *     create, clone, restore, hot-plug, destroy          nothing
+ *
+ * So a hook only allocates, and everything else is left to reconciler.ts.
+ */
+
+/** How long after `pre-start` a VM counts as running without a process. */
+const START_MS = 120_000;
+const COMMAND = `$(pvesm path ${HOOKSCRIPT})`;
+
+/** A VM that gets addresses from ippool. */
+export interface Guest extends LocalVm {
+  readonly nics: readonly BoundNic[];
+  readonly config: VmConfig;
+  /** The others with its UUID and a bound NIC, as after a restore without `--unique`. They share its addresses. */
+  readonly twins: readonly VmConfig[];
+}
+
+/** Answers the hookscript, and remembers what reconciliation must not disturb. */
+export class HookCalls {
+  readonly activity = new Activity();
+  readonly #agent: Agent;
+  readonly #files: ProxmoxFiles;
+  /** By UUID, the VMID that is between `pre-start` and `post-start`. */
+  readonly #starting = new Expiring<string>(START_MS);
+  readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
+
+  constructor(agent: Agent, files: ProxmoxFiles) {
+    this.#agent = agent;
+    this.#files = files;
+  }
+
+  /** @returns undefined for a template, and for a VM without a bound NIC @throws Error if it has no UUID */
+  guestOf(config: VmConfig, { vms }: Cluster): Guest | undefined {
+    const nicsOf = ({ options }: VmConfig) =>
+      options.template === '1' ? [] : boundNics(options, this.#agent.settings.bindings);
+    const [id, nics] = [uuidOf(config.options), nicsOf(config)];
+    if (nics.length === 0) return undefined;
+    if (id === undefined) throw new Error(`VM ${config.vmid} has no UUID. Give it one with: ${newUuid(config)}`);
+    const twins = vms.filter((other) => other !== config && uuidOf(other.options) === id && nicsOf(other).length > 0);
+    return { id, hostname: config.options.name ?? `vm${config.vmid}`, nics, config, twins };
+  }
+
+  /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
+  preStart(guest: Guest, cluster: Cluster): Promise<Served> {
+    const { config, nics } = guest;
+    return this.#asStart(guest, async () => {
+      const isIncoming = config.node !== cluster.node;
+      const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster));
+      if (served.failure !== undefined) throw new Error(served.failure);
+      const foreign = isIncoming ? undefined : foreignAddress(config, served.vm, nics);
+      if (foreign === undefined) return served;
+      throw new Error(
+        `${foreign}, which ippool has not allocated to this NIC. Correct it with: ${COMMAND} ${config.vmid} ipconfig`,
+      );
+    });
+  }
+
+  /** Allocates without a start. @returns the arguments of `qm set` */
+  async ipconfig(guest: Guest, cluster: Cluster): Promise<string> {
+    const { vm } = await this.#asStart(guest, () => this.start(guest, cluster));
+    await this.settle(guest);
+    return ipconfigArguments(vm, guest.nics);
+  }
+
+  /** From here on, the VM's process tells whether it runs. */
+  settle({ id, config }: Guest): Promise<void> {
+    return this.activity.track(id, () => {
+      if (this.#starting.get(id) === config.vmid) this.#starting.delete(id);
+    });
+  }
+
+  isStarting(uuid: string): boolean {
+    return this.#starting.get(uuid) !== undefined;
+  }
+
+  force({ id }: Guest): void {
+    this.#forced.set(id, true);
+  }
+
+  /** Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster. */
+  async start(guest: Guest, { node, nodes, isQuorate }: Cluster): Promise<Served> {
+    const agent = this.#agent;
+    if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
+    const force = this.#forced.get(guest.id) ?? false;
+    this.#forced.delete(guest.id);
+    try {
+      return await agent.start(guest, { force });
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
+      const [twin] = guest.twins;
+      if (twin) throw twinError(guest, twin);
+      // The nodes of a cluster add the same domain, if any, to their names.
+      const domain = agent.settings.host.slice(node.length);
+      if (!isQuorate || !nodes.some((each) => each + domain === error.details.host)) throw error;
+      return agent.start(guest, { force: true });
+    }
+  }
+
+  /** Keeps twins from running on this node at once. The service does that between nodes. */
+  #asStart(guest: Guest, serve: () => Promise<Served>): Promise<Served> {
+    const { id, config, twins } = guest;
+    return this.activity.track(id, async () => {
+      const starting = twins.find(({ vmid }) => vmid === this.#starting.get(id));
+      if (starting) throw twinError(guest, starting);
+      this.#starting.set(id, config.vmid);
+      try {
+        const processes = twins.length > 0 ? await this.#files.processes() : [];
+        const running = twins.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
+        if (running) throw twinError(guest, running);
+        return await serve();
+      } catch (error) {
+        this.#starting.delete(id);
+        throw refusalOf(error, { force: `${COMMAND} ${config.vmid} force`, remove: 'destroy' });
+      }
+    });
+  }
+}
+
+function twinError({ config }: Guest, { vmid, node }: VmConfig): Error {
+  return new Error(
+    `VM ${vmid} on ${node} has the same UUID as VM ${config.vmid}, and may be using its addresses. ` +
+      `Destroy one of the two, or give this one new MACs and a new UUID: ${newUuid(config)}`,
+  );
+}
+
+function newUuid({ vmid }: VmConfig): string {
+  return `qm set ${vmid} --smbios1 uuid=$(cat /proc/sys/kernel/random/uuid)`;
+}

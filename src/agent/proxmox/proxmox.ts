@@ -1,0 +1,89 @@
+import { renderConfig } from '../../guest/render.ts';
+import { sleep } from '../../retry.ts';
+import type { Agent } from '../agent.ts';
+import { FORCE_MINUTES } from '../hooks/refusal.ts';
+import { type Handler, serveSocket } from '../hooks/socket.ts';
+import { type Cluster, ProxmoxFiles } from './cluster.ts';
+import { type Guest, HookCalls } from './hook-calls.ts';
+import { Reconciler } from './reconciler.ts';
+
+/** Proxmox has no events, and inotify does not see what other nodes write. */
+const POLL_MS = 2000;
+
+interface ProxmoxOptions {
+  readonly agent: Agent;
+  readonly log: { warn(text: string): void };
+}
+
+/** Answers config/proxmox/hookscript.sh on the agent's socket, and follows the cluster. /etc/pve need not be mounted yet. */
+export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ close(): Promise<void> }> {
+  const files = new ProxmoxFiles();
+  const hooks = new HookCalls(agent, files);
+  const reconciler = new Reconciler(agent, hooks, files);
+  let status = { watching: false, passes: 0, error: null as string | null };
+
+  const reconcile = async () => {
+    const outcome = await reconciler.pass().then(
+      (problems) => ({ watching: true, error: problems.join('; ') || null }),
+      (error: unknown) => ({ watching: false, error: (error as Error).message }),
+    );
+    if (outcome.error !== null && outcome.error !== status.error) log.warn(outcome.error);
+    status = { ...outcome, passes: status.passes + 1 };
+  };
+  const find = async (vmid: string) => {
+    const cluster = await files.cluster();
+    const config = cluster.vms.find((vm) => vm.vmid === vmid);
+    if (!config) throw new Error(`The cluster has no VM ${JSON.stringify(vmid)}. Use a VMID from qm list`);
+    return { cluster, guest: hooks.guestOf(config, cluster) };
+  };
+  const settle: Handler = async (vmid) => {
+    const { guest } = await find(vmid);
+    if (guest) await hooks.settle(guest);
+    return '';
+  };
+  /** For what a user runs. */
+  const command = (run: (guest: Guest, cluster: Cluster) => ReturnType<Handler>): Handler => {
+    return async (vmid) => {
+      const { cluster, guest } = await find(vmid);
+      if (!guest) throw new Error(`VM ${vmid} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
+      if (guest.config.node !== cluster.node) throw new Error(`VM ${vmid} is on ${guest.config.node}. Run this there`);
+      return run(guest, cluster);
+    };
+  };
+
+  const socket = await serveSocket(agent.settings.socket, {
+    'POST /proxmox/pre-start': async (vmid) => {
+      const { cluster, guest } = await find(vmid);
+      if (!guest) return '';
+      // A new VM may need the address or the MAC of one that was destroyed a moment ago.
+      if (!agent.get(guest.id)) await reconcile();
+      const { vm } = await hooks.preStart(guest, cluster);
+      return `ippool: VM ${vmid} has ${vm.nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(', ')}\n`;
+    },
+    'POST /proxmox/post-start': settle,
+    'POST /proxmox/post-stop': settle,
+    'POST /proxmox/ipconfig': command((guest, cluster) => hooks.ipconfig(guest, cluster)),
+    'POST /proxmox/show': command(({ id, config }) => {
+      const known = agent.get(id);
+      if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
+      throw new Error(`VM ${config.vmid} has no address on this node. It gets one when it starts with the hookscript`);
+    }),
+    'POST /proxmox/force': command((guest) => {
+      hooks.force(guest);
+      return `The next start of VM ${guest.config.vmid} within ${FORCE_MINUTES} minutes takes its addresses from any other host.\n`;
+    }),
+    'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
+  });
+
+  const stop = new AbortController();
+  const watch = async () => {
+    for (; !stop.signal.aborted; await sleep(POLL_MS, stop.signal)) await reconcile();
+  };
+  const watching = watch();
+  return {
+    async close() {
+      stop.abort();
+      await Promise.all([socket.close(), watching]);
+    },
+  };
+}

@@ -1,0 +1,23 @@
+// The checks that are the same for every hypervisor.
+import { existsSync } from 'node:fs';
+import { HOOK_SETTINGS_PATH, hookSettings } from '../../agent/hooks/hook-settings.ts';
+import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
+import { textOf } from '../setup/files.ts';
+import { labelOf } from '../setup/record.ts';
+import { type Diagnosis, ok, problem } from './diagnosis.ts';
+
+export function repairOf(settings: AgentSettings): string {
+  return `run: ippool setup ${hypervisorOf(settings)}`;
+}
+
+export function checkBridge(about: string, bridge: string): Diagnosis {
+  const label = labelOf({ bridge });
+  if (existsSync(`/sys/class/net/${bridge}`)) return ok(about, `${label} exists`);
+  return problem(about, `${label} does not exist`, "create it in this host's network configuration");
+}
+
+/** @returns undefined if they are right */
+export function checkHookSettings(settings: AgentSettings): Diagnosis | undefined {
+  if (textOf(HOOK_SETTINGS_PATH) === hookSettings(settings)) return undefined;
+  return problem('Hooks', `${HOOK_SETTINGS_PATH} does not match the agent's settings`, repairOf(settings));
+}

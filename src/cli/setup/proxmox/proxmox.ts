@@ -1,0 +1,104 @@
+import { HOOK_SETTINGS_PATH, hookSettings } from '../../../agent/hooks/hook-settings.ts';
+import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
+import { boundNics, HOOKSCRIPT, type VmConfig } from '../../../agent/proxmox/config.ts';
+import type { AgentSettings } from '../../../agent/settings.ts';
+import type { Network } from '../../../client/client.ts';
+import { flagError, type Input } from '../../parse/input.ts';
+import { bridgeNotes, bridgeSegment } from '../bridge.ts';
+import { isWritten, removeSteps, writeFile, writeSteps } from '../files.ts';
+import type { Hypervisor } from '../hypervisor.ts';
+import { readLinks, readRoutes } from '../links.ts';
+import type { NewSegment } from '../networks.ts';
+import type { Programs } from '../programs.ts';
+import { bindingOf, labelOf, type Segment } from '../record.ts';
+import { PROXMOX_HOOK } from '../shipped.ts';
+import { type Plan, refusal, type Step } from '../steps.ts';
+import { withVlan } from './links.ts';
+
+/** Proxmox VE's part of the setup. */
+export class Proxmox implements Hypervisor {
+  readonly name = 'proxmox';
+  readonly cluster: Cluster;
+  /** The path of the hookscript. */
+  readonly hook: string;
+  readonly #processes: readonly Process[];
+  readonly #programs: Programs;
+
+  private constructor(programs: Programs, cluster: Cluster, processes: readonly Process[], hook: string) {
+    this.#programs = programs;
+    this.cluster = cluster;
+    this.#processes = processes;
+    this.hook = hook;
+  }
+
+  /** @throws PoolError if this is not a working node */
+  static async read(programs: Programs): Promise<Proxmox> {
+    for (const program of ['qm', 'pvesm', 'dnsmasq', 'curl', 'ip'] as const) programs.require(program);
+    const files = new ProxmoxFiles();
+    const cluster = await files.cluster().catch((error: unknown) => {
+      throw refusal((error as Error).message);
+    });
+    const hook = (await programs.run('pvesm', 'path', HOOKSCRIPT)).trim();
+    return new Proxmox(programs, cluster, await files.processes(), hook);
+  }
+
+  get hasCurrentHook(): boolean {
+    return isWritten(this.hook, PROXMOX_HOOK, 0o755);
+  }
+
+  /** The VMs and templates of this node. */
+  get vms(): VmConfig[] {
+    return this.cluster.vms.filter(({ node }) => node === this.cluster.node);
+  }
+
+  async newSegment(input: Input, networks: readonly Network[]): Promise<NewSegment> {
+    const bridge = input.text('bridge');
+    if (bridge === undefined) throw flagError('bridge', 'is missing: pass the bridge of the VMs, such as vmbr0');
+    const [links, routes] = [await readLinks(this.#programs), await readRoutes(this.#programs)];
+    return bridgeSegment(bridge, input, { links: withVlan(links, bridge), routes, networks });
+  }
+
+  planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
+    const note = `Only VMs with the hookscript get addresses. Set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
+    return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
+  }
+
+  planRemoval(segment: Segment): Promise<Plan> {
+    const running = this.vms.filter(({ vmid, options }) => {
+      const isServed = options.hookscript !== undefined && boundNics(options, [bindingOf(segment)]).length > 0;
+      return isServed && this.#processes.some((each) => each.vmid === vmid);
+    });
+    if (running.length === 0) return Promise.resolve({ steps: [], notes: [] });
+    const vmids = running.map(({ vmid }) => vmid).join(', ');
+    throw refusal(
+      `Running VMs would lose their addresses on ${labelOf(segment)}. Stop or migrate them first: ${vmids}`,
+    );
+  }
+
+  planHooks(settings: AgentSettings): Plan {
+    const { node } = this.cluster;
+    // The agent recognizes the other nodes of its cluster by such names.
+    if (!`${settings.host}.`.startsWith(`${node}.`))
+      throw flagError(
+        'host',
+        `must be ${node}, the name of this node, or ${node}.DOMAIN with one domain for the cluster`,
+      );
+    const install = { text: `Install ${this.hook}`, run: () => writeFile(this.hook, PROXMOX_HOOK, 0o755) };
+    const steps = [
+      ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings)),
+      ...(this.hasCurrentHook ? [] : [install]),
+    ];
+    return { steps, notes: [] };
+  }
+
+  /** Proxmox refuses to start a VM whose hookscript is missing. */
+  hookRemovalSteps(): Step[] {
+    const detachments = this.vms
+      .filter(({ options }) => options.hookscript === HOOKSCRIPT)
+      .map(({ vmid }) => ({
+        text: `Remove the hookscript from VM ${vmid}`,
+        run: () => this.#programs.run('qm', 'set', vmid, '--delete', 'hookscript'),
+      }));
+    return [...detachments, ...removeSteps(this.hook, HOOK_SETTINGS_PATH)];
+  }
+}

@@ -1,0 +1,106 @@
+// Runs the commands of docs/guides/proxmox.md on a replayed node, with real dnsmasq and udhcpc. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { brokenLinks } from '../libvirt/checks.ts';
+import { pageText } from '../support/page.ts';
+import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { assertFails, create, HOOK, macOf, makeNode, reconciled } from './node.ts';
+
+const SETUP = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199';
+const FILES = 'find /etc/ippool /etc/systemd/system /var/lib/vz -type f -exec cksum {} + 2>/dev/null | sort';
+
+describe('a Proxmox node', { skip: missingHypervisor() }, () => {
+  const blocks = [...pageText('docs/guides/proxmox.md').matchAll(/^```shell\n([^]*?)\n```$/gm)];
+  let node: Hypervisor;
+  before(async () => {
+    node = await makeNode('pve1');
+    await node.run(`ip link add vmbr0 up address 02:00:00:00:01:00 type bridge; ip address add 10.1.0.11/24 dev vmbr0
+      ip link add vmbr0v20 up address 02:00:00:00:01:20 type bridge; ip address add 10.20.0.11/24 dev vmbr0v20
+      ip route add default via 10.1.0.1
+      qm create 100 --name web1 --net0 virtio=${macOf(100)},bridge=vmbr0,firewall=1`);
+  });
+  after(() => node.stop());
+
+  async function runNextBlock(): Promise<void> {
+    const [, block] = blocks.shift() ?? assert.fail('the guide has no further block');
+    for (const [command = '', ...expected] of block.split(/\n(?!# >)/).map((text) => text.split('\n# > '))) {
+      const output = await node.run(command);
+      for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
+    }
+  }
+  const faults = () => brokenLinks(node, 'Proxmox');
+
+  it('changes nothing for a dry run or bad input', async () => {
+    const files = await node.run(FILES);
+    assert.match(await node.run(`${SETUP} --dry-run`), /Install \/var\/lib\/vz\/snippets\/ippool/);
+    await assertFails(node, 'ippool setup proxmox', /--bridge is missing/);
+    await assertFails(node, 'ippool setup proxmox --bridge vmbr0.20', /must be vmbr0v20/);
+    await assertFails(node, `${SETUP} --host other`, /--host must be pve1/);
+    await assertFails(node, `umount /etc/pve; ${SETUP}`, /Cannot read the VMs in \/etc\/pve/);
+    assert.equal(await node.run(`mount --bind pve /etc/pve; ${FILES}`), files);
+  });
+
+  it('answers the first DISCOVER, and resolves the name', async () => {
+    await runNextBlock();
+    assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
+    assert.deepEqual(await node.resolve('10.1.0.11', 'web1.vm.example.com'), ['10.1.0.100']);
+    assert.match(await node.run('ippool setup proxmox'), /^Nothing to do/);
+    assert.deepEqual(await faults(), []);
+    await assertFails(node, 'ippool setup libvirt', /has been set up for proxmox/);
+  });
+
+  it('serves a NIC by its VLAN tag, and leaves other tags alone', async () => {
+    await runNextBlock();
+    await node.run(`${create(120, 'bridge=vmbr0,tag=20')} --net1 e1000=${macOf(120, 1)},bridge=vmbr0,tag=30`);
+    assert.equal(await node.run('qm start 120'), 'ippool: VM 120 has 10.20.0.100\n');
+    assert.equal(await node.lease('vmbr0v20', macOf(120)), '10.20.0.100');
+    await node.run('qm stop 120');
+  });
+
+  it('sets ipconfig0, and refuses a clone that has inherited it', async () => {
+    await runNextBlock();
+    assert.match(await node.run(`${HOOK} 101 show`), /^VM_NIC0_IP='?10\.1\.0\.101/m);
+    await assertFails(node, 'qm clone 101 102; qm start 102', /ipconfig0 sets 10\.1\.0\.101, .* 102 ipconfig/);
+    assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
+  });
+
+  it('leaves containers and templates alone, and explains bad calls', async () => {
+    const allocations = await node.run('ippool list --json');
+    await node.run(`echo 'net0: name=eth0,bridge=vmbr0,hwaddr=${macOf(200)}' > /etc/pve/lxc/200.conf
+      ${create(900)} --template 1; ${HOOK} 200 pre-start; ${HOOK} 900 pre-start`);
+    await assertFails(node, `${HOOK} 900 ipconfig`, /is a template/);
+    await assertFails(node, `${HOOK} 555 show`, /no VM "555"/);
+    await assertFails(node, `${HOOK} web1 show`, /usage/);
+    await assertFails(node, `${create(103)} --delete smbios1; qm start 103`, /has no UUID.*qm set 103 --smbios1/);
+    assert.equal(await node.run('qm destroy 103; ippool list --json'), allocations);
+  });
+
+  it('lets doctor name each broken link, and setup repair it', async () => {
+    await node.run(`chmod -x ${HOOK}; chmod 555 cluster/nodes; systemctl stop ippool-dnsmasq@vmbr0`);
+    await reconciled(node);
+    assert.deepEqual(
+      (await faults()).map((text) => text.split(':')[0]),
+      ['Proxmox', 'Hooks', 'Agent', 'dnsmasq'],
+    );
+    await node.run('chmod 755 cluster/nodes; ippool setup proxmox; qm set 102 --delete hookscript');
+    await reconciled(node);
+    assert.match((await faults()).join(), /^Hooks: these VMs .* no hookscript.*: 102$/);
+  });
+
+  it('starts a known VM without the service, and only a backup without the agent', async () => {
+    await node.run('qm stop 100; systemctl stop ippool; qm start 100');
+    assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
+    await node.run('qm stop 100; systemctl stop ippool-agent');
+    await assertFails(node, 'qm start 100', /The agent is not running/);
+    await node.run(`qm set 100 --lock backup; qm start 100; qm set 100 --delete lock
+      systemctl start ippool; systemctl start ippool-agent`);
+  });
+
+  it('is undone, so that its VMs start without ippool', async () => {
+    await assertFails(node, 'ippool setup proxmox --undo', /Stop or migrate them first: 100, 101/);
+    await runNextBlock();
+    assert.deepEqual(blocks, []);
+    assert.doesNotMatch(await node.run(`${FILES}; cat /etc/pve/qemu-server/*`), /ippool/);
+    assert.equal(await node.run('qm start 100'), '');
+  });
+});
