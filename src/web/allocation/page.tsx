@@ -5,6 +5,7 @@ import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Command, formatLabels, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { HostLink, readableId, VmLink } from '../vms/vm-link.tsx';
 import { EditAllocation, GiveTo } from './edit.tsx';
 import { Release, Renew } from '../allocations/forms.tsx';
 import { addressesOf } from '../allocations/addresses.ts';
@@ -30,7 +31,8 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
       <div class="tools">
         <h1>
           <span class="address">{addressesOf(allocation)}</span>{' '}
-          <span class="text">{vm_id ?? allocation.hostname}</span> {!isLive && <small class="tag">{status}</small>}
+          <span class="text">{vm_id === null ? allocation.hostname : readableId(vm_id, allocation.hostname)}</span>{' '}
+          {!isLive && <small class="tag">{status}</small>}
         </h1>
         {canEdit && <button onClick={() => setForm('edit')}>Edit</button>}
         {canEdit && <button onClick={() => setForm('give')}>Give to a VM</button>}
@@ -58,7 +60,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const facts: readonly Fact[] = [
-    ['VM', vm_id],
+    ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],
     ['NIC', nic],
     ['Host name', hostname],
     ['MAC', mac !== null && <span class="address">{mac}</span>],
@@ -77,7 +79,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Role', role],
     ['Purpose', purpose],
     ['Environment', environment],
-    ['Runs on', host],
+    ['Hypervisor', host !== undefined && <HostLink host={host} />],
     ['Migrates to', migrating_to],
     ['Allocated', <Time at={allocated_at} />],
     ['Lease ends', expires_at !== null && <Time at={expires_at} />],

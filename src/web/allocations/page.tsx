@@ -9,6 +9,7 @@ import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 import type { RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
+import { VmLink } from '../vms/vm-link.tsx';
 import { Allocate } from './allocate.tsx';
 import { AddTag, Release, Renew } from './forms.tsx';
 import { addressesOf } from './addresses.ts';
@@ -43,7 +44,13 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
       </>
     ),
   },
-  { name: 'vm_id', title: 'VM', value: ({ vm_id }) => vm_id, look: 'text' },
+  {
+    name: 'vm_id',
+    title: 'VM',
+    value: ({ vm_id }) => vm_id,
+    cell: ({ vm_id, hostname }) => vm_id !== null && <VmLink id={vm_id} hostname={hostname} />,
+    look: 'text',
+  },
   { name: 'nic', value: ({ nic }) => nic },
   { name: 'hostname', title: 'Host name', value: ({ hostname }) => hostname, look: 'medium text' },
   { name: 'mac', title: 'MAC', value: ({ mac }) => mac, look: 'wide address' },

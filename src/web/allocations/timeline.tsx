@@ -3,6 +3,7 @@ import { ApiError, type Client, type HistoryQuery, type Tenure } from '../../cli
 import { type Live, useLoaded } from '../live.ts';
 import { Command, Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { readableId, VmLink } from '../vms/vm-link.tsx';
 
 /** Entries of a timeline at most. */
 const MAX_ENTRIES = 50;
@@ -21,10 +22,12 @@ interface TimelineProps {
   readonly live: Live;
   /** An address, or a VM. */
   readonly of: Pick<HistoryQuery, 'ip' | 'vm_id' | 'vrf'>;
+  /** Absent: it names the address or the VM. */
+  readonly title?: string;
 }
 
 /** Who had an address, or what a VM had; newest first. Nothing, if nobody ever had it. */
-export function Timeline({ client, live, of }: TimelineProps) {
+export function Timeline({ client, live, of, title }: TimelineProps) {
   const [day, setDay] = useState('');
   const limit = day === '' ? MAX_ENTRIES : SEARCHED;
   const { value = [], error } = useLoaded(live, () => client.history({ ...of, limit }), [
@@ -50,7 +53,8 @@ export function Timeline({ client, live, of }: TimelineProps) {
     <section class="timeline">
       <div class="tools">
         <h2 class="text">
-          {ip === undefined ? `What ${vm_id ?? ''} had` : `Who had ${ip}`}
+          {title ??
+            (ip === undefined ? `What ${readableId(vm_id ?? '', value[0]?.hostname ?? '')} had` : `Who had ${ip}`)}
           {vrf !== 'default' && ` in VRF ${vrf}`}
         </h2>
         <label class="hint">
@@ -126,15 +130,18 @@ function isOn({ from, until }: Tenure, day: string): boolean {
 function Subject({ tenure, isVm }: { readonly tenure: Tenure; readonly isVm: boolean }) {
   const { ip, end_ip, vm_id, nic, hostname } = tenure;
   if (isVm && vm_id === null) return <span>no VM {hostname}</span>;
-  const text = (isVm ? vm_id : ip) ?? '';
+  const isNamed = isVm && readableId(vm_id ?? '', hostname) === hostname;
   return (
     <span class="text">
-      <a class={isVm ? '' : 'address'} href={linkTo('allocations', undefined, { text })}>
-        {text}
-        {!isVm && end_ip !== undefined && `-${end_ip}`}
-      </a>{' '}
+      {isVm ? (
+        <VmLink id={vm_id ?? ''} hostname={hostname} />
+      ) : (
+        <a class="address" href={linkTo('allocations', undefined, { text: ip })}>
+          {end_ip === undefined ? ip : `${ip}-${end_ip}`}
+        </a>
+      )}{' '}
       {nic !== '' && `${nic} `}
-      {hostname}
+      {!isNamed && hostname}
     </span>
   );
 }

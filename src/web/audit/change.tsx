@@ -6,6 +6,7 @@ import { useLoaded } from '../live.ts';
 import { differencesOf, textOf } from '../network/differences.ts';
 import { Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { labelOf } from '../words.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -64,7 +65,7 @@ function Details({ client, entry }: ChangeProps) {
         </Fact>
       ))
     : Object.entries(factsOf(entry.details)).map(([name, fact]) => (
-        <Fact key={name} name={name.replaceAll('_', ' ')}>
+        <Fact key={name} name={name}>
           {textOf(fact)}
         </Fact>
       ));
@@ -74,7 +75,7 @@ function Details({ client, entry }: ChangeProps) {
 function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
   return (
     <div>
-      <dt>{name}</dt>
+      <dt>{labelOf(name)}</dt>
       <dd>{children}</dd>
     </div>
   );

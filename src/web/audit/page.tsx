@@ -6,11 +6,12 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { labelOf } from '../words.ts';
 import { Change } from './change.tsx';
 
 const FILTERS: readonly Filter[] = [
   { name: 'resource', title: 'Address or network', example: '10.1.0.9' },
-  { name: 'action', title: 'Action', options: ACTIONS },
+  { name: 'action', title: 'Action', options: ACTIONS, titleOf: labelOf },
   { name: 'user', title: 'By', example: 'ada@example.net' },
   { name: 'request_id', title: 'Request', example: '8756b98b8cb128db' },
   { name: 'vrf', title: 'VRF', example: 'default' },

@@ -15,7 +15,6 @@ export interface Series {
 
 export type Colors = Readonly<Record<'accent' | 'band' | 'quiet' | 'line' | 'bad', string>>;
 
-const HEIGHT = 180;
 const SHORT = { notation: 'compact', maximumFractionDigits: 1 } as const;
 
 /**
@@ -94,7 +93,7 @@ function frameOf(
     );
   return {
     width: parent.clientWidth,
-    height: HEIGHT,
+    height: parseInt(getComputedStyle(parent).minHeight),
     legend: { show: false },
     cursor: { y: false, drag: { setScale: false } },
     scales: { y: { range: [0, Math.max(1, top * 1.05)] } },

@@ -3,8 +3,9 @@ import type { PageProps } from '../page.ts';
 import { formatLabels, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
-import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
+import { type Filter, filtersIn, NETWORK_FILTERS, searchQuery } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { labelOf } from '../words.ts';
 import { PROVIDER_FILTER } from './filters.ts';
 
 type Row = DiscoveredResource;
@@ -67,12 +68,12 @@ function Facts({ row: { key, provider, status, first_seen, resource } }: { reado
       <dl class="facts">
         {facts.map(([fact, value]) => (
           <div key={fact}>
-            <dt>{fact.replaceAll('_', ' ')}</dt>
+            <dt>{labelOf(fact)}</dt>
             <dd>{[value].flat().join(', ')}</dd>
           </div>
         ))}
         <div>
-          <dt>first seen</dt>
+          <dt>First seen</dt>
           <dd>
             <Time at={first_seen} />
           </dd>
@@ -85,14 +86,9 @@ function Facts({ row: { key, provider, status, first_seen, resource } }: { reado
   );
 }
 
-/** The filters as parameters of the API, which finds nothing by a single character. */
-function toQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
-  return { ...filters, ...(text.trim().length > 1 && { q: text.trim() }) };
-}
-
 /** What the providers have reported. */
 export function Resources({ client, live, route }: PageProps) {
-  const search = new URLSearchParams(toQuery(filtersIn(route.query, FILTERS))).toString();
+  const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
   return (
     <Table
       title="Resources"
@@ -100,7 +96,7 @@ export function Resources({ client, live, route }: PageProps) {
       live={live}
       columns={COLUMNS}
       filters={FILTERS}
-      load={({ filters, cursor, limit }) => client.discovery.page({ ...toQuery(filters), cursor, limit })}
+      load={({ filters, cursor, limit }) => client.discovery.page({ ...searchQuery(filters), cursor, limit })}
       keyOf={({ key }) => key}
       concerns={({ type }) => type.startsWith('provider_')}
       path={`/api/v1/discovery/resources${route.query.size === 0 ? '' : `?${search}`}`}

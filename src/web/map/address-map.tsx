@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { NetworkMap } from '../../client/client.ts';
+import { Axes, ROW_LABEL_WIDTH } from './axes.tsx';
 import { drawCells, type Picture } from './draw.ts';
 import { Legend } from './legend.tsx';
 import { Outline } from './outline.tsx';
@@ -43,14 +44,17 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
   const [selection, select] = useState(start);
   const [hovered, hover] = useState<number>();
   const frame = useRef<HTMLDivElement>(null);
-  const width = Math.min(useWidth(frame), WIDEST);
+  const width = Math.min(useWidth(frame) - (part.isCurve ? 0 : ROW_LABEL_WIDTH), WIDEST);
   const { columns, rows, placeOf, indexAt } = part.grid;
   const side = Math.floor(width / Math.max(columns, 32));
   const [from, to] = [part.indexOf(selection.from), part.indexOf(selection.to)];
   const [first, last] = [Math.min(from, to), Math.max(from, to)];
   const { cells, tiles } = usePicture(part, side);
   const range = first === last ? '' : part.textOf(first, last);
-  useEffect(() => onRange(range), [range]);
+  useEffect(() => {
+    onRange(range);
+    return () => onRange('');
+  }, [range]);
 
   const indexOf = ({ offsetX, offsetY }: MouseEvent): number | undefined => {
     const [x, y] = [Math.floor(offsetX / side), Math.floor(offsetY / side)];
@@ -129,31 +133,33 @@ export function AddressMap({ map, choice, onMove, onRange, describe, actions }: 
         <span class="map-actions">{actions(part.textOf(first, last), part.sizeOf(first, last))}</span>
       </div>
       {width > 0 && (
-        <div
-          class="map"
-          style={{ width: `${columns * side}px`, height: `${rows * side}px` }}
-          data-side={side}
-          role="application"
-          aria-label="Addresses: select with the arrow keys, several with Shift, and look closer with +"
-          aria-describedby="selected"
-          tabIndex={0}
-          onKeyDown={press}
-          onWheel={wheel}
-          onPointerDown={(event) => {
-            const index = indexOf(event);
-            if (index !== undefined) selectTo(index, event.shiftKey);
-          }}
-          onPointerMove={(event) => {
-            const index = indexOf(event);
-            if (event.buttons === 0) hover(index);
-            else if (index !== undefined) selectTo(index, true);
-          }}
-          onPointerLeave={() => hover(undefined)}
-          onDblClick={(event) => move(part.closer(indexOf(event) ?? to))}
-        >
-          <canvas ref={cells} />
-          <Outline grid={part.grid} side={side} first={first} last={last} />
-        </div>
+        <Axes part={part} side={side}>
+          <div
+            class="map"
+            style={{ width: `${columns * side}px`, height: `${rows * side}px` }}
+            data-side={side}
+            role="application"
+            aria-label="Addresses: select with the arrow keys, several with Shift, and look closer with +"
+            aria-describedby="selected"
+            tabIndex={0}
+            onKeyDown={press}
+            onWheel={wheel}
+            onPointerDown={(event) => {
+              const index = indexOf(event);
+              if (index !== undefined) selectTo(index, event.shiftKey);
+            }}
+            onPointerMove={(event) => {
+              const index = indexOf(event);
+              if (event.buttons === 0) hover(index);
+              else if (index !== undefined) selectTo(index, true);
+            }}
+            onPointerLeave={() => hover(undefined)}
+            onDblClick={(event) => move(part.closer(indexOf(event) ?? to))}
+          >
+            <canvas ref={cells} />
+            <Outline grid={part.grid} side={side} first={first} last={last} />
+          </div>
+        </Axes>
       )}
       {tiles && <Legend map={map} tiles={tiles} />}
     </div>
@@ -169,7 +175,7 @@ function usePicture(part: Part, side: number) {
   const scale = devicePixelRatio;
   useLayoutEffect(() => {
     if (cells.current) setTiles(() => tilesFor(cells.current as HTMLCanvasElement, Math.round(side * scale), scale));
-  }, [side, scheme, scale]); // the side changes when the canvas appears
+  }, [side, scheme, scale, part.isCurve]); // the side changes when the canvas appears
   useLayoutEffect(() => {
     if (!cells.current || !tiles) return undefined;
     const picture = { part, tiles, size: Math.round(side * scale) };

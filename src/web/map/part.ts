@@ -12,6 +12,8 @@ const STEP = 4;
 export class Part {
   readonly map: NetworkMap;
   readonly grid: Grid;
+  /** Whether the cells follow a curve rather than rows. */
+  readonly isCurve: boolean;
   readonly #whole: Range;
   readonly #range: Range;
   /** Addresses of a cell. */
@@ -25,9 +27,9 @@ export class Part {
     this.#whole = whole;
     this.#range = range;
     this.#size = addresses / BigInt(this.count);
-    const isCurve = addresses > MAX_IN_ROWS && Math.log2(this.count) % 2 === 0;
+    this.isCurve = addresses > MAX_IN_ROWS && Math.log2(this.count) % 2 === 0;
     const turn = turnIn(whole.last - whole.first + 1n, range.first - whole.first, addresses);
-    this.grid = gridOf(this.count, isCurve ? turn : undefined);
+    this.grid = gridOf(this.count, this.isCurve ? turn : undefined);
   }
 
   get count(): number {
@@ -68,6 +70,11 @@ export class Part {
   closer(index: number): string | undefined {
     const size = this.#range.last - this.#range.first + 1n;
     return size <= MAX_IN_ROWS ? undefined : this.#around(this.addressOf(index), this.#length + STEP);
+  }
+
+  /** The quarter of the part that has a cell, as a CIDR. */
+  quarterOf(index: number): string {
+    return this.#around(this.addressOf(index), this.#length + 2);
   }
 
   /** The larger part around this one; undefined: this is the whole network. */

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client, Network, NetworkMap } from '../../client/client.ts';
 import { take } from '../lists.ts';
+import { readableId } from '../vms/vm-link.tsx';
 
 /** One points at something for so long before it is looked up; milliseconds. */
 const PAUSE_MS = 120;
@@ -51,5 +52,6 @@ async function ownersIn(client: Client, network: string, within: string): Promis
 }
 
 function nameOf({ vm_id, hostname }: { readonly vm_id: string | null; readonly hostname: string }): string {
-  return [vm_id ?? 'no VM', hostname].filter((part) => part !== '').join(', ');
+  const name = vm_id === null ? 'no VM' : readableId(vm_id, hostname);
+  return hostname === '' || hostname === name ? name : `${name}, ${hostname}`;
 }

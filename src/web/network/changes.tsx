@@ -6,6 +6,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { labelOf } from '../words.ts';
 import { differencesOf } from './differences.ts';
 import { LISTED } from './use-changes.ts';
 
@@ -21,7 +22,7 @@ export function Changes(props: ChangesProps) {
   const { value = [], error } = props.changes;
   return (
     <section>
-      <h2>Changes</h2>
+      <h2>Latest changes</h2>
       <Problem error={error} />
       <Entries entries={value.slice(0, LISTED)} />
       <a href={linkTo('audit', undefined, { resource })}>All changes</a>
@@ -74,7 +75,7 @@ function Differences({ entry, before }: { readonly entry: AuditEntry; readonly b
     <ul class="differences">
       {differencesOf(before.details, entry.details).map(({ name, before: old, after }) => (
         <li key={name} class="text">
-          {name}: <del>{old}</del> → <ins>{after}</ins>
+          {labelOf(name)}: <del>{old}</del> → <ins>{after}</ins>
         </li>
       ))}
     </ul>

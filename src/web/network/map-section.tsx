@@ -59,9 +59,14 @@ export function MapSection(props: SectionProps) {
       <AddressMap
         map={map}
         choice={
-          <Subject keys={label_keys} by={by} hasChanges={hasChanges} onSelect={(next) => setQuery({ at, by: next })} />
+          <Subject
+            keys={label_keys}
+            by={by}
+            hasChanges={hasChanges}
+            onSelect={(next) => setQuery({ tab: 'map', at, by: next })}
+          />
         }
-        onMove={(prefix) => setQuery({ at: prefix, by })}
+        onMove={(prefix) => setQuery({ tab: 'map', at: prefix, by })}
         onRange={onRange}
         describe={(addresses, isExact) => <About {...{ client, network, map, addresses, isExact }} />}
         actions={(addresses, count) =>

@@ -142,21 +142,32 @@ function Exclude({ client, network, range: selected, onClose }: FormProps) {
 }
 
 function Allocate({ client, network, range: selected, onClose }: FormProps) {
-  const [range, setRange] = useState(selected);
+  const [text, setText] = useState(selected);
   const [vm, setVm] = useState('');
-  const body = { network: network.id, ...addressesOf(range), vm_id: vm.trim() };
+  const [hostname, setHostname] = useState('');
+  const [mac, setMac] = useState('');
+  const range = toRange(text);
+  const body = {
+    network: network.id,
+    ...(range !== '' && addressesOf(range)),
+    vm_id: vm.trim(),
+    ...(hostname.trim() !== '' && { hostname: hostname.trim() }),
+    ...(mac.trim() !== '' && { mac: mac.trim() }),
+  };
+  const allocate = async () => {
+    const { ip } = await client.allocations.create(body);
+    // The address that ippool has chosen may be far down the list.
+    if (range === '') location.hash = linkTo('networks', network.id, { text: ip });
+  };
   return (
-    <Dialog
-      title="Allocate addresses"
-      action="Allocate"
-      onClose={onClose}
-      onSubmit={() => client.allocations.create(body)}
-    >
-      <Range range={range} onInput={setRange} />
+    <Dialog title="Allocate addresses" action="Allocate" onClose={onClose} onSubmit={allocate}>
+      <Field label="Addresses" value={text} onInput={setText} placeholder="the next free address" />
       <Field label="VM" value={vm} onInput={setVm} placeholder="vm-4711" isRequired />
-      <p>
-        {countOf(range)} will belong to {vm.trim() === '' ? 'the VM' : vm.trim()}. If one of them is not free, nothing
-        changes.
+      <Field label="Host name" value={hostname} onInput={setHostname} placeholder="web-1" />
+      <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56, or auto" />
+      <p class="text">
+        {range === '' ? 'The next free address' : countOf(range)} will belong to{' '}
+        {vm.trim() === '' ? 'the VM' : vm.trim()}.{range !== '' && ' If an address is not free, nothing changes.'}
       </p>
       <Command method="POST" path="/api/v1/allocations" body={body} />
     </Dialog>

@@ -1,6 +1,7 @@
 import type { SearchResult } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
 import { linkTo } from '../route.ts';
+import { readableId } from '../vms/vm-link.tsx';
 
 /** Something to go to. */
 export interface Entry {
@@ -21,7 +22,7 @@ export function matching(entries: readonly Entry[], text: string): Entry[] {
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
-/** Networks, and the addresses of VMs. */
+/** Networks, VMs, and the allocations that have no VM. */
 export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
   return [
     ...networks.map(({ id, kind, cidr, name, vrf }) => ({
@@ -30,13 +31,31 @@ export function entriesOf({ networks, allocations }: SearchResult): Entry[] {
       note: `${name === '' ? '' : `${cidr} `}in ${vrf}`,
       href: linkTo('networks', id),
     })),
-    ...allocations.map(({ id, ip, vm_id, hostname, network }) => ({
-      kind: vm_id === null ? ('allocation' as const) : ('VM' as const),
-      title: vm_id ?? ip,
-      note: [ip, hostname, `in ${network}`].filter((each) => each !== '').join(' '),
-      href: linkTo('allocations', id),
-    })),
+    ...vmsOf(allocations),
+    ...allocations
+      .filter(({ vm_id }) => vm_id === null)
+      .map(({ id, ip, hostname, network }) => ({
+        kind: 'allocation' as const,
+        title: ip,
+        note: [hostname, `in ${network}`].filter((each) => each !== '').join(' '),
+        href: linkTo('allocations', id),
+      })),
   ];
+}
+
+/** Each VM once, by its name, with the addresses that were found. */
+function vmsOf(allocations: SearchResult['allocations']): Entry[] {
+  return [...new Set(allocations.flatMap(({ vm_id }) => vm_id ?? []))].map((id) => {
+    const own = allocations.filter(({ vm_id }) => vm_id === id);
+    const title = own.find(({ hostname, floating }) => hostname !== '' && !floating)?.hostname ?? id;
+    const host = own.find((each) => each.host !== undefined)?.host;
+    const notes = [
+      own.map(({ ip }) => ip).join(', '),
+      host && `on ${host}`,
+      readableId(id, title) !== title && `(${id})`,
+    ];
+    return { kind: 'VM', title, note: notes.filter(Boolean).join(' '), href: linkTo('vms', id) };
+  });
 }
 
 /** The history of an address, which it has even if nobody has the address now. */

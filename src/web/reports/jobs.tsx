@@ -5,18 +5,17 @@ import type { PageProps } from '../page.ts';
 import { amount, Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
 import { LocalTable } from '../table/table.tsx';
-
-const wordsOf = (name: string) => name.replaceAll('_', ' ').replace(/^ip /, 'IP ');
+import { labelOf } from '../words.ts';
 
 function outcomeOf({ error, counts }: JobResult): string {
   if (error !== null) return `Failed: ${error}`;
   return Object.entries(counts)
-    .map(([name, count]) => `${wordsOf(name)}: ${amount(count)}`)
+    .map(([name, count]) => `${labelOf(name)}: ${amount(count)}`)
     .join(', ');
 }
 
 const COLUMNS: readonly Column<Job>[] = [
-  { name: 'name', title: 'Job', look: 'sentence', value: ({ name }) => name, cell: ({ name }) => wordsOf(name) },
+  { name: 'name', title: 'Job', value: ({ name }) => name, cell: ({ name }) => labelOf(name) },
   {
     name: 'schedule',
     title: 'Schedule (UTC)',
@@ -94,7 +93,7 @@ function Run({ client, job, onDone, onClose }: RunProps) {
   const body = { dry_run: isDry };
   return (
     <Dialog
-      title={`Run the job: ${wordsOf(job)}`}
+      title={`Run the job: ${labelOf(job)}`}
       action="Run"
       onClose={onClose}
       onSubmit={() => client.jobs.run(job, body).then(onDone)}

@@ -15,9 +15,11 @@ export function changeQuery(query: URLSearchParams, changes: Readonly<Record<str
   setQuery({ ...Object.fromEntries(query), ...changes });
 }
 
+const isInMenu = ({ name, hasOwnControl }: Filter) => name !== 'text' && !hasOwnControl;
+
 /** The search, and the other filters behind a button. */
 export function FilterBar({ filters, query }: FilterProps) {
-  const more = filters.filter(({ name }) => name !== 'text');
+  const more = filters.filter(isInMenu);
   const count = more.filter(({ name }) => query.has(name)).length;
   const search = filters.find(({ name }) => name === 'text');
   return (
@@ -66,7 +68,7 @@ function SearchField({ filter, query }: { readonly filter: Filter; readonly quer
 }
 
 function FilterField({ filter, query }: { readonly filter: Filter; readonly query: URLSearchParams }) {
-  const { name, title, example, options, on } = filter;
+  const { name, title, example, options, titleOf = String, on } = filter;
   const value = query.get(name) ?? '';
   const set = (next: string) => changeQuery(query, { [name]: next.trim() });
   if (on !== undefined) {
@@ -88,7 +90,9 @@ function FilterField({ filter, query }: { readonly filter: Filter; readonly quer
         <select value={value} onChange={({ currentTarget }) => set(currentTarget.value)}>
           <option value="">any</option>
           {options.map((option) => (
-            <option key={option}>{option}</option>
+            <option key={option} value={option}>
+              {titleOf(option)}
+            </option>
           ))}
         </select>
       ) : (
@@ -108,13 +112,13 @@ function FilterField({ filter, query }: { readonly filter: Filter; readonly quer
 
 /** The filters that are set, each with a button that removes it. */
 export function ActiveFilters({ filters, query }: FilterProps) {
-  const active = filters.filter(({ name }) => name !== 'text' && query.has(name));
+  const active = filters.filter((filter) => isInMenu(filter) && query.has(filter.name));
   if (active.length === 0) return null;
   return (
     <p class="active">
-      {active.map(({ name, title, on }) => (
+      {active.map(({ name, title, titleOf = String, on }) => (
         <button type="button" key={name} title="Remove this filter" onClick={() => changeQuery(query, { [name]: '' })}>
-          {on === undefined ? `${title}: ${query.get(name) ?? ''}` : title} <span aria-hidden="true">×</span>
+          {on === undefined ? `${title}: ${titleOf(query.get(name) ?? '')}` : title} <span aria-hidden="true">×</span>
         </button>
       ))}
     </p>

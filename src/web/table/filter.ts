@@ -8,6 +8,10 @@ export interface Filter {
   readonly example?: string;
   /** The only values. */
   readonly options?: readonly string[];
+  /** How an option is shown. Absent: as it is. */
+  readonly titleOf?: (option: string) => string;
+  /** The page shows a control for it, so the table does not. */
+  readonly hasOwnControl?: true;
   /** A switch that sets this value, such as one that hides used blocks. */
   readonly on?: string;
 }
@@ -36,6 +40,11 @@ export function splitFilters(values: Readonly<Record<string, string>>) {
     ofNetworks: Object.fromEntries(entries.filter(isOfNetworks)),
     filters: Object.fromEntries(entries.filter((entry) => !isOfNetworks(entry))),
   };
+}
+
+/** Filters as parameters of an API whose search is `q`, and finds nothing by a single character. */
+export function searchQuery({ text = '', ...filters }: Readonly<Record<string, string>>): Record<string, string> {
+  return { ...filters, ...(text.trim().length > 1 && { q: text.trim() }) };
 }
 
 /** The values of the filters that a URL sets, by name. */

@@ -6,20 +6,27 @@ interface GridProps<Row> {
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
   readonly query: URLSearchParams;
+  /** The column that the rows are sorted by, with a `-` before it for the reverse order. */
+  readonly sort: string | undefined;
+  /** Classes of a row. */
+  readonly lookOf?: ((row: Row) => string) | undefined;
+  readonly canSelect?: ((row: Row) => boolean) | undefined;
   /** The keys of the selected rows. Absent: rows are not selected. */
   readonly marked?: ReadonlySet<string>;
   readonly mark?: (keys: ReadonlySet<string>) => void;
 }
 
 /** The rows of a table below the titles of its columns. */
-export function Grid<Row>({ columns, rows, keyOf, query, marked, mark }: GridProps<Row>) {
+export function Grid<Row>(props: GridProps<Row>) {
+  const { columns, rows, keyOf, query, sort, lookOf, canSelect = () => true, marked, mark } = props;
   const shown = columns.filter((column) => column.title !== undefined);
   const toggle = (key: string) => {
     const next = new Set(marked);
     if (!next.delete(key)) next.add(key);
     mark?.(next);
   };
-  const areAll = marked !== undefined && rows.every((row) => marked.has(keyOf(row)));
+  const selectable = rows.filter(canSelect);
+  const areAll = marked !== undefined && selectable.length > 0 && selectable.every((row) => marked.has(keyOf(row)));
   return (
     <table>
       <thead>
@@ -30,26 +37,28 @@ export function Grid<Row>({ columns, rows, keyOf, query, marked, mark }: GridPro
                 type="checkbox"
                 aria-label="Select all rows on this page"
                 checked={areAll}
-                onChange={() => mark(new Set(areAll ? [] : rows.map(keyOf)))}
+                onChange={() => mark(new Set(areAll ? [] : selectable.map(keyOf)))}
               />
             </th>
           )}
           {shown.map((column) => (
-            <Heading key={column.name} column={column} query={query} />
+            <Heading key={column.name} column={column} query={query} sort={sort} />
           ))}
         </tr>
       </thead>
       <tbody>
         {rows.map((row) => (
-          <tr key={keyOf(row)}>
+          <tr key={keyOf(row)} class={lookOf?.(row)}>
             {marked && (
               <td class="mark">
-                <input
-                  type="checkbox"
-                  aria-label={`Select ${String(shown[0]?.value(row) ?? '')}`}
-                  checked={marked.has(keyOf(row))}
-                  onChange={() => toggle(keyOf(row))}
-                />
+                {canSelect(row) && (
+                  <input
+                    type="checkbox"
+                    aria-label={`Select ${String(shown[0]?.value(row) ?? '')}`}
+                    checked={marked.has(keyOf(row))}
+                    onChange={() => toggle(keyOf(row))}
+                  />
+                )}
               </td>
             )}
             {shown.map(({ name, look = '', cell, value }) => (
@@ -65,11 +74,14 @@ export function Grid<Row>({ columns, rows, keyOf, query, marked, mark }: GridPro
 }
 
 /** The title of a column. If the list can be sorted by it, a click does that, and another one reverses the order. */
-function Heading<Row>({ column, query }: { readonly column: Column<Row>; readonly query: URLSearchParams }) {
+function Heading<Row>({
+  column,
+  query,
+  sort,
+}: Pick<GridProps<Row>, 'query' | 'sort'> & { readonly column: Column<Row> }) {
   const { name, title, look = '', canSort } = column;
   if (title === '') return <td class={look} />;
   if (!canSort) return <th class={look}>{title}</th>;
-  const sort = query.get('sort');
   const [isUp, isDown] = [sort === name, sort === `-${name}`];
   return (
     <th class={look} aria-sort={isUp ? 'ascending' : isDown ? 'descending' : 'none'}>

@@ -21,17 +21,23 @@ interface TableProps<Row> {
   readonly title: string;
   /** Absent: the title. */
   readonly heading?: string;
+  /** Whether it is a part of a page that has a heading already. */
+  readonly isPart?: boolean;
   readonly route: Route;
   readonly live: Live | undefined;
   /** The first one should name the row, and link to it. */
   readonly columns: readonly Column<Row>[];
   readonly filters?: readonly Filter[];
   readonly load: (request: RowsRequest) => Promise<Page<Row>>;
+  /** The column to sort by if the URL names none. */
+  readonly defaultSort?: string;
   /** Of rows that the browser filters itself: they are loaded again when this changes. */
   readonly version?: unknown;
   /** Between the heading and the rows. */
   readonly note?: ComponentChildren;
   readonly keyOf: (row: Row) => string;
+  /** Classes of a row. */
+  readonly lookOf?: (row: Row) => string;
   /** Which changes concern the rows. Undefined: every change does. */
   readonly concerns?: Concerns;
   /** The same list in the API. The filters are added, unless it has a query. */
@@ -42,8 +48,12 @@ interface TableProps<Row> {
   readonly noMatch?: string;
   /** What one can do with the selected rows. Absent: rows are not selected. */
   readonly actions?: ((selected: readonly Row[]) => ComponentChildren) | undefined;
+  /** Absent: every row can be selected. */
+  readonly canSelect?: (row: Row) => boolean;
   /** Whether scrolling loads more. Not for rows that are selected, or that have something below them. */
   readonly isEndless?: boolean;
+  /** Controls beside the search. */
+  readonly tools?: ComponentChildren;
   /** Buttons beside the heading. */
   readonly children?: ComponentChildren;
 }
@@ -62,7 +72,7 @@ interface TableProps<Row> {
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
   const { noMatch = 'Nothing matches these filters.', isEndless = false } = props;
-  const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? undefined };
+  const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? props.defaultSort };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
   const starts = place.key === key ? place.starts : [];
@@ -95,8 +105,9 @@ export function Table<Row>(props: TableProps<Row>) {
   return (
     <section class="list" ref={list}>
       <div class="tools">
-        <h1>{props.heading ?? title}</h1>
+        {props.isPart ? <h2 class="hidden">{title}</h2> : <h1>{props.heading ?? title}</h1>}
         <FilterBar filters={filters} query={route.query} />
+        {props.tools}
         <Export
           title={title}
           columns={columns.filter((column) => column.title !== '')}
@@ -114,7 +125,16 @@ export function Table<Row>(props: TableProps<Row>) {
         </button>
       )}
       {rows.length > 0 && (
-        <Grid columns={columns} rows={rows} keyOf={keyOf} query={route.query} {...(actions && { marked, mark })} />
+        <Grid
+          columns={columns}
+          rows={rows}
+          keyOf={keyOf}
+          query={route.query}
+          sort={request.sort}
+          lookOf={props.lookOf}
+          canSelect={props.canSelect}
+          {...(actions && { marked, mark })}
+        />
       )}
       {value?.rows.length === 0 && <div class="empty">{search === '' ? empty : noMatch}</div>}
       {value?.next !== undefined && (

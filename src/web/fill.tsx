@@ -1,0 +1,13 @@
+/** Percent from which a network is nearly full, as in the summary and the health checks. */
+const NEARLY_FULL = 90;
+
+/** The class of a row or a heading that is about a network, by which a full one stands out. */
+export function fillLook(percent = 0): string {
+  return percent >= 100 ? 'is-full' : percent >= NEARLY_FULL ? 'is-nearly-full' : '';
+}
+
+/** Says in words what {@link fillLook} says in color. */
+export function FillTag({ percent = 0 }: { readonly percent: number | undefined }) {
+  if (percent < NEARLY_FULL) return null;
+  return percent >= 100 ? <small class="pill alarm">Full</small> : <small class="pill caution">Nearly full</small>;
+}

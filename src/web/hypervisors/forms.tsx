@@ -1,0 +1,43 @@
+import type { Client } from '../../client/client.ts';
+import { Command, Dialog } from '../parts.tsx';
+
+interface FormProps {
+  readonly client: Client;
+  readonly name: string;
+  readonly onClose: () => void;
+}
+
+export function DeclareDead({ client, name, onClose }: FormProps) {
+  return (
+    <Dialog
+      title={`Declare ${name} dead?`}
+      action="Declare dead"
+      isDangerous
+      onClose={onClose}
+      onSubmit={() => client.hosts.declareDead(name)}
+    >
+      <p>
+        Other hypervisors can then start its VMs, and the addresses that are held for it become free. If it is still
+        running, two VMs can end up with the same address.
+      </p>
+      <label class="check">
+        <input type="checkbox" required />I have made sure that it is off
+      </label>
+      <Command method="POST" path={`/api/v1/hosts/${encodeURIComponent(name)}/declare-dead`} />
+    </Dialog>
+  );
+}
+
+export function RemoveHost({ client, name, onClose }: FormProps) {
+  return (
+    <Dialog
+      title={`Remove ${name} from the list?`}
+      action="Remove"
+      onClose={onClose}
+      onSubmit={() => client.hosts.remove(name)}
+    >
+      <p>Its VMs keep their addresses.</p>
+      <Command method="DELETE" path={`/api/v1/hosts/${encodeURIComponent(name)}`} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,66 @@
+import type { ComponentChildren } from 'preact';
+import type { Part } from './part.ts';
+
+/** Pixels to the left of a map in rows, for the first address of each row. */
+export const ROW_LABEL_WIDTH = 56;
+/** Pixels that a label needs. */
+const [LINE, COLUMN] = [14, 28] as const;
+
+interface AxesProps {
+  readonly part: Part;
+  /** Of a cell, in pixels. */
+  readonly side: number;
+  readonly children: ComponentChildren;
+}
+
+/** Labels around a map. Rows have their first address, and columns what to add to it; a curve has the CIDR of each quarter. */
+export function Axes({ part, side, children }: AxesProps) {
+  const { columns, rows, indexAt } = part.grid;
+  const width = `${columns * side}px`;
+  if (part.isCurve) {
+    const half = (places: readonly number[]) => (
+      <div class="map-axis quarters address" style={{ width }}>
+        {places.map((place) => (
+          <span key={place}>{part.quarterOf(indexAt[place] ?? 0)}</span>
+        ))}
+      </div>
+    );
+    return (
+      <div class="map-curve" style={{ width }}>
+        {half([0, columns - 1])}
+        {children}
+        {half([(rows - 1) * columns, rows * columns - 1])}
+      </div>
+    );
+  }
+  const radix = part.map.prefix.includes(':') ? 16 : 10;
+  const [down, across] = [stepFor(LINE / side), stepFor(COLUMN / side)];
+  return (
+    <div class="map-rows" style={{ gridTemplateColumns: `${ROW_LABEL_WIDTH}px auto` }}>
+      <div class="map-axis across address" style={{ width }}>
+        {every(across, columns).map((column) => (
+          <span key={column} style={{ width: `${across * side}px` }}>
+            +{column.toString(radix)}
+          </span>
+        ))}
+      </div>
+      <div class="map-axis down address">
+        {every(down, rows).map((row) => (
+          <span key={row} style={{ height: `${down * side}px`, lineHeight: `${side}px` }}>
+            {endOf(part.textOf(row * columns))}
+          </span>
+        ))}
+      </div>
+      {children}
+    </div>
+  );
+}
+
+/** The smallest power of 2 that is at least this. */
+const stepFor = (cells: number) => 2 ** Math.max(0, Math.ceil(Math.log2(cells)));
+const every = (step: number, count: number) => Array.from({ length: Math.ceil(count / step) }, (_, at) => at * step);
+
+/** The part of an address that differs within a map in rows: `.2.32`, or `:ab20`. */
+function endOf(address: string): string {
+  return address.includes(':') ? `:${address.split(':').at(-1) || '0'}` : address.replace(/^\d+\.\d+/, '');
+}

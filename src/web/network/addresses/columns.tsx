@@ -1,0 +1,142 @@
+import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
+import { Age } from '../../age.tsx';
+import { amount, Time } from '../../parts.tsx';
+import { linkTo } from '../../route.ts';
+import type { Column } from '../../table/column.ts';
+import { Editable } from '../../table/editable.tsx';
+import { HostLink, VmLink } from '../../vms/vm-link.tsx';
+
+/** The title of each state. */
+export const STATES = {
+  allocated: 'In use',
+  free: 'Free',
+  cooling: 'Cooling',
+  reserved: 'Reserved',
+  excluded: 'Excluded',
+} as const satisfies Record<ListedAddress['state'], string>;
+
+const EXCLUSIONS = {
+  network_address: 'Network address',
+  broadcast_address: 'Broadcast address',
+  gateway: 'Gateway',
+  outside_the_ranges: 'Outside the ranges of the network',
+  excluded: 'Not managed by ippool',
+  announced: 'Router or DNS server',
+} as const satisfies Record<NonNullable<ListedAddress['exclusion']>, string>;
+
+/** `10.1.0.7`, or `10.1.0.8-10.1.0.11`. */
+export function rangeOf({ ip, end_ip }: ListedAddress): string {
+  return end_ip === undefined ? ip : `${ip}-${end_ip}`;
+}
+
+/** The columns of a network's addresses. @param editor undefined: the reader may not edit */
+export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
+  const attribute = (name: 'hostname' | 'mac', title: string, noun: string, look: string): Column<ListedAddress> => ({
+    name,
+    title,
+    look,
+    canSort: true,
+    value: ({ allocation }) => allocation?.[name],
+    cell: ({ ip, allocation }) =>
+      allocation && editor ? (
+        <Editable
+          name={`${noun} of ${ip}`}
+          value={allocation[name] ?? ''}
+          save={(value) => editor.allocations.update(allocation.id, { [name]: value })}
+        />
+      ) : (
+        allocation?.[name]
+      ),
+  });
+  return [
+    { name: 'ip', title: 'Address', canSort: true, value: rangeOf, cell: (row) => <Addresses row={row} /> },
+    {
+      name: 'vm',
+      title: 'VM',
+      look: 'text',
+      canSort: true,
+      value: ({ allocation, reservation }) => (allocation ?? reservation)?.vm_id,
+      cell: (row) => <Owner row={row} />,
+    },
+    attribute('hostname', 'Host name', 'host name', 'medium text'),
+    attribute('mac', 'MAC', 'MAC', 'wide address whole'),
+    {
+      name: 'host',
+      title: 'Hypervisor',
+      look: 'wide',
+      canSort: true,
+      value: ({ allocation }) => allocation?.host,
+      cell: ({ allocation }) => <HostLink host={allocation?.host} target={allocation?.migrating_to} />,
+    },
+    {
+      name: 'state',
+      title: 'State',
+      look: 'medium',
+      canSort: true,
+      value: ({ state }) => state,
+      cell: ({ state }) => <small class={`pill ${state}`}>{STATES[state]}</small>,
+    },
+    {
+      name: 'age',
+      title: 'Age',
+      look: 'wide',
+      canSort: true,
+      value: sinceOf,
+      cell: (row) => {
+        const since = sinceOf(row);
+        return since !== undefined && <Age since={since} />;
+      },
+    },
+    { name: 'description', value: ({ allocation, reservation }) => allocation?.description ?? reservation?.reason },
+  ];
+}
+
+const sinceOf = ({ allocation, reservation }: ListedAddress) => allocation?.allocated_at ?? reservation?.created_at;
+
+function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAddress }) {
+  const text = allocation?.prefix ?? (
+    <>
+      {ip}
+      {end_ip !== undefined && <span>-{end_ip}</span>}
+    </>
+  );
+  if (!allocation) return <span class="address range">{text}</span>;
+  return (
+    <a class="address range" href={linkTo('allocations', allocation.id)}>
+      {text}
+    </a>
+  );
+}
+
+/** Who has the addresses, or why nobody does. */
+function Owner({ row: { count, allocation, reservation, cooling, exclusion } }: { readonly row: ListedAddress }) {
+  if (allocation) return <AllocatedTo allocation={allocation} />;
+  if (exclusion) return <>{EXCLUSIONS[exclusion]}</>;
+  if (reservation)
+    return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
+  if (!cooling) return <>{count === 1 ? '1 free address' : `${amount(count)} free addresses`}</>;
+  return (
+    <>
+      Released{cooling.vm_id !== null && ` by ${cooling.vm_id}`}
+      <small class="below">
+        free again at <Time at={cooling.until} />
+      </small>
+    </>
+  );
+}
+
+function AllocatedTo({ allocation }: { readonly allocation: NetworkAllocation }) {
+  const { vm_id, hostname, nic, description, expires_at, floating } = allocation;
+  return (
+    <>
+      {vm_id === null ? <span class="hint">No VM</span> : <VmLink id={vm_id} hostname={hostname} />}{' '}
+      <small>{nic}</small> {floating && <small class="tag">floating</small>}
+      {description !== '' && <small class="below">{description}</small>}
+      {expires_at !== null && (
+        <small class="below">
+          lease ends <Time at={expires_at} />
+        </small>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,47 @@
+import type { Network, NetworkStats } from '../../client/client.ts';
+import { type Fact, FactList } from '../facts.tsx';
+import { fillLook } from '../fill.tsx';
+import { amount, percent, UseBar } from '../parts.tsx';
+
+/** What one most often wants to know of a network or a container, above everything else. */
+export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
+  const { vrf, gateway, vlan, site, domain, dns_servers = [] } = network;
+  const facts: readonly Fact[] = [
+    ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)],
+    ['VRF', vrf],
+    ['VLAN', vlan],
+    ['Site', site],
+    ['Domain', domain],
+    ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
+  ];
+  return (
+    <div class="key-facts">
+      <FactList facts={facts} look="across" />
+      {stats && <Use stats={stats} />}
+    </div>
+  );
+}
+
+function Use({ stats }: { readonly stats: NetworkStats }) {
+  const counts = [
+    ['used', stats.allocated_ips, 'in use'],
+    ['cooling', stats.cooling_ips, 'cooling'],
+    ['reserved', stats.reserved_ips, 'reserved or excluded'],
+    ['free', stats.available_ips, 'free'],
+  ] as const;
+  return (
+    <div class={`network-use ${fillLook(stats.utilization_percent)}`}>
+      <strong class="share" title="Of the addresses that VMs can get">
+        {percent(stats.utilization_percent)} <small>full</small>
+      </strong>
+      <UseBar stats={stats} />
+      <small class="states">
+        {counts.map(([look, count, name]) => (
+          <span key={look}>
+            <i class={look} /> {amount(count)} {name}
+          </span>
+        ))}
+      </small>
+    </div>
+  );
+}

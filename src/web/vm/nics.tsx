@@ -1,0 +1,74 @@
+import type { Vm } from '../../client/client.ts';
+import { type Fact, FactList } from '../facts.tsx';
+import { Panel } from '../overview/panels.tsx';
+import { Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { dnsNamesOf } from './dns-names.ts';
+
+type Address = Vm['nics'][number]['addresses'][number];
+
+/** The NICs of a VM, each with its addresses and what the guest needs to use them. */
+export function Nics({ vm }: { readonly vm: Vm }) {
+  return (
+    <Panel title="NICs" look="nics">
+      {vm.nics.map(({ name, mac, addresses }) => (
+        <div class="nic" key={addresses[0]?.allocation_id}>
+          <h3>
+            <span class="text">{name === '' ? 'Unnamed NIC' : name}</span>{' '}
+            <small class={mac === null ? '' : 'address'}>{mac ?? 'no MAC'}</small>
+          </h3>
+          {addresses.map((address) => (
+            <FactList key={address.allocation_id} facts={factsOf(address)} look="across" />
+          ))}
+        </div>
+      ))}
+    </Panel>
+  );
+}
+
+function factsOf(address: Address): Fact[] {
+  const { allocation_id, ip, end_ip, prefix_length, network, network_id, vrf, gateway, dns_servers = [] } = address;
+  return [
+    [
+      address.floating ? 'Floating address' : 'Address',
+      <a class="address lead" href={linkTo('allocations', allocation_id)}>
+        {end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`}
+      </a>,
+    ],
+    [
+      'Network',
+      <a class="address" href={linkTo('networks', network_id)}>
+        {network}
+      </a>,
+    ],
+    ['VRF', vrf !== 'default' && vrf],
+    ['Gateway', gateway === null ? 'none' : <span class="address">{gateway}</span>],
+    ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
+    ['MTU', address.mtu],
+    ['Lease ends', address.expires_at !== null && <Time at={address.expires_at} hasDay />],
+    ['Replaced by', address.replaced_by],
+  ];
+}
+
+/** The names under which ippool's DNS serves the addresses of a VM. */
+export function DnsNames({ vm }: { readonly vm: Vm }) {
+  const names = [...dnsNamesOf(vm)];
+  return (
+    <Panel title="DNS names" look="dns-names">
+      <ul>
+        {names.map(([name, ips]) => (
+          <li key={name}>
+            <span class="address">{name}</span> <small class="address">{ips.join(', ')}</small>
+          </li>
+        ))}
+      </ul>
+      {names.length === 0 && (
+        <p class="empty">
+          {vm.hostname === null
+            ? 'None, because the VM has no host name. Add one in the list of its network.'
+            : 'None. A host name needs letters, digits, and hyphens only; with dots, its network needs a domain.'}
+        </p>
+      )}
+    </Panel>
+  );
+}

@@ -1,0 +1,99 @@
+import type { Vm } from '../../client/client.ts';
+import type { PageProps } from '../page.ts';
+import { linkTo } from '../route.ts';
+import type { Column } from '../table/column.ts';
+import { type Filter, filtersIn, searchQuery } from '../table/filter.ts';
+import { Table } from '../table/table.tsx';
+import { HostLink } from './vm-link.tsx';
+
+const FILTERS: readonly Filter[] = [
+  { name: 'text', title: 'Search', example: 'Name, address, MAC, or ID' },
+  { name: 'host', title: 'Hypervisor', example: 'hv-1' },
+  { name: 'network', title: 'Network', example: 'web or 10.1.0.0/24' },
+  { name: 'vrf', title: 'VRF', example: 'default' },
+];
+
+const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
+const macsOf = ({ nics }: Vm) => nics.flatMap(({ mac }) => mac ?? []);
+
+const COLUMNS: readonly Column<Vm>[] = [
+  {
+    name: 'name',
+    title: 'Name',
+    look: 'text',
+    canSort: true,
+    value: ({ hostname, vm_id }) => hostname ?? vm_id,
+    cell: ({ hostname, vm_id }) => (
+      <a class="lead" href={linkTo('vms', vm_id)}>
+        {hostname ?? vm_id}
+      </a>
+    ),
+  },
+  {
+    name: 'host',
+    title: 'Hypervisor',
+    look: 'medium',
+    canSort: true,
+    value: ({ host }) => host,
+    cell: ({ host, migrating_to }) => <HostLink host={host} target={migrating_to} />,
+  },
+  {
+    name: 'addresses',
+    title: 'Addresses',
+    value: (vm) =>
+      addressesOf(vm)
+        .map(({ ip }) => ip)
+        .join(' '),
+    cell: (vm) =>
+      addressesOf(vm).map(({ allocation_id, ip, end_ip, vrf }) => (
+        <div key={allocation_id}>
+          <a class="address" href={linkTo('allocations', allocation_id)}>
+            {end_ip === undefined ? ip : `${ip}-${end_ip}`}
+          </a>{' '}
+          {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+        </div>
+      )),
+  },
+  {
+    name: 'macs',
+    title: 'MAC',
+    look: 'wide address whole',
+    value: (vm) => macsOf(vm).join(' '),
+    cell: (vm) => macsOf(vm).map((mac) => <div>{mac}</div>),
+  },
+  {
+    name: 'vm_id',
+    title: 'ID',
+    look: 'wide',
+    value: ({ vm_id }) => vm_id,
+    cell: ({ vm_id }) => <small class="address">{vm_id}</small>,
+  },
+];
+
+/** The VMs that have an address, by name. */
+export function VmsPage({ client, live, route }: PageProps) {
+  const query = { ...searchQuery(filtersIn(route.query, FILTERS)), sort: route.query.get('sort') ?? 'name' };
+  return (
+    <div class="inventory">
+      <Table
+        title="VMs"
+        route={route}
+        live={live}
+        columns={COLUMNS}
+        filters={FILTERS}
+        defaultSort="name"
+        load={({ filters, sort, ...place }) => client.vms.page({ ...searchQuery(filters), sort }, place)}
+        keyOf={({ vm_id }) => vm_id}
+        concerns={({ type }) => type.startsWith('ip_') || type.startsWith('network')}
+        path={`/api/v1/vms?${new URLSearchParams(query).toString()}`}
+        noMatch="No VM matches."
+        empty={
+          <>
+            No VM has an address yet. Start one on a <a href={linkTo('hypervisors')}>connected hypervisor</a>, or
+            allocate an address in a <a href={linkTo('networks')}>network</a>.
+          </>
+        }
+      />
+    </div>
+  );
+}

@@ -1,0 +1,19 @@
+/** Words that are not written as in a key of the API. */
+const WORDS: ReadonlyMap<string, string> = new Map([
+  ...['id', 'ip', 'vm', 'mac', 'nic', 'vrf', 'dns', 'mtu', 'ttl', 'url', 'cidr', 'vlan'].flatMap((word) => [
+    [word, word.toUpperCase()] as const,
+    [`${word}s`, `${word.toUpperCase()}s`] as const,
+  ]),
+  ['hostname', 'host name'],
+  ['cooldown', 'cool-down'],
+  ['max', 'maximum'],
+]);
+
+/** A key of the API as a label: `dns_servers` is "DNS servers", and `cooldown_seconds` is "Cool-down seconds". */
+export function labelOf(key: string): string {
+  const text = key
+    .split(/[_ ]/)
+    .map((word) => WORDS.get(word) ?? word)
+    .join(' ');
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
