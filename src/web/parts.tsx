@@ -1,7 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { amount } from './amount.ts';
+import { copyText } from './clipboard.ts';
 import { timeFormat } from './dates.ts';
 import { urlOf } from './root.ts';
 
@@ -25,17 +27,38 @@ export function Problem({ error }: { readonly error: unknown }) {
 
 /** The same action as a command, to copy. */
 export function Command({ method = 'GET', path, body }: { method?: string; path: string; body?: object }) {
-  const quoted = (text: string) => `'${text.replaceAll("'", String.raw`'\''`)}'`;
-  const data = body ? ` -H 'Content-Type: application/json' -d ${quoted(JSON.stringify(body))}` : '';
-  const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${quoted(urlOf(path))}`;
+  const data = body ? ` -H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}` : '';
+  const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
+  return <CommandLine text={text} />;
+}
+
+export function shellQuoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** Any command, to copy. */
+export function CommandLine({ text }: { readonly text: string }) {
   return (
     <details class="command">
       <summary>As a command</summary>
       <code>{text}</code>
-      <button type="button" onClick={() => void navigator.clipboard.writeText(text)}>
-        Copy
-      </button>
+      <CopyButton text={text} />
     </details>
+  );
+}
+
+/** Copies a text, and says whether it has. */
+export function CopyButton({ text }: { readonly text: string }) {
+  const [result, setResult] = useState<{ readonly text: string; readonly title: string }>();
+  const copy = () =>
+    copyText(text).then(
+      () => setResult({ text, title: 'Copied' }),
+      () => setResult({ text, title: 'Could not copy' }),
+    );
+  return (
+    <button type="button" aria-live="polite" onClick={() => void copy()} onBlur={() => setResult(undefined)}>
+      {result?.text === text ? result.title : 'Copy'}
+    </button>
   );
 }
 
@@ -69,9 +92,7 @@ export function counted(count: number, noun: string): string {
 
 /** Free space is never shown as 0 % or as full unless it is. */
 export function percent(value: number): string {
-  if (value > 0 && value < 0.1) return '<0.1 %';
-  if (value > 99.9 && value < 100) return '>99.9 %';
-  return `${value < 10 ? value.toFixed(1) : Math.floor(value)} %`;
+  return `${roundPercent(value)} %`;
 }
 
 /** How the addresses of a network are used. */
@@ -115,11 +136,15 @@ export function Dialog(props: {
     dialog.current?.showModal();
     dialog.current?.querySelector<HTMLElement>(':is(input, textarea):invalid')?.focus(); // those before it are filled in
   }, []);
+  const refuse = (problem: unknown) => {
+    setError(problem);
+    if (dialog.current && problem instanceof ApiError) focusField(dialog.current, problem.details.field);
+  };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     setBusy(true);
     onSubmit()
-      .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), setError)
+      .then((result) => (result === STAY_OPEN ? setError(undefined) : onClose()), refuse)
       .finally(() => setBusy(false));
   };
   return (
@@ -127,8 +152,8 @@ export function Dialog(props: {
       <form onSubmit={submit}>
         <h2>{title}</h2>
         {children}
-        <Problem error={error} />
         <footer>
+          <Problem error={error} />
           <button type="button" onClick={onClose}>
             Cancel
           </button>
@@ -141,19 +166,56 @@ export function Dialog(props: {
   );
 }
 
+/** Unfolds and focuses the field that an error names, such as `mtu` or `routes[0].via`. */
+function focusField(form: HTMLElement, name: unknown): void {
+  if (typeof name !== 'string') return;
+  const named = (text: string) => form.querySelector<HTMLElement>(`[name="${CSS.escape(text)}"]`);
+  const field = named(name) ?? named(name.replace(/[.[].*/, ''));
+  for (const section of form.querySelectorAll('details')) if (section.contains(field)) section.open = true;
+  field?.focus();
+}
+
+/** A labelled checkbox. */
+export function Check(props: {
+  readonly name?: string;
+  readonly label: string;
+  /** A line of help below it. */
+  readonly hint?: string | undefined;
+  readonly isChecked: boolean;
+  readonly onChange: (isChecked: boolean) => void;
+}) {
+  const { name, label, hint, isChecked, onChange } = props;
+  return (
+    <label class="check explained">
+      <input
+        type="checkbox"
+        name={name}
+        checked={isChecked}
+        onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+      />
+      <span>
+        {label} {hint !== undefined && <small>{hint}</small>}
+      </span>
+    </label>
+  );
+}
+
 /** A labelled text field. */
 export function Field(props: {
+  /** Its name in the API, by which an error finds it. */
+  readonly name?: string;
   readonly label: string;
   readonly value: string;
   readonly onInput: (value: string) => void;
-  readonly placeholder?: string;
+  readonly placeholder?: string | undefined;
   /** A line of help below it. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
 }) {
-  const { label, value, onInput, placeholder, hint, isRequired = false, isSecret = false } = props;
+  const { name, label, value, onInput, placeholder, hint, isRequired = false, isSecret = false } = props;
   const shared = {
+    name,
     value,
     placeholder,
     required: isRequired,
@@ -183,16 +245,17 @@ export function Pending({ error }: { readonly error: unknown }) {
 
 /** A labelled choice. @param props.options titles by value */
 export function Select<Value extends string>(props: {
+  readonly name?: string;
   readonly label: string;
   readonly value: Value;
   readonly options: Readonly<Record<Value, string>>;
   readonly onChange: (value: Value) => void;
 }) {
-  const { label, value, options, onChange } = props;
+  const { name, label, value, options, onChange } = props;
   return (
     <label class="field">
       <span>{label}</span>
-      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)}>
+      <select name={name} value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)}>
         {Object.entries<string>(options).map(([option, title]) => (
           <option value={option}>{title}</option>
         ))}

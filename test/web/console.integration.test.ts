@@ -68,15 +68,16 @@ describe('the console', () => {
     await shows('Add a network');
   });
 
-  it('is a page for clients that ask for HTML, and nothing for others or with --no-console', async () => {
+  it('is a page for clients that ask for HTML, and a list of links for others or with --no-console', async () => {
     const { server } = await consoleSite();
-    assert.equal((await fetch(server.url)).status, 404);
+    assert.equal((await (await fetch(server.url)).json()).name, 'ippool');
     const html = { headers: { Accept: 'text/html' } };
     const policy = (await fetch(server.url, html)).headers.get('Content-Security-Policy') ?? '';
     assert.match(policy, /^default-src 'none'; script-src 'self'; style-src 'self';/);
     assert.doesNotMatch(policy, /unsafe|https?:|\*/);
     const off = await startServer({ args: ['--memory', '--no-console'] });
-    assert.equal((await fetch(off.url, html)).status, 404);
+    const answer = await (await fetch(off.url, html)).json();
     await off.stop();
+    assert.equal(answer.name, 'ippool');
   });
 });

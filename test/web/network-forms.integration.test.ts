@@ -49,8 +49,16 @@ describe('the forms for networks', () => {
     ];
     const { id } = await client.networks.add({ cidr: '10.141.1.0/24', pools });
     const { page } = await open(`#/networks/${id}`);
-    const { act } = networkPage(page);
-    await act('Edit', 'Save', { Pools: 'dhcp=10.141.1.10-10.141.1.29\nvip=10.141.1.200-10.141.1.209' });
+    const { form, press } = networkPage(page);
+    const pool = (number: number) => form.dialog.getByRole('group', { name: `Pool ${number}` });
+    await press('Edit');
+    await form.dialog.getByText('dhcp, old').click();
+    await pool(1).getByLabel('Pool range').fill('10.141.1.10-10.141.1.29');
+    await pool(2).getByRole('button', { name: 'Remove this pool' }).click();
+    await press('Add a pool');
+    await pool(2).getByLabel('Pool name').fill('vip');
+    await pool(2).getByLabel('Pool range').fill('10.141.1.200-10.141.1.209');
+    await form.submit('Save');
     assert.deepEqual((await client.networks.get(id)).pools, [
       { name: 'dhcp', range: '10.141.1.10-10.141.1.29', ttl: 600 },
       { name: 'vip', range: '10.141.1.200-10.141.1.209' },

@@ -1,30 +1,31 @@
+import { useState } from 'preact/hooks';
 import type { Network, NetworkStats, Reservation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { amount, Command, Problem } from '../parts.tsx';
-import { useState } from 'preact/hooks';
+import { SETTINGS } from '../settings/network-settings.ts';
+import { textsOf } from '../settings/setting.ts';
 
-/** Settings that are on the page already, or that say nothing about its addresses. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
-  ...['id', 'cidr', 'name', 'kind', 'vrf', 'description', 'pools', 'drain', 'tags', 'labels', 'family', 'gateway'],
-  ...['created_at', 'updated_at', 'created_by'],
-]);
+/** The title of the page has these. */
+const IN_TITLE: readonly string[] = ['cidr', 'name'];
 
-/** The settings of a network that are set. */
+/** The settings of a network that are set, in the words of its form. */
 export function Settings({ network }: { readonly network: Network }) {
-  const { tags, labels = {} } = network;
-  const rows = Object.entries(network).flatMap(([name, value]): [string, string][] => {
-    const text = ELSEWHERE.has(name) ? '' : textOf(value);
-    return text === '' ? [] : [[name.replaceAll('_', ' '), text]];
+  const texts = textsOf(SETTINGS, network);
+  const rows = SETTINGS.flatMap(({ name, label, kind, choices }) => {
+    const text = texts[name] ?? '';
+    const isOff = (kind === 'flag' && text === 'false') || (kind === 'duration' && text === '0');
+    const isMoot = name === 'cooldown_policy' && network.cooldown_seconds === 0;
+    if (text === '' || isOff || isMoot || IN_TITLE.includes(name)) return [];
+    return { label, text: kind === 'flag' ? 'Yes' : (choices?.[text] ?? text.replaceAll('\n', ', ')) };
   });
-  const marks = [...tags, ...Object.entries(labels).map(([key, value]) => `${key}=${value}`)];
   return (
     <section>
       <h2>Settings</h2>
       <dl class="settings">
-        {[...rows, ...(marks.length > 0 ? [['labels', marks.join(', ')] as const] : [])].map(([name, text]) => (
-          <div key={name}>
-            <dt>{name}</dt>
+        {rows.map(({ label, text }) => (
+          <div key={label}>
+            <dt>{label}</dt>
             <dd class="text">{text}</dd>
           </div>
         ))}
@@ -32,12 +33,6 @@ export function Settings({ network }: { readonly network: Network }) {
       <Command path={`/api/v1/networks/${network.id}`} />
     </section>
   );
-}
-
-function textOf(value: unknown): string {
-  if (Array.isArray(value)) return value.map(textOf).join(', ');
-  if (typeof value === 'object' && value !== null) return Object.values(value).map(textOf).join(' via ');
-  return typeof value === 'string' || (typeof value === 'number' && value !== 0) || value === true ? `${value}` : '';
 }
 
 /** The pools of a network, and how full each is. */

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, Reshaped } from '../../client/client.ts';
-import { Command, Dialog, Field, Problem } from '../parts.tsx';
+import { Check, Command, Dialog, Field, Problem, Select } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { Blocks } from './blocks.tsx';
@@ -11,6 +11,9 @@ interface FormProps {
   readonly network: ListedNetwork;
   readonly onClose: () => void;
 }
+
+const GATEWAYS = { first: 'First address', last: 'Last address', none: 'No gateway' } as const;
+type Gateway = keyof typeof GATEWAYS;
 
 /** The prefix length of a CIDR. */
 const lengthOf = (cidr: string) => Number(cidr.split('/')[1]);
@@ -49,11 +52,14 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   const [name, setName] = useState('');
   const [cidr, setCidr] = useState('');
   const [isContainer, setContainer] = useState(false);
+  const [chosenGateway, setGateway] = useState<Gateway>();
+  // A network of one or two addresses has none to spare.
+  const gateway = chosenGateway ?? (length < (isSix ? 127 : 31) ? 'first' : 'none');
   const [subnet, subnetFields] = useSubnet(client);
   const body = {
     ...(cidr === '' ? { prefix_length: length } : { cidr }),
     ...(name.trim() === '' ? {} : { name: name.trim() }),
-    ...(isContainer ? { kind: 'container' as const } : subnet),
+    ...(isContainer ? { kind: 'container' as const } : { gateway, ...subnet }),
   };
   const choose = (next: number) => {
     setLength(next);
@@ -72,14 +78,15 @@ export function Carve({ client, network: container, onClose }: FormProps) {
       <PrefixLength label="Size" cidr={container.cidr} most={isSix ? 64 : 16} value={length} onChange={choose} />
       <Blocks client={client} container={container.id} prefixLength={length} chosen={cidr} onChoose={setCidr} />
       <Field label="Name" value={name} onInput={setName} placeholder="web" />
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={isContainer}
-          onChange={({ currentTarget }) => setContainer(currentTarget.checked)}
-        />
-        A container, which gives networks and no addresses
-      </label>
+      {!isContainer && (
+        <Select<Gateway> name="gateway" label="Gateway" value={gateway} options={GATEWAYS} onChange={setGateway} />
+      )}
+      <Check
+        label="Container"
+        hint="Holds other networks, and provides no addresses itself."
+        isChecked={isContainer}
+        onChange={setContainer}
+      />
       {!isContainer && subnetFields}
     </ProposingForm>
   );

@@ -1,22 +1,12 @@
-import { useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
-import { Command, Dialog, Field } from '../parts.tsx';
+import { Command, Dialog } from '../parts.tsx';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
 import { linkTo } from '../route.ts';
-import { useSubnet } from './subnet-fields.tsx';
+import { useNetworkFields } from '../settings/network-fields.tsx';
 
 export function AddNetwork({ client, onClose }: { readonly client: Client; readonly onClose: () => void }) {
-  const [cidr, setCidr] = useState('');
-  const [name, setName] = useState('');
-  const [vrf, setVrf] = useState('');
-  const [isContainer, setContainer] = useState(false);
-  const [subnet, subnetFields] = useSubnet(client);
-  const body = {
-    cidr: cidr.trim(),
-    ...(name === '' ? {} : { name }),
-    ...(vrf === '' ? {} : { vrf }),
-    ...(isContainer ? { kind: 'container' as const } : subnet),
-  };
+  const [request, fields] = useNetworkFields(client);
+  const body = { cidr: '', ...request };
   return (
     <ProposingForm
       title="Add a network"
@@ -24,23 +14,10 @@ export function AddNetwork({ client, onClose }: { readonly client: Client; reado
       method="POST"
       path="/api/v1/networks"
       body={body}
-      send={async (request) => [await client.networks.add(request)]}
+      send={async (network) => [await client.networks.add(network)]}
       onClose={onClose}
     >
-      <Field label="CIDR" value={cidr} onInput={setCidr} placeholder="10.1.0.0/16 or fd00:1::/64" isRequired />
-      <div class="pairs">
-        <Field label="Name" value={name} onInput={setName} placeholder="web" />
-        <Field label="VRF" value={vrf} onInput={setVrf} placeholder="default" />
-      </div>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={isContainer}
-          onChange={({ currentTarget }) => setContainer(currentTarget.checked)}
-        />
-        A container, which gives networks and no addresses
-      </label>
-      {!isContainer && subnetFields}
+      {fields}
     </ProposingForm>
   );
 }

@@ -1,21 +1,23 @@
 import { useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Field, Problem, Select } from '../parts.tsx';
+import { Check, Field, Problem, Select } from '../parts.tsx';
 
 /** Where the subnet of a network is to be. What is absent follows from the plan. */
 export type Placement = Readonly<
-  Partial<Record<'provider' | 'account' | 'region' | 'provider_network' | 'zone', string>>
+  Partial<Record<'provider' | 'account' | 'region' | 'provider_network' | 'zone' | 'range_of', string>>
 >;
 
 /** As a part of a request. Undefined: the network is only in the plan. */
 export type Subnet = (Placement & { readonly realize: true }) | undefined;
 
+const ONLY_ONE = 'the only one that fits';
 const FIELDS = [
-  ['account', 'Account'],
-  ['region', 'Region'],
-  ['provider_network', 'VPC or network there'],
-  ['zone', 'Zone'],
+  ['account', 'Account', ONLY_ONE],
+  ['region', 'Region', ONLY_ONE],
+  ['provider_network', 'VPC or network there', ONLY_ONE],
+  ['zone', 'Zone', ONLY_ONE],
+  ['range_of', 'Additional range of', 'a network that has a subnet'],
 ] as const;
 
 interface FieldsProps {
@@ -33,19 +35,21 @@ export function SubnetFields({ client, value, onChange }: FieldsProps) {
     <>
       <Problem error={error} />
       <Select<string>
+        name="provider"
         label="Provider"
         value={value.provider ?? ''}
         options={{ '': 'choose one', ...Object.fromEntries(names) }}
         onChange={bind('provider')}
       />
       <div class="pairs">
-        {FIELDS.map(([name, label]) => (
+        {FIELDS.map(([name, label, placeholder]) => (
           <Field
             key={name}
+            name={name}
             label={label}
             value={value[name] ?? ''}
             onInput={bind(name)}
-            placeholder="the only one that fits"
+            placeholder={placeholder}
           />
         ))}
       </div>
@@ -53,20 +57,35 @@ export function SubnetFields({ client, value, onChange }: FieldsProps) {
   );
 }
 
+/** The account and the region, in a form that also has them as settings of the network. */
+interface SharedPlace {
+  readonly texts: Pick<Placement, 'account' | 'region'>;
+  readonly onInput: (texts: Pick<Placement, 'account' | 'region'>) => void;
+}
+
 /** The choice between a network that is only in the plan, and one with a subnet. @returns that part of the request, and its fields */
-export function useSubnet(client: Client, label = 'Also create its subnet at a provider') {
+export function useSubnet(client: Client, label = 'Also create its subnet at a provider', shared?: SharedPlace) {
   const [subnet, setSubnet] = useState<Subnet>();
+  const place = { account: shared?.texts.account ?? '', region: shared?.texts.region ?? '' };
+  const changeShared = ({ account = '', region = '', ...rest }: NonNullable<Subnet>) => {
+    setSubnet(rest);
+    shared?.onInput({ ...(account !== place.account && { account }), ...(region !== place.region && { region }) });
+  };
   const fields = (
     <>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={subnet !== undefined}
-          onChange={({ currentTarget }) => setSubnet(currentTarget.checked ? { realize: true } : undefined)}
+      <Check
+        name="realize"
+        label={label}
+        isChecked={subnet !== undefined}
+        onChange={(isOn) => setSubnet(isOn ? { realize: true } : undefined)}
+      />
+      {subnet && (
+        <SubnetFields
+          client={client}
+          value={shared ? { ...subnet, ...place } : subnet}
+          onChange={shared ? changeShared : setSubnet}
         />
-        {label}
-      </label>
-      {subnet && <SubnetFields client={client} value={subnet} onChange={setSubnet} />}
+      )}
     </>
   );
   return [subnet, fields] as const;

@@ -58,7 +58,7 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
 }
 
 export function ReasonField(props: { readonly value: string; readonly onInput: (text: string) => void }) {
-  return <Field label="Reason" {...props} placeholder="for those who approve" />;
+  return <Field name="reason" label="Reason" {...props} placeholder="for those who approve" />;
 }
 
 /** What has been typed into a {@link ReasonField}, as a part of a request. */

@@ -1,7 +1,14 @@
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 
 /** Texts by the labels of their fields. */
 export type Fields = Readonly<Record<string, string>>;
+
+/** Opens the closed sections around an element. */
+export async function unfold(element: Locator): Promise<void> {
+  await element.waitFor({ state: 'attached' });
+  const closed = element.locator('xpath=ancestor::details[not(@open)]/summary');
+  while ((await closed.count()) > 0) await closed.first().click();
+}
 
 /** The form that is open, on any page. */
 export function openForm(page: Page) {
@@ -9,7 +16,11 @@ export function openForm(page: Page) {
   const button = (name: string) => dialog.getByRole('button', { name, exact: true });
   const fill = async (fields: Fields) => {
     // A label ends with its hint, so only its beginning is known.
-    for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(new RegExp(`^${label}`)).fill(text);
+    for (const [label, text] of Object.entries(fields)) {
+      const field = page.locator('dialog').getByLabel(new RegExp(`^${label}`));
+      await unfold(field);
+      await field.fill(text);
+    }
   };
   const send = async (action: string, fields: Fields = {}) => {
     await fill(fields);

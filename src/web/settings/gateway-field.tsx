@@ -1,0 +1,37 @@
+import { formatAddress } from '../../net/address.ts';
+import { type Cidr, firstHost, lastHost } from '../../net/cidr.ts';
+import { Field, Select } from '../parts.tsx';
+
+const CHOICES = { first: 'First address', last: 'Last address', other: 'This address', none: 'No gateway' } as const;
+
+interface GatewayProps {
+  /** Undefined while it is incomplete. */
+  readonly cidr: Cidr | undefined;
+  /** `first`, `last`, `none`, or an address; undefined: a template decides. */
+  readonly text: string | undefined;
+  readonly onInput: (text: string) => void;
+}
+
+/** Chooses the gateway, and shows the address that this means. */
+export function GatewayField({ cidr, text, onInput }: GatewayProps) {
+  const choice = text === undefined ? '' : Object.hasOwn(CHOICES, text) ? text : 'other';
+  const end = cidr && (choice === 'first' ? firstHost(cidr) : choice === 'last' ? lastHost(cidr) : undefined);
+  const address = cidr && end !== undefined ? formatAddress(cidr.family, end) : '';
+  return (
+    <>
+      <Select<string>
+        label="Gateway"
+        value={choice}
+        options={{ ...(choice === '' && { '': 'From the template' }), ...CHOICES }}
+        onChange={(next) => onInput(next === 'other' ? address : next)}
+      />
+      <Field
+        name="gateway"
+        label="Gateway address"
+        value={choice === 'other' ? (text ?? '') : address}
+        onInput={onInput}
+        isRequired={choice === 'other'}
+      />
+    </>
+  );
+}

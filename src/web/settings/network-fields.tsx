@@ -1,0 +1,119 @@
+import { useContext, useState } from 'preact/hooks';
+import type { Client, Network } from '../../client/client.ts';
+import { parseCidr, sizeOf } from '../../net/cidr.ts';
+import { useSubnet } from '../networks/subnet-fields.tsx';
+import { Check } from '../parts.tsx';
+import { StoreContext } from '../store.ts';
+import { GatewayField } from './gateway-field.tsx';
+import { MAIN, OF_CONTAINERS, ONLY_WHEN_NEW, POOL_SETTINGS, SECTIONS, SETTINGS } from './network-settings.ts';
+import { PoolFields } from './pool-fields.tsx';
+import { changeOf, creationOf, parseDuration, type Setting, type Texts, textsOf } from './setting.ts';
+import { Folded, SettingField } from './setting-field.tsx';
+
+/** As for the network that a new installation starts with. */
+const STICKY = '1 day';
+/** The fields of a subnet have these, too. */
+const OF_SUBNETS: readonly string[] = ['account', 'region'];
+
+/**
+ * The fields for all settings of a network. A change has only what is typed, so that what others change meanwhile stays.
+ *
+ * @param network absent: a new one
+ * @returns the request, and the fields
+ */
+export function useNetworkFields(client: Client, network?: Network) {
+  const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
+  const [typed, setTyped] = useState<Texts>({});
+  const [typedPools, setPools] = useState<readonly Texts[]>();
+  const [isContainer, setContainer] = useState(network?.kind === 'container');
+  const set = (more: Texts) => setTyped((before) => ({ ...before, ...more }));
+  const texts = { ...(network ? currentTexts(network) : defaultsFor(typed)), ...typed };
+  const pools = typedPools ?? network?.pools?.map((pool) => textsOf(POOL_SETTINGS, pool)) ?? [];
+  const [chosenSubnet, subnetFields] = useSubnet(client, undefined, { texts, onInput: set });
+  const mayRealize = hasClouds && !isContainer && !network?.realization;
+  const subnet = mayRealize ? chosenSubnet : undefined;
+
+  const applies = ({ name }: Setting) =>
+    (!network || !ONLY_WHEN_NEW.includes(name)) && (!isContainer || OF_CONTAINERS.includes(name));
+  const settings = SETTINGS.filter(applies);
+  const request: Readonly<Record<string, unknown>> = {
+    ...(network ? changeOf(settings, typed) : creationOf(settings, texts)),
+    ...(isContainer && !network && { kind: 'container' }),
+    // The service asks for it again with each new CIDR.
+    ...(typed.cidr !== undefined && texts.special === 'true' && !isContainer && { special: true }),
+    ...(typedPools && !isContainer && { pools: typedPools.map((pool) => creationOf(POOL_SETTINGS, pool)) }),
+    ...subnet,
+  };
+
+  const isShown = (setting: Setting) => applies(setting) && !(subnet && OF_SUBNETS.includes(setting.name));
+  const fieldOf = (setting: Setting) =>
+    isShown(setting) && (
+      <SettingField
+        key={setting.name}
+        setting={setting}
+        text={texts[setting.name]}
+        isRequired={setting === MAIN.cidr}
+        onInput={(text) => set({ [setting.name]: text })}
+      />
+    );
+  const fields = (
+    <div class="network-fields">
+      <div class="pairs">
+        {[MAIN.cidr, MAIN.name].map(fieldOf)}
+        {!isContainer && (
+          <GatewayField
+            cidr={parseCidr(texts.cidr?.trim() ?? '')}
+            text={texts.gateway}
+            onInput={(gateway) => set({ gateway })}
+          />
+        )}
+        {[MAIN.vlan, MAIN.vrf, MAIN.description].map(fieldOf)}
+      </div>
+      {!isContainer && (
+        <Check
+          label="Sticky addresses"
+          hint="A VM that is released and returns gets its old address again, if that is still free."
+          isChecked={(parseDuration(texts.sticky_seconds ?? '') ?? 0) > 0}
+          onChange={(isOn) => set({ sticky_seconds: isOn ? STICKY : '0' })}
+        />
+      )}
+      {!network && (
+        <Check
+          name="kind"
+          label="Container"
+          hint="Holds other networks, and provides no addresses itself."
+          isChecked={isContainer}
+          onChange={setContainer}
+        />
+      )}
+      {mayRealize && subnetFields}
+      <div class="folds">
+        {SECTIONS.filter((section) => section.settings.some(isShown)).map(({ title, summary, settings: inside }) => (
+          <Folded key={title} title={title} summary={summary}>
+            <div class="pairs">{inside.map(fieldOf)}</div>
+          </Folded>
+        ))}
+        {!isContainer && (
+          <Folded
+            title="Pools"
+            summary={pools.map(({ name }) => name).join(', ') || 'named ranges with their own rules'}
+          >
+            <PoolFields pools={pools} onChange={setPools} />
+          </Folded>
+        )}
+      </div>
+    </div>
+  );
+  return [request, fields] as const;
+}
+
+function currentTexts(network: Network): Texts {
+  return textsOf(SETTINGS, { ...network, gateway: network.gateway ?? 'none' });
+}
+
+/** They would override a template. A network of one or two addresses has none to spare for a gateway. */
+function defaultsFor({ cidr = '', template = '' }: Texts): Texts {
+  if (template.trim() !== '') return {};
+  const parsed = parseCidr(cidr.trim());
+  return { gateway: parsed && sizeOf(parsed) <= 2n ? 'none' : 'first', sticky_seconds: STICKY };
+}

@@ -1,0 +1,176 @@
+import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata-fields.ts';
+import type { Setting } from './setting.ts';
+
+// Every setting of a network, with the words that its forms and its page use.
+
+/** Settings that are folded away together. */
+export interface Section {
+  readonly title: string;
+  /** What it has, for those who look for a setting. */
+  readonly summary: string;
+  readonly settings: readonly Setting[];
+}
+
+const STRATEGIES = { 'round-robin': 'Round robin', lowest: 'Lowest free address', random: 'Random' } as const;
+const STATUSES = {
+  active: 'Active',
+  planned: 'Planned',
+  reserved: 'Reserved',
+  blocked: 'Blocked',
+  deprecated: 'Draining (deprecated)',
+} as const;
+
+function metadata(name: MetadataName, label: string, example: string): Setting {
+  const { kind } = METADATA_FIELDS[name];
+  const kinds = {
+    whole: 'number',
+    domain: 'text',
+    addresses: 'list',
+    text: 'text',
+    labels: 'labels',
+    routes: 'routes',
+  } as const;
+  return { name, label, example, kind: kinds[kind] };
+}
+
+/** The settings that are always in view. */
+export const MAIN = {
+  cidr: { name: 'cidr', label: 'CIDR', kind: 'text', example: '10.1.0.0/24 or fd00:1::/64' },
+  name: { name: 'name', label: 'Name', kind: 'text', example: 'web' },
+  gateway: { name: 'gateway', label: 'Gateway', kind: 'text' },
+  vlan: metadata('vlan', 'VLAN', '1 to 4094'),
+  vrf: { name: 'vrf', label: 'VRF', kind: 'text', example: 'default' },
+  description: { name: 'description', label: 'Description', kind: 'text' },
+} as const satisfies Readonly<Record<string, Setting>>;
+
+export const SECTIONS: readonly Section[] = [
+  {
+    title: 'Guest configuration',
+    summary: 'DNS servers, domain, MTU, routes',
+    settings: [
+      metadata('dns_servers', 'DNS servers', '10.0.0.53, 10.0.1.53'),
+      metadata('domain', 'DNS domain', 'vm.example.com'),
+      metadata('mtu', 'MTU', '1500'),
+      metadata('routes', 'Routes', '10.0.0.0/8 via 10.1.0.254'),
+    ],
+  },
+  {
+    title: 'Usable addresses',
+    summary: 'ranges, exclusions',
+    settings: [
+      {
+        name: 'ranges',
+        label: 'Ranges to allocate from',
+        kind: 'list',
+        example: '10.1.0.100-10.1.0.199',
+        hint: 'Empty: the whole network.',
+      },
+      {
+        name: 'excluded',
+        label: 'Excluded addresses',
+        kind: 'list',
+        example: '10.1.0.5, 10.1.0.240/28',
+        hint: 'No VM gets these.',
+      },
+      { name: 'reserve_first', label: 'Exclude the first', kind: 'number', example: 'number of addresses' },
+      { name: 'reserve_last', label: 'Exclude the last', kind: 'number', example: 'number of addresses' },
+      {
+        name: 'special',
+        label: 'Allow a special-use CIDR',
+        kind: 'flag',
+        hint: 'Such as 127.0.0.0/8, which VMs cannot use.',
+      },
+    ],
+  },
+  {
+    title: 'Allocation rules',
+    summary: 'status, strategy, cool-down, quotas',
+    settings: [
+      { name: 'status', label: 'Status', kind: 'text', choices: STATUSES, isAlwaysSet: true },
+      { name: 'strategy', label: 'Strategy', kind: 'text', choices: STRATEGIES, isAlwaysSet: true },
+      {
+        name: 'sticky_seconds',
+        label: 'Sticky period',
+        kind: 'duration',
+        empty: 0,
+        example: '7 days',
+        hint: 'How long a returning VM gets its old address.',
+      },
+      {
+        name: 'cooldown_seconds',
+        label: 'Cool-down',
+        kind: 'duration',
+        empty: 0,
+        example: '10 minutes',
+        hint: 'How long no other VM gets a released address.',
+      },
+      {
+        name: 'cooldown_policy',
+        label: 'When all free addresses are cooling',
+        kind: 'text',
+        choices: { refuse: 'Refuse the request', oldest: 'Use the oldest' },
+        isAlwaysSet: true,
+      },
+      { name: 'max_addresses', label: 'Maximum addresses', kind: 'number', example: 'unlimited' },
+      {
+        name: 'max_prefixes',
+        label: 'Maximum delegated prefixes',
+        kind: 'number',
+        hint: 'Empty: unlimited, or none if addresses are limited.',
+      },
+      {
+        name: 'unique_mac',
+        label: 'Unique MAC addresses',
+        kind: 'flag',
+        hint: 'Refuses a MAC that another VM here uses.',
+      },
+    ],
+  },
+  {
+    title: 'Organization',
+    summary: 'site, owner, tags, labels, template',
+    settings: [
+      metadata('site', 'Site', 'ams1'),
+      metadata('region', 'Region', 'eu-west-1'),
+      metadata('environment', 'Environment', 'production'),
+      { name: 'tier', label: 'Tier', kind: 'text', choices: Object.fromEntries(TIERS.map((tier) => [tier, tier])) },
+      metadata('role', 'Role', 'vms'),
+      metadata('purpose', 'Purpose', 'customer 4711'),
+      metadata('owner', 'Owner', 'team-web'),
+      metadata('platform', 'Platform', 'kvm'),
+      metadata('account', 'Account', 'aws:123456789012'),
+      { name: 'tags', label: 'Tags', kind: 'list', example: 'web, rack-7' },
+      metadata('labels', 'Labels', 'team=web'),
+      {
+        name: 'template',
+        label: 'Template',
+        kind: 'text',
+        hint: "From the server's --templates file. It fills the fields that you leave alone.",
+      },
+    ],
+  },
+];
+
+export const SETTINGS: readonly Setting[] = [...Object.values(MAIN), ...SECTIONS.flatMap(({ settings }) => settings)];
+
+/** These cannot be changed later. */
+export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserve_last', 'template'];
+/** A container has no addresses, and so only these. */
+export const OF_CONTAINERS: readonly string[] = [
+  ...['cidr', 'name', 'vrf', 'description', 'status', 'tags', 'template'],
+  ...Object.keys(METADATA_FIELDS),
+];
+
+/** The first two are always in view. */
+export const POOL_SETTINGS: readonly Setting[] = [
+  { name: 'name', label: 'Pool name', kind: 'text', example: 'dhcp' },
+  { name: 'range', label: 'Pool range', kind: 'text', example: '10.1.0.100-10.1.0.199' },
+  { name: 'share', label: 'Share in percent', kind: 'number', example: 'instead of a range' },
+  { name: 'purpose', label: 'Pool purpose', kind: 'text', example: 'dhcp, static, vip, or nat' },
+  { name: 'strategy', label: 'Pool strategy', kind: 'text', choices: STRATEGIES },
+  { name: 'ttl', label: 'Default lease', kind: 'duration', example: '12 hours' },
+  { name: 'min_ttl', label: 'Shortest lease', kind: 'duration' },
+  { name: 'max_ttl', label: 'Longest lease', kind: 'duration' },
+  { name: 'cooldown_seconds', label: 'Pool cool-down', kind: 'duration', example: "the network's" },
+  { name: 'max_addresses', label: 'Pool quota', kind: 'number', example: 'unlimited' },
+];

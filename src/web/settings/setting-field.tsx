@@ -1,0 +1,55 @@
+import type { ComponentChildren } from 'preact';
+import { Check, Field, Select } from '../parts.tsx';
+import type { Setting } from './setting.ts';
+
+interface SettingProps {
+  readonly setting: Setting;
+  readonly text: string | undefined;
+  readonly onInput: (text: string) => void;
+  readonly isRequired?: boolean;
+}
+
+/** The field that suits the kind of a setting. */
+export function SettingField({ setting, text = '', onInput, isRequired = false }: SettingProps) {
+  const { name, label, kind, choices, example, hint, isAlwaysSet } = setting;
+  if (kind === 'flag')
+    return <Check {...{ name, label, hint }} isChecked={text === 'true'} onChange={(isOn) => onInput(String(isOn))} />;
+  if (choices) {
+    const unset = isAlwaysSet ? text === '' && { '': 'Default' } : { '': 'Not set' };
+    return <Select<string> {...{ name, label }} value={text} options={{ ...unset, ...choices }} onChange={onInput} />;
+  }
+  if (kind !== 'labels' && kind !== 'routes')
+    return <Field {...{ name, label, hint, isRequired, onInput }} value={text} placeholder={example} />;
+  return (
+    <label class="field">
+      <span>{label}, one on each line</span>
+      <textarea
+        name={name}
+        rows={2}
+        spellcheck={false}
+        placeholder={example}
+        value={text}
+        onInput={({ currentTarget }) => onInput(currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+interface FoldedProps {
+  readonly title: string;
+  /** What is inside. */
+  readonly summary: string;
+  readonly children: ComponentChildren;
+}
+
+/** A part of a form that is closed until somebody needs it. */
+export function Folded({ title, summary, children }: FoldedProps) {
+  return (
+    <details class="folded">
+      <summary>
+        {title} <small>{summary}</small>
+      </summary>
+      {children}
+    </details>
+  );
+}

@@ -1,0 +1,105 @@
+// A setting of the API as the text in a form's field, and back.
+
+export interface Setting {
+  /** Its name in the API. */
+  readonly name: string;
+  readonly label: string;
+  /** A `list` is separated by commas. `labels` and `routes` have one on each line, because a comma may be part of a value. */
+  readonly kind: 'text' | 'number' | 'duration' | 'flag' | 'list' | 'labels' | 'routes';
+  /** The only values, with their titles. */
+  readonly choices?: Readonly<Record<string, string>>;
+  readonly example?: string;
+  readonly hint?: string;
+  /** What a change sends for an empty field, where the API does not accept null. */
+  readonly empty?: number;
+  /** A network always has a value. */
+  readonly isAlwaysSet?: true;
+}
+
+/** What the fields hold, by the names of their settings. A flag is `true` or `false`. */
+export type Texts = Readonly<Partial<Record<string, string>>>;
+
+const UNITS = [
+  ['days', 86_400],
+  ['hours', 3600],
+  ['minutes', 60],
+  ['seconds', 1],
+] as const;
+
+export function textsOf(settings: readonly Setting[], values: object): Texts {
+  const known = new Map<string, unknown>(Object.entries(values));
+  return Object.fromEntries(settings.map((setting) => [setting.name, textOf(setting, known.get(setting.name))]));
+}
+
+/** The request for something new: empty fields are left out. */
+export function creationOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
+  const filled = settings.filter(({ name }) => (texts[name] ?? '').trim() !== '');
+  return changeOf(filled, texts);
+}
+
+/** The request for a change: an empty field clears its setting, and one without a text is left out. */
+export function changeOf(settings: readonly Setting[], texts: Texts): Record<string, unknown> {
+  const values = settings.flatMap((setting) => {
+    const text = texts[setting.name];
+    return text === undefined ? [] : [[setting.name, valueOf(setting, text.trim())] as const];
+  });
+  return Object.fromEntries(values);
+}
+
+function textOf({ kind }: Setting, value: unknown): string {
+  if (value === undefined || value === null) return '';
+  switch (kind) {
+    case 'list':
+      return (value as readonly string[]).join(', ');
+    case 'labels':
+      return Object.entries(value as Readonly<Record<string, string>>)
+        .map((pair) => pair.join('='))
+        .join('\n');
+    case 'routes':
+      return (value as readonly { to: string; via: string }[]).map(({ to, via }) => `${to} via ${via}`).join('\n');
+    case 'duration':
+      return formatDuration(value as number);
+    default:
+      return typeof value === 'string' ? value : JSON.stringify(value);
+  }
+}
+
+/** A text that is not of its kind is sent as it is: the service refuses it, and names the rule. */
+function valueOf({ kind, empty }: Setting, text: string): unknown {
+  if (kind === 'flag') return text === 'true';
+  if (text === '') return empty ?? null;
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  switch (kind) {
+    case 'number':
+      return /^\d{1,16}(?:\.\d+)?$/.test(text) ? Number(text) : text;
+    case 'duration':
+      return parseDuration(text) ?? text;
+    case 'list':
+      return text.split(',').flatMap((item) => item.trim() || []);
+    case 'labels':
+      return Object.fromEntries(lines.map((line) => splitAt(line, /=(.*)/)));
+    case 'routes':
+      return lines.map((line) => splitAt(line, /(?:=|\svia\s)(.*)/)).map(([to, via]) => ({ to, via }));
+    case 'text':
+      return text;
+  }
+}
+
+function splitAt(line: string, separator: RegExp): readonly [string, string] {
+  const [first = '', rest = ''] = line.split(separator);
+  return [first.trim(), rest.trim()];
+}
+
+/** In the largest unit that is exact, such as `90 minutes`. */
+function formatDuration(seconds: number): string {
+  if (seconds === 0) return '0';
+  const [unit, size] = UNITS.find(([, each]) => seconds % each === 0) ?? UNITS[3];
+  return seconds === size ? `1 ${unit.slice(0, -1)}` : `${seconds / size} ${unit}`;
+}
+
+/** Seconds, from a text such as `3600`, `12h`, or `7 days`. */
+export function parseDuration(text: string): number | undefined {
+  const [, count, unit = ''] = /^(\d{1,12})\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
+  const found = UNITS.findLast(([name]) => name.startsWith(unit));
+  return count === undefined || !found ? undefined : Number(count) * found[1];
+}
