@@ -40,6 +40,7 @@ export async function readImportFile(found: Content, options: ReadOptions): Prom
     if (hosts) return rowsOfHosts(hosts, options);
   }
   const tables = await tablesOf(content, file, counterOf(choices.columns));
+  options.onTables?.(tables);
   return rowsOfTables(chosenSheets(tables, choices.sheets), options);
 }
 

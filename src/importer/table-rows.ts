@@ -12,6 +12,7 @@ import {
   FIELDS,
   guessedFieldsOf,
   isAddressHeader,
+  type Layout,
   layoutOf,
   possibleOwnerOf,
   type Purpose,
@@ -28,6 +29,10 @@ export interface ReadOptions {
   readonly warn: Warn;
   /** Starts to show the progress through a number of lines. */
   readonly progress?: (lines: number) => Promise<Progress>;
+  /** Learns of all tables of the file, before any is interpreted. */
+  readonly onTables?: (tables: readonly Table[]) => void;
+  /** Learns how each header is understood. */
+  readonly onLayout?: (table: Table, header: Row, layout: Layout) => void;
 }
 
 /** Reads the networks and allocations of tables. @throws PoolError `import_refused`, `usage` */
@@ -99,6 +104,7 @@ function startSection({ table, header, titled, offset, rows, vrfs }: Reading, op
   const { purpose, choices, warn } = options;
   const file = nameOf(table, options.file);
   const layout = layoutOf(header, choices.columns, purpose, file);
+  options.onLayout?.(table, header, layout);
   rows.isForeign &&= layout.isForeign;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);

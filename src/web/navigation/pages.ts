@@ -30,7 +30,9 @@ export const GROUPS: readonly Group[] = [
     pages: [
       { page: '', title: 'Overview', icon: 'tiles', permission: 'read' },
       { page: 'networks', title: 'Networks', icon: 'tree', permission: 'read' },
+      { page: 'vms', title: 'VMs', icon: 'screen', permission: 'read' },
       { page: 'allocations', title: 'Allocations', icon: 'list', permission: 'read' },
+      { page: 'hypervisors', title: 'Hypervisors', icon: 'server', permission: 'read' },
     ],
   },
   {
@@ -52,6 +54,7 @@ export const GROUPS: readonly Group[] = [
   {
     title: 'Administration',
     pages: [
+      { page: 'import', title: 'Import', icon: 'upload', permission: 'operate' },
       { page: 'audit', title: 'Audit', icon: 'clock', permission: 'audit' },
       { page: 'access', title: 'Access', icon: 'lock', permission: 'admin' },
       { page: 'api', title: 'API', icon: 'code', permission: 'public' },
@@ -66,6 +69,7 @@ const ACTIONS = [
   ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
   ['Reserve a range', 'of addresses', linkTo('networks', undefined, { reserve: '1' }), 'operate'],
+  ['Import a spreadsheet', 'CSV, Excel, NetBox, phpIPAM', linkTo('import'), 'operate'],
   ['New plan', 'find room for networks', linkTo('plans', 'new'), 'operate'],
   ['Add a provider', 'a cloud or a hypervisor', linkTo('discovery', undefined, { add: '1' }), 'admin'],
   ['Approve a proposal', 'those that wait', linkTo('proposals', undefined, { status: 'pending' }), 'approve'],

@@ -1,0 +1,84 @@
+import { useMemo } from 'preact/hooks';
+import { FIELDS } from '../../importer/layout.ts';
+import { type ColumnChoice, IGNORE, isChoiceOf, keyOf } from '../../input/columns.ts';
+import type { Row } from '../../input/table.ts';
+import type { Understood } from './preview.ts';
+import { titleOf } from './wording.ts';
+
+/** Rows whose cells serve as examples. */
+const EXAMPLES = 3;
+const MAX_COLUMNS = 200;
+
+interface ColumnsProps {
+  readonly understood: Understood;
+  readonly choices: readonly ColumnChoice[];
+  readonly onChange: (choices: readonly ColumnChoice[]) => void;
+}
+
+/** What each column of a table means, with a way to correct it. */
+export function Columns({ understood, choices, onChange }: ColumnsProps) {
+  const { table, header, layout } = understood;
+  const examples = useMemo(() => firstRowsOf(understood), [table, header]);
+  const fields = FIELDS.toSorted((a, b) => titleOf(a).localeCompare(titleOf(b)));
+  const choose = (heading: string, index: number, field: string) => {
+    const key = keyOf(heading);
+    const isUnique =
+      key !== '' && !/^#\d+$/.test(heading) && header.cells.filter((cell) => keyOf(cell) === key).length === 1;
+    const others = choices.filter((choice) => !isChoiceOf(choice, heading, index));
+    onChange(field === '' ? others : [...others, { column: isUnique ? heading : `#${index + 1}`, field }]);
+  };
+  return (
+    <table class="meanings">
+      <caption class="text">
+        {table.sheet === undefined ? 'The header' : `Sheet "${table.sheet}": the header`} is line {header.line}
+        {layout && `, and each row is ${layout.list === 'networks' ? 'a network' : 'an address'}`}.
+      </caption>
+      <thead>
+        <tr>
+          <th>Column</th>
+          <th class="wide">First values</th>
+          <th>Understood as</th>
+        </tr>
+      </thead>
+      <tbody>
+        {header.cells.slice(0, MAX_COLUMNS).map((heading, index) => {
+          const values = examples.flatMap(({ cells }) => cells[index]?.slice(0, 60) || []);
+          if (heading === '' && values.length === 0) return null;
+          const chosen = choices.find((choice) => isChoiceOf(choice, heading, index))?.field;
+          const field = layout ? (layout.columns[index]?.field ?? IGNORE) : (chosen ?? '');
+          const name = heading || `#${index + 1}`;
+          return (
+            <tr key={index} class={field === IGNORE ? 'ignored' : ''}>
+              <td class="text">{name}</td>
+              <td class="wide text hint">{values.join(', ')}</td>
+              <td>
+                <select
+                  aria-label={`Meaning of ${name}`}
+                  value={chosen ?? field}
+                  onChange={({ currentTarget }) => choose(heading, index, currentTarget.value)}
+                >
+                  {[...new Set(['', IGNORE, ...fields, field])].map((option) => (
+                    <option key={option} value={option}>
+                      {option === '' ? 'Automatic' : titleOf(option)}
+                    </option>
+                  ))}
+                </select>
+                {chosen !== undefined && chosen !== field && <small>Ignored: these rows have no such field.</small>}
+              </td>
+            </tr>
+          );
+        })}
+      </tbody>
+    </table>
+  );
+}
+
+function firstRowsOf({ table, header }: Understood): Row[] {
+  const rows: Row[] = [];
+  try {
+    for (const row of table.rows) if (row.line > header.line && rows.push(row) === EXAMPLES) break;
+  } catch {
+    // The preview reports the row that cannot be read.
+  }
+  return rows;
+}

@@ -1,0 +1,105 @@
+import { useState } from 'preact/hooks';
+import { DATE_ORDERS } from '../../input/date.ts';
+import { Check, Field, Select, shellQuoted } from '../parts.tsx';
+import { Folded } from '../settings/setting-field.tsx';
+import type { ImportChoices } from './preview.ts';
+
+const ORDERS = { '': 'Automatic', dmy: 'Day, month, year', mdy: 'Month, day, year', ymd: 'Year, month, day' } as const;
+
+interface OptionsProps {
+  readonly choices: ImportChoices;
+  /** The names of the sheets of a workbook. */
+  readonly sheets: readonly string[];
+  readonly onChange: (change: Partial<ImportChoices>) => void;
+}
+
+/** The choices that most files do not need. */
+export function Options({ choices, sheets, onChange }: OptionsProps) {
+  const { dates, skipsUnnamed, isStrict } = choices;
+  const [vrfs, setVrfs] = useState('');
+  const rename = (text: string) => {
+    setVrfs(text);
+    const pairs = text.split('\n').flatMap((line) => {
+      const [, from = line, to = ''] = /^(.+)=([^=]*)$/.exec(line) ?? [];
+      return line.trim() === '' ? [] : [[from.trim(), to.trim()] as const];
+    });
+    onChange({ vrfs: new Map(pairs) });
+  };
+  const read = choices.sheets.length === 0 ? sheets : choices.sheets;
+  const toggle = (sheet: string, isOn: boolean) => {
+    const next = sheets.filter((each) => (each === sheet ? isOn : read.includes(each)));
+    // A choice goes with its sheet, because the importer refuses one for a column that it does not read.
+    onChange({ sheets: next.length === sheets.length ? [] : next, columns: [] });
+  };
+  return (
+    <div class="folds">
+      <Folded title="Options" summary={`${sheets.length > 1 ? 'sheets, ' : ''}dates, VRF names, strictness`}>
+        {sheets.length > 1 &&
+          sheets.map((sheet) => (
+            <Check
+              key={sheet}
+              label={`Read the sheet "${sheet}"`}
+              isChecked={read.includes(sheet)}
+              onChange={(isOn) => toggle(sheet, isOn)}
+            />
+          ))}
+        <div class="pairs">
+          <Select<string>
+            label="Order of dates"
+            value={dates.order ?? ''}
+            options={ORDERS}
+            onChange={(order) => onChange({ dates: { ...dates, order: DATE_ORDERS.find((each) => each === order) } })}
+          />
+          <Field
+            label="Time zone offset"
+            value={dates.offset ?? ''}
+            placeholder="Z or +01:00"
+            onInput={(offset) => onChange({ dates: { ...dates, offset: offset.trim() || undefined } })}
+          />
+        </div>
+        <label class="field">
+          <span>New VRF names, one on each line</span>
+          <textarea
+            rows={2}
+            spellcheck={false}
+            placeholder="Customer A=customer-a"
+            value={vrfs}
+            onInput={({ currentTarget }) => rename(currentTarget.value)}
+          />
+        </label>
+        <Check
+          label="Leave out unnamed addresses"
+          hint="A row that has only an address is free."
+          isChecked={skipsUnnamed}
+          onChange={(isOn) => onChange({ skipsUnnamed: isOn })}
+        />
+        <Check
+          label="Strict"
+          hint="Refuses another program's file if any row is invalid."
+          isChecked={isStrict}
+          onChange={(isOn) => onChange({ isStrict: isOn })}
+        />
+      </Folded>
+    </div>
+  );
+}
+
+/** The same import on the command line. */
+export function commandOf(
+  file: string,
+  { columns, sheets, dates, vrfs, skipsUnnamed, isStrict }: ImportChoices,
+  server: string,
+): string {
+  const words = [
+    ...['ippool', 'import', file.startsWith('-') ? `./${file}` : file],
+    ...columns.map(({ column, field }) => `--map=${column}=${field}`),
+    ...sheets.map((sheet) => `--sheet=${sheet}`),
+    ...[...vrfs].map(([from, to]) => `--rename-vrf=${from}=${to}`),
+    ...(dates.order === undefined ? [] : [`--date-order=${dates.order}`]),
+    ...(dates.offset === undefined ? [] : [`--utc-offset=${dates.offset}`]),
+    ...(skipsUnnamed ? ['--skip-unnamed'] : []),
+    ...(isStrict ? ['--strict'] : []),
+    ...['--server', server],
+  ];
+  return words.map((word) => (/^[\w./:=+-]+$/.test(word) ? word : shellQuoted(word))).join(' ');
+}

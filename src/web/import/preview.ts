@@ -1,0 +1,98 @@
+import { type ReadChoices, validated } from '../../importer/choices.ts';
+import type { FileRows } from '../../importer/file-rows.ts';
+import { readImportFile } from '../../importer/import-file.ts';
+import { checkRows, importRows } from '../../importer/import-rows.ts';
+import { checkImport, type ImportClient, type ImportStop, runImport } from '../../importer/import-run.ts';
+import type { Layout } from '../../importer/layout.ts';
+import { describeStop } from '../../importer/outcome.ts';
+import { partsOf } from '../../importer/parts.ts';
+import { type Content, contentOf } from '../../importer/tables.ts';
+import type { Totals } from '../../importer/totals.ts';
+import type { Warn } from '../../input/decode.ts';
+import { fileError } from '../../input/file-error.ts';
+import { FILE_BYTES, MIB } from '../../input/limits.ts';
+import type { Row, Table } from '../../input/table.ts';
+
+export interface ImportChoices extends ReadChoices {
+  /** Whether an invalid row in the file of another program stops the import. */
+  readonly isStrict: boolean;
+}
+
+/** The rows below one header. */
+export interface Understood {
+  readonly table: Table;
+  readonly header: Row;
+  /** Absent: the importer has not come so far. */
+  readonly layout?: Layout;
+}
+
+/** The result of a dry run. */
+export interface Checked {
+  readonly totals: Totals;
+  /** Absent for an export of ippool. */
+  readonly rows?: FileRows;
+  /** Imports what was checked. @param warn learns how far it came if it stops partway */
+  readonly run: (warn: Warn) => Promise<Totals>;
+}
+
+/** What is known of a file. After an error, that still has the columns, with which the user can correct it. */
+export interface Preview {
+  readonly choices: ImportChoices;
+  format?: Content['format'];
+  tables: readonly Table[];
+  readonly understood: Understood[];
+  readonly warnings: string[];
+  checked?: Checked;
+  error?: unknown;
+}
+
+const noProgress = () => Promise.resolve({ advance: () => undefined, stop: () => undefined });
+
+/** Reads a file and checks it against the service, as `ippool import --dry-run` does. It never rejects. */
+export async function previewOf(client: ImportClient, file: File, choices: ImportChoices): Promise<Preview> {
+  const preview: Preview = { choices, tables: [], understood: [], warnings: [] };
+  try {
+    preview.checked = await check(client, file, preview);
+  } catch (error) {
+    preview.error = error;
+  }
+  return preview;
+}
+
+async function check(client: ImportClient, file: File, preview: Preview): Promise<Checked> {
+  const { choices } = preview;
+  const warn = (text: string) => void preview.warnings.push(text);
+  const content = contentOf(await bytesOf(file), file.name, warn);
+  preview.format = content.format;
+  const source = await readImportFile(content, {
+    file: file.name,
+    purpose: 'import',
+    choices: validated(choices),
+    warn,
+    onTables: (tables) => (preview.tables = tables),
+    onLayout: (table, header, layout) => preview.understood.push({ table, header, layout }),
+  });
+  if ('records' in source) {
+    const options = { client, parts: () => partsOf(source.records()), advance: () => undefined };
+    return {
+      totals: await checkImport(options),
+      run: (onStop) => runImport({ ...options, stopped: (stop: ImportStop) => onStop(describeStop(stop)) }),
+    };
+  }
+  const options = { client, file: file.name, isStrict: choices.isStrict, warn, progress: noProgress };
+  return {
+    totals: await checkRows(source, options),
+    rows: source,
+    run: (onStop) => importRows(source, { ...options, warn: onStop }),
+  };
+}
+
+async function bytesOf(file: File): Promise<Uint8Array> {
+  if (file.size > FILE_BYTES)
+    throw fileError(file.name, `is larger than the limit of ${FILE_BYTES / MIB} MiB: split it`);
+  try {
+    return new Uint8Array(await file.arrayBuffer());
+  } catch (cause) {
+    throw fileError(file.name, 'cannot be read, or has changed since you chose it: choose it again', cause);
+  }
+}

@@ -1,0 +1,198 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { Client } from '../../client/client.ts';
+import { outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import type { Totals } from '../../importer/totals.ts';
+import { Check, CommandLine, counted, Pending } from '../parts.tsx';
+import { urlOf } from '../root.ts';
+import { linkTo } from '../route.ts';
+import { Columns } from './columns.tsx';
+import { commandOf, Options } from './options.tsx';
+import { FirstRows, Notes } from './outcome.tsx';
+import { type Checked, type ImportChoices, type Preview, previewOf, type Understood } from './preview.ts';
+import { reworded } from './wording.ts';
+
+/** A pause in typing after which the file is checked again; milliseconds. */
+const PAUSE_MS = 200;
+
+const NO_CHOICES: ImportChoices = {
+  format: undefined,
+  columns: [],
+  sheets: [],
+  dates: {},
+  vrfs: new Map(),
+  skipsUnnamed: false,
+  isStrict: false,
+};
+
+/** An import that the user has confirmed. It has neither totals nor an error while it runs. */
+interface Run {
+  readonly totals?: Totals;
+  readonly error?: unknown;
+  /** How far it came, if it stopped partway. */
+  readonly warnings: readonly string[];
+}
+
+/** Shows how a file is understood and what would happen, and imports it on request. */
+export function Review({ client, file }: { readonly client: Client; readonly file: File }) {
+  const [choices, setChoices] = useState(NO_CHOICES);
+  const [preview, setPreview] = useState<Preview>();
+  const [run, setRun] = useState<Run>();
+  useEffect(() => {
+    let isCurrent = true;
+    const check = () => previewOf(client, file, choices).then((next) => isCurrent && setPreview(next));
+    const timer = setTimeout(() => void check(), PAUSE_MS);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [client, file, choices]);
+  if (!preview) return <Pending error={undefined} />;
+
+  const change = (some: Partial<ImportChoices>) => {
+    setRun(undefined);
+    setChoices({ ...choices, ...some });
+  };
+  const start = (checked: Checked) => {
+    const warnings: string[] = [];
+    setRun({ warnings });
+    checked
+      .run((text) => warnings.push(text))
+      .then(
+        (totals) => setRun({ totals, warnings }),
+        (error: unknown) => setRun({ error, warnings }),
+      );
+  };
+  const { checked } = preview;
+  const isChecking = preview.choices !== choices;
+  const error = run?.error ?? preview.error;
+  const totals = run?.totals ?? checked?.totals;
+  const isRunning = run !== undefined && !run.totals && run.error === undefined;
+  const isDone = run?.totals?.refused.length === 0;
+  const isImportable =
+    checked?.totals.refused.length === 0 && Object.values(checked.totals.counts).some((count) => count > 0);
+  return (
+    <div class="review">
+      <section>
+        <h2>How the file is understood</h2>
+        <fieldset disabled={isRunning || isDone}>
+          <Understanding preview={preview} choices={choices} onChange={change} />
+          <Options choices={choices} sheets={preview.tables.flatMap(({ sheet }) => sheet ?? [])} onChange={change} />
+        </fieldset>
+      </section>
+      <section aria-busy={isChecking || isRunning}>
+        <h2>{run?.totals ? 'What happened' : 'What will happen'}</h2>
+        {error !== undefined && (
+          <p class="problem" role="alert">
+            {error instanceof Error ? reworded(error.message) : 'The import has failed: choose the file again'}
+          </p>
+        )}
+        {totals && error === undefined && <Verdict totals={totals} checked={checked} isDry={!run?.totals} />}
+        {[...new Set([...(run?.warnings ?? []), ...preview.warnings])].map((text) => (
+          <p key={text} class="caution">
+            {reworded(text)}
+          </p>
+        ))}
+        <p class="tools">
+          {isDone ? (
+            <>
+              <a class="button primary" href={linkTo('networks')}>
+                Show the networks
+              </a>
+              <a class="button" href={linkTo('allocations')}>
+                Show the allocations
+              </a>
+            </>
+          ) : (
+            <>
+              <button
+                type="button"
+                class="primary"
+                disabled={isChecking || !isImportable || run !== undefined}
+                onClick={() => checked && start(checked)}
+              >
+                {isRunning ? 'Importing …' : 'Import'}
+              </button>
+              <button type="button" disabled={isRunning} onClick={() => change({})}>
+                Check again
+              </button>
+            </>
+          )}
+        </p>
+        {totals && <Notes outcome={outcomeOf(totals, checked?.rows)} rows={checked?.rows} />}
+        {checked?.rows && <FirstRows rows={checked.rows} list="networks" />}
+        {checked?.rows && <FirstRows rows={checked.rows} list="allocations" />}
+        <CommandLine text={commandOf(file.name, choices, urlOf(''))} />
+      </section>
+    </div>
+  );
+}
+
+interface UnderstandingProps {
+  readonly preview: Preview;
+  readonly choices: ImportChoices;
+  readonly onChange: (change: Partial<ImportChoices>) => void;
+}
+
+function Understanding({ preview: { format, tables, understood }, choices, onChange }: UnderstandingProps) {
+  if (tables.length > 0) {
+    const sections = tables
+      .filter(({ sheet = '' }) => choices.sheets.length === 0 || choices.sheets.includes(sheet))
+      .flatMap((table): Understood[] => {
+        const own = understood.filter((each) => each.table === table);
+        return own.length > 0 ? own : [{ table, header: table.header }];
+      });
+    return (
+      <>
+        {sections.map((section, index) => (
+          <Columns
+            key={index}
+            understood={section}
+            choices={choices.columns}
+            onChange={(columns) => onChange({ columns })}
+          />
+        ))}
+      </>
+    );
+  }
+  if (format === 'json') return <p class="hint">It is JSON, whose fields need no interpretation.</p>;
+  if (format === undefined || format === 'table' || format === 'workbook' || format.endsWith('-leases'))
+    return <p class="hint">No table was read.</p>;
+  return (
+    <>
+      <p class="hint">It has static hosts in the format of {format === 'hosts' ? '/etc/hosts' : format}.</p>
+      <Check
+        label="Host names are VM names"
+        hint="Each address then belongs to the VM with that name."
+        isChecked={choices.columns.length > 0}
+        onChange={(isOn) => onChange({ columns: isOn ? [{ column: 'name', field: 'vm_id' }] : [] })}
+      />
+    </>
+  );
+}
+
+interface VerdictProps {
+  readonly totals: Totals;
+  readonly checked: Checked | undefined;
+  readonly isDry: boolean;
+}
+
+function Verdict({ totals, checked, isDry }: VerdictProps) {
+  const { refused, leftOut } = outcomeOf(totals, checked?.rows);
+  if (refused.length === 0) {
+    return (
+      <p class="outcome" role="status">
+        <strong>{sentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported')}.</strong>
+        {isDry && ' Nothing has changed yet.'}
+      </p>
+    );
+  }
+  return (
+    <p class="problem" role="alert">
+      <strong>
+        {totals.imported === 0 ? 'Nothing is imported' : 'The import stopped partway'}: {counted(refused.length, 'row')}{' '}
+        refused.
+      </strong>{' '}
+      Correct the meaning of the columns, or correct the file and choose it again.
+    </p>
+  );
+}

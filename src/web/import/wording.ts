@@ -1,0 +1,53 @@
+import { IGNORE } from '../../input/columns.ts';
+import { SETTINGS } from '../settings/network-settings.ts';
+
+// The importer names fields as the API does, and choices by their flags. The page has words and controls for them.
+
+const TITLES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(SETTINGS.map(({ name, label }) => [name, label])),
+  ip: 'Address',
+  end_ip: 'Last address',
+  count: 'Number of addresses',
+  prefix: 'Delegated prefix',
+  network_id: 'Network ID',
+  name: 'Network name',
+  vm_id: 'VM',
+  nic: 'NIC',
+  hostname: 'Host name',
+  mac: 'MAC',
+  host: 'Hypervisor',
+  expires_at: 'Expiry',
+  ttl: 'Lease in seconds',
+  id: 'ID',
+  cooldown_policy: 'Cool-down policy',
+  [IGNORE]: 'Ignore',
+};
+
+export function titleOf(field: string): string {
+  const title = Object.hasOwn(TITLES, field) ? TITLES[field] : undefined;
+  return title ?? field.charAt(0).toUpperCase() + field.slice(1).replaceAll('_', ' ');
+}
+
+const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
+  [/name the column with --map 'HEADING=ip'/, () => 'set the column of addresses to "Address"'],
+  [/add --map 'HEADING=cidr'/, () => 'set its column to "CIDR"'],
+  [
+    /add --map '(.+?)=(\w+)' or --map '.+=ignore'/,
+    (_, column, field) => `set "${column}" to "${titleOf(field)}" or "Ignore"`,
+  ],
+  [/add --map '(.+)=(\w+)'/, (_, column, field) => `set "${column}" to "${titleOf(field)}"`],
+  [/add --map name=vm_id/, () => 'turn on "Host names are VM names"'],
+  [/add --date-order dmy, mdy, or ymd/, () => 'choose the "Order of dates" in the options'],
+  [/add --utc-offset/, () => 'enter a "Time zone offset" in the options'],
+  [/add --rename-vrf '(.*)=NAME'/, (_, vrf) => `enter ${vrf}=NAME as "New VRF names" in the options`],
+  [/import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
+  [/^--utc-offset/, () => '"Time zone offset"'],
+  [/^--rename-vrf/, () => '"New VRF names"'],
+  [/set it with ippool network update \S+ --gateway(?: \S+)?$/, () => 'set it with "Edit" on the page of the network'],
+  [/Run the same command again/, () => 'Import the file again'],
+];
+
+/** A message of the importer, with the controls of the page in place of flags. */
+export function reworded(message: string): string {
+  return REMEDIES.reduce((text, [flag, control]) => text.replace(flag, control), message);
+}
