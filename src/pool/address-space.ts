@@ -1,9 +1,9 @@
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { PoolError } from '../errors.ts';
-import { CoolingNetworks } from './cooling-networks.ts';
 import { creatorOf } from './creator.ts';
 import { DeletedBlocks } from './deleted.ts';
+import { DueNetworks, nextCoolingEnd, nextExpiry } from './due-networks.ts';
 import type { NetworkPart, PoolEvent } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './event-records.ts';
@@ -19,7 +19,6 @@ import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
 import { VmIndex } from './table/vm-index.ts';
-import { TimedNetworks } from './timed-networks.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
 
 /** With so few networks, asking each for a VM is as fast as an index, which costs time and memory for every allocation. */
@@ -31,9 +30,9 @@ export class AddressSpace {
   /** The containers, and what lies in them. */
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
-  readonly timed = new TimedNetworks();
+  readonly timed = new DueNetworks(nextExpiry);
   readonly #records: AllocationRecords;
-  readonly #cooling = new CoolingNetworks();
+  readonly #cooling = new DueNetworks(nextCoolingEnd);
   readonly #views = new NetworkViews();
   readonly #seed: number;
   #time = 0;
@@ -159,7 +158,7 @@ export class AddressSpace {
   /** Ends what ends by time: cool-downs, and what can be restored. @param now milliseconds since 1970 */
   advance(now: number): void {
     this.deleted.advance(now);
-    this.#cooling.advance(now);
+    for (const network of this.#cooling.at(now)) network.advance(now);
   }
 
   /**

@@ -18,6 +18,14 @@ const CASES: Record<string, [events: PoolEvent[], timed: string[]]> = {
   'an allocation without a lease': [[PLAIN], []],
   'a lease': [[LEASE], ['a']],
   'a lease by an update': [[PLAIN, { ...LEASE, type: 'ip_updated' }], ['a']],
+  'a renewal': [[LEASE, { ...LEASE, type: 'ip_updated', expires_at: 20 }], []],
+  'a shortened lease': [
+    [
+      { ...LEASE, expires_at: 20 },
+      { ...LEASE, type: 'ip_updated' },
+    ],
+    ['a'],
+  ],
   'the release of the last lease': [[LEASE, { type: 'ip_released', ...OWNER }], []],
   'a reservation that expires': [[{ ...RESERVATION, expires_at: 9 }], ['a']],
   'a split that moves a lease': [
@@ -33,11 +41,12 @@ describe('the networks in which something expires', () => {
       const pool = new AddressSpace();
       pool.apply({ type: 'network_added', ...SETTINGS, ...ORIGIN });
       for (const event of events) {
-        pool.timed.list(); // it forgets networks
+        pool.timed.at(8); // it forgets networks
         pool.apply(event);
       }
+      assert.deepEqual(pool.timed.at(8), []);
       assert.deepEqual(
-        pool.timed.list().map(({ id }) => id),
+        pool.timed.at(9).map(({ id }) => id),
         timed,
       );
     });

@@ -119,9 +119,9 @@ export class Visibility {
     return this.#visible(scope, orderedNetworks(this.#pool, this.#tenants, scope), vrf);
   }
 
-  /** The networks in which a lease or a reservation expires, and perhaps others. @param vrf undefined: of all VRFs */
-  expiring(scope: Scope, vrf?: string): Network[] {
-    return this.#visible(scope, ownBlocks(this.#pool, this.#tenants, scope) ?? this.#pool.timed.list(), vrf);
+  /** The networks in which a lease or a reservation has expired by a time, and perhaps others. @param vrf undefined: of all VRFs */
+  expiring(scope: Scope, now: number, vrf?: string): Network[] {
+    return this.#visible(scope, ownBlocks(this.#pool, this.#tenants, scope) ?? this.#pool.timed.at(now), vrf);
   }
 
   /** The networks and containers. @param vrf undefined: of all VRFs */

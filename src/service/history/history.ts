@@ -189,7 +189,7 @@ export class HistoryService {
       for await (const slice of this.#listing.list(scope, { ip, vrf, vmId }))
         for (const found of slice) current.push({ ...found, until: undefined });
     const now = this.#transactions.now();
-    for (const network of this.#visibility.expiring(scope)) {
+    for (const network of this.#visibility.expiring(scope, now)) {
       if (!network.leases.hasExpired(now)) continue;
       const offset = ip === undefined ? undefined : network.offsetOf(ip);
       if (ip !== undefined && offset === undefined) continue;

@@ -165,7 +165,7 @@ export class Networks {
       throw new PoolError('forbidden', text, { field: 'stats' });
     }
     const now = this.#transactions.now();
-    const expired = this.#visibility.expiring(scope, vrf).filter((each) => each.leases.hasExpired(now));
+    const expired = this.#visibility.expiring(scope, now, vrf).filter((each) => each.leases.hasExpired(now));
     await Promise.all(expired.map((network) => this.#transactions.settle(network)));
     return statsOf;
   }
@@ -196,8 +196,7 @@ export class Networks {
       conflicts.push(error);
     };
     const now = this.#transactions.now();
-    for (const network of this.#visibility.expiring(scope)) {
-      // This runs every second: a promise for each of 100,000 networks would hold up all requests.
+    for (const network of this.#visibility.expiring(scope, now)) {
       if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
       for (const { id, expires_at } of network.reservations.values()) {
         if (expires_at === undefined || expires_at > now) continue;

@@ -139,7 +139,7 @@ export class Jobs {
     const { transactions, visibility } = this.#options;
     const now = transactions.now();
     let [expired_allocations, expired_reservations] = [0, 0];
-    for (const { leases, reservations } of visibility.networks(scope)) {
+    for (const { leases, reservations } of visibility.expiring(scope, now)) {
       expired_allocations += leases.expired(now, Infinity).length;
       for (const { expires_at = Infinity } of reservations.values()) if (expires_at <= now) expired_reservations++;
     }

@@ -31,7 +31,8 @@ export class Exports {
   async export(scope: Scope, network?: string, vrf?: string): Promise<Iterable<string>> {
     await this.#transactions.latest();
     const only = network === undefined ? undefined : this.#visibility.resolveNetwork(scope, network, vrf).id;
-    for (const each of this.#visibility.expiring(scope, vrf)) await this.#transactions.settle(each);
+    for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
+      await this.#transactions.settle(each);
     const now = this.#transactions.now();
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
     const ids = isPartial && only === undefined ? this.#visibleIds(scope, now, vrf) : undefined;

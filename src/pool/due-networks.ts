@@ -1,0 +1,58 @@
+import FlatQueue from 'flatqueue';
+import type { Network } from './network.ts';
+
+/** Finds the networks in which something has ended by a time, without visiting the others. */
+export class DueNetworks {
+  readonly #nextOf: (network: Network) => number;
+  /** Those that have changed or were due since they were last examined. */
+  readonly #unknown = new Set<Network>();
+  /** IDs by time. An entry is stale unless `#waiting` has the same time. */
+  readonly #queue = new FlatQueue<string>();
+  readonly #waiting = new Map<string, { readonly network: Network; readonly until: number }>();
+
+  /** @param nextOf when the next thing ends in a network, in milliseconds since 1970; Infinity: never */
+  constructor(nextOf: (network: Network) => number) {
+    this.#nextOf = nextOf;
+  }
+
+  /** Call it with every change that may make a network due earlier. */
+  add(network: Network): void {
+    this.#unknown.add(network);
+  }
+
+  delete(network: Network): void {
+    this.#unknown.delete(network);
+    this.#waiting.delete(network.id);
+  }
+
+  /** @param now milliseconds since 1970 */
+  at(now: number): Network[] {
+    for (let until = this.#queue.peekValue(); until !== undefined && until <= now; until = this.#queue.peekValue()) {
+      const waiting = this.#waiting.get(this.#queue.pop() as string);
+      if (waiting?.until !== until) continue;
+      this.#waiting.delete(waiting.network.id);
+      this.#unknown.add(waiting.network);
+    }
+    for (const network of this.#unknown) {
+      const until = this.#nextOf(network);
+      if (until <= now) continue;
+      this.#unknown.delete(network);
+      if (until >= (this.#waiting.get(network.id)?.until ?? Infinity)) continue;
+      this.#waiting.set(network.id, { network, until });
+      this.#queue.push(network.id, until);
+    }
+    return [...this.#unknown];
+  }
+}
+
+/** When the next cool-down or sticky period of a network ends. */
+export function nextCoolingEnd({ released }: Network): number {
+  return released?.nextEnd ?? Infinity;
+}
+
+/** When the next lease or reservation of a network expires. */
+export function nextExpiry({ leases, reservations }: Network): number {
+  let next = leases.next ?? Infinity;
+  for (const { expires_at = Infinity } of reservations.values()) next = Math.min(next, expires_at);
+  return next;
+}
