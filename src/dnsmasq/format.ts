@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
-import { isHostName } from '../net/host-name.ts';
+import { dnsName, qualifiedName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
@@ -27,21 +27,10 @@ export function macIn(line = ''): string | undefined {
   return parseMac(line.split(',', 1)[0] ?? '');
 }
 
-/**
- * A line for `hostsdir`; undefined for an entry without a valid name. A name stays in the domain of its subnet, and out of the other
- * domains inside that one. Without a domain it must be a single label, or it could replace any name on the internet.
- *
- * @param domains from {@link domainsOf}
- */
+/** A line for `hostsdir`; undefined for an entry without a valid name. @param domains from {@link domainsOf} */
 export function hostsLine({ ip, subnet, name }: Entry, domains: ReadonlySet<string>): string | undefined {
-  const host = dnsName(name);
-  const domain = dnsName(subnet.domain);
-  if (host === undefined || (domain === undefined && host.includes('.'))) return undefined;
-  const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
-  if (full === undefined || full === 'localhost') return undefined;
-  const suffixes = full.split('.').map((_, index, labels) => labels.slice(index).join('.'));
-  const closest = suffixes.find((suffix) => suffix === domain || domains.has(suffix));
-  return closest === domain ? `${ip} ${full}\n` : undefined;
+  const full = qualifiedName(name, subnet.domain, domains);
+  return full === undefined ? undefined : `${ip} ${full}\n`;
 }
 
 /** The valid domains of some subnets. */
@@ -121,10 +110,4 @@ function tagOf(cidr: Cidr): string {
 
 function addressesOf(family: Family, texts: readonly string[]): string[] {
   return texts.filter((text) => parseAddress(text)?.family === family);
-}
-
-/** In lower case and without a final dot; undefined unless the text is a valid host name (RFC 1123). */
-function dnsName(text = ''): string | undefined {
-  const name = text.toLowerCase().replace(/\.$/, '');
-  return isHostName(name) ? name : undefined;
 }
