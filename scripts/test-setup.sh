@@ -39,6 +39,8 @@ full_form() {
   cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
+  cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
+    libnghttp2-14 libprotobuf-c1 libuv1 libxml2
   cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"

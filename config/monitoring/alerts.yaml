@@ -149,3 +149,19 @@ groups:
         annotations:
           summary: 'DHCP or DNS on {{ $labels.host }} does not match the allocations'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolhostoutofstep
+
+      - alert: IppoolDnsBehind
+        expr: ippool_dns_lag_seconds > 120
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The DNS zone {{ $labels.zone }} is not being updated'
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldnsbehind
+
+      - alert: IppoolDnsNamesFail
+        expr: ippool_dns_failed_names > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Names that cannot be updated in {{ $labels.zone }}: {{ $value }}'
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldnsnamesfail

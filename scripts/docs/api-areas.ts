@@ -69,7 +69,7 @@ export const AREAS: readonly Area[] = [
     name: 'reports',
     title: 'Reports and checks',
     intro: '[Search and reports](../reports.md) and [Health checks](../health-checks.md) explain the results.',
-    paths: /^(stats|usage|forecast|summary|report|check|recommendations|verify|jobs)/,
+    paths: /^(stats|usage|forecast|summary|report|check|recommendations|verify|jobs|dns)/,
   },
   {
     name: 'history',

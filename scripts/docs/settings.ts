@@ -14,6 +14,7 @@ const NOTES: Readonly<Record<string, string>> = {
   exclude: 'The network, broadcast, and gateway addresses are always excluded.',
   strategy: '`round-robin` reuses a released address as late as possible, so that stale ARP entries do no harm.',
   sticky: 'Applies to the network `default`. An existing folder keeps its stored value, which may be 0.',
+  'dns-server': 'See [Your own DNS server](../guides/site-dns.md).',
   'require-existing': 'This keeps an unmounted volume from looking like an empty network.',
   'allow-host':
     "`.example.net` allows all its subdomains. IP addresses, names without a dot, and the machine's name always work. So do Kubernetes Service names, unless `--host` is a loopback address.",

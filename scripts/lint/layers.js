@@ -84,6 +84,21 @@ export const LAYERS = {
     packages: ['async-mutex'],
     node: true,
   },
+  'site-dns/': {
+    imports: [
+      'net/',
+      'pool/',
+      'plan/',
+      'api/',
+      'service/',
+      'store/delivered.ts',
+      'store/reducers.ts',
+      'errors.ts',
+      'retry.ts',
+    ],
+    packages: ['dns-packet'],
+    node: true,
+  },
   'integration/': {
     imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts', 'pool/located-allocation.ts'],
     packages: ['koa', '@koa/router', 'typebox'],
@@ -107,7 +122,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
-      ...['etcd-member/', 'migration/', 'dnsmasq/', 'agent/', 'retry.ts'],
+      ...['etcd-member/', 'migration/', 'dnsmasq/', 'site-dns/', 'agent/', 'retry.ts'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
     node: true,

@@ -4,6 +4,7 @@ import { ALLOCATION_OPERATIONS } from './operations/allocations.ts';
 import { BACKUP_OPERATIONS } from './operations/backup.ts';
 import { CHECK_OPERATIONS } from './operations/checks.ts';
 import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
+import { DNS_OPERATIONS } from './operations/dns.ts';
 import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
 import { EXECUTION_OPERATIONS } from './operations/execution.ts';
@@ -55,6 +56,7 @@ export const NODE_ENDPOINTS = {
   ...PROPOSAL_OPERATIONS,
   ...EXECUTION_OPERATIONS,
   ...JOB_OPERATIONS,
+  ...DNS_OPERATIONS,
   ...EVENT_OPERATIONS,
   ...TOKEN_OPERATIONS,
   ...WEBHOOK_OPERATIONS,

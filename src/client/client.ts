@@ -21,6 +21,7 @@ import { ProposalsClient } from './proposals.ts';
 import { ProvidersClient } from './providers.ts';
 import { DiscoveryClient } from './discovery.ts';
 import { WebhooksClient } from './webhooks.ts';
+import type { DnsStatus } from '../api/schemas/dns.ts';
 import { HostsClient } from './hosts.ts';
 import { JobsClient } from './jobs.ts';
 import { RecommendationsClient } from './recommendations.ts';
@@ -60,6 +61,7 @@ export type { CarveRequest, ContainerBlock } from '../api/schemas/carving.ts';
 export type { ClusterStatus, NodeRequest } from '../api/schemas/cluster.ts';
 export type { CheckReport, Finding, Recommendation } from '../api/schemas/check.ts';
 export type { Conflict, Verified } from '../api/schemas/verify.ts';
+export type { DnsStatus, DnsZone } from '../api/schemas/dns.ts';
 export type { Job, JobResult, UseOfNetwork } from '../api/schemas/jobs.ts';
 export type { NetworkForecast } from '../api/schemas/forecast.ts';
 export type { NetworkUse } from '../api/schemas/usage.ts';
@@ -156,6 +158,11 @@ export class Client {
 
   health(): Promise<HealthReport> {
     return this.#transport.json('GET', '/api/v1/health');
+  }
+
+  /** How far the zones of the site's DNS server are behind the pool. */
+  dns(): Promise<DnsStatus> {
+    return this.#transport.json('GET', '/api/v1/dns');
   }
 
   /** The OpenAPI document. */

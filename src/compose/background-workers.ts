@@ -85,6 +85,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
   return {
     clusterLog,
     deliveries,
+    isLeader,
     start: () => {
       deliveries.start();
       work();

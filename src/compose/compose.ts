@@ -218,6 +218,16 @@ async function build(
       : await (await import('./limits.ts')).rateLimits({ ...config.limits, profile }, tokens, log);
   const requests = spans || config.metrics !== 'off' ? new Requests(spans) : undefined;
   const tell = backgroundWorkers({ cases, system, store, cluster: node?.cluster, config, log, now: time });
+  const siteDns =
+    config.siteDns &&
+    (await import('./site-dns.ts')).siteDnsOf(config.siteDns, {
+      pool,
+      renumberings: states.plans.renumberings,
+      barrier: () => store.barrier(),
+      isLeader: tell.isLeader,
+      log,
+    });
+  const dns = siteDns && (() => siteDns.status);
   const http: AppOptions = {
     useCases: cases,
     deliveries: tell.deliveries,
@@ -235,11 +245,25 @@ async function build(
     logRequests: config.logLevel === 'trace',
     revisions: cluster,
     published: dnsmasq?.served,
+    dns,
     identify: byToken({ tokens, now: time, authenticator: signIn?.authenticator, store }),
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../web/files.ts')).FILES : undefined,
     requests,
-    metrics: metricsOf({ config, requests, pool, cases, changes, batches, store, cluster, node, searchOrigin, reach }),
+    metrics: metricsOf({
+      config,
+      requests,
+      pool,
+      cases,
+      changes,
+      batches,
+      store,
+      cluster,
+      node,
+      searchOrigin,
+      reach,
+      dns,
+    }),
   };
   const apis = [
     cniApi(cases.attachments, serverOf(http, CNI_BODY_LIMIT)),
@@ -251,6 +275,7 @@ async function build(
       applier.apply(delivered);
       changes.add(delivered);
       dnsmasq?.add(delivered);
+      siteDns?.add(delivered);
       feed.publish(delivered);
     });
     searchOrigin?.moveAll();
@@ -281,6 +306,7 @@ async function build(
     await node?.serve(url);
     if (node) cluster?.register(() => node.facts(config.advertiseUrl ?? url));
     if (!config.readsOnly) tell.start();
+    siteDns?.start();
   };
   /** Ends the event streams, so that all current requests can finish. */
   const drain = () => {
@@ -291,6 +317,7 @@ async function build(
   const close = async () => {
     drain();
     heap?.close();
+    await siteDns?.close();
     await tell.close();
     limited?.close();
     await spans?.close();

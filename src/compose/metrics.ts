@@ -21,6 +21,7 @@ import type { Batches } from '../store/batches.ts';
 import type { OpenableStore } from './stores.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import { hostMetrics } from './host-metrics.ts';
+import { siteDnsMetrics } from './site-dns-metrics.ts';
 import { folderMetrics, storeMetrics } from './store-metrics.ts';
 
 interface Parts extends Pick<OpenableStore, 'store'> {
@@ -35,6 +36,7 @@ interface Parts extends Pick<OpenableStore, 'store'> {
   /** Of the calls and the syncs of providers. */
   readonly reach: { readonly metrics: readonly Metric[] };
   readonly searchOrigin: SearchOrigin | undefined;
+  readonly dns: AppOptions['dns'];
 }
 
 /** What GET /metrics reads; undefined: nothing is counted. */
@@ -65,6 +67,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
       proposalMetric(cases),
       unattendedMetric(cases),
       ...hostMetrics(cases.hosts),
+      ...siteDnsMetrics(parts.dns),
       certificateMetric(config),
     ],
   });

@@ -12,6 +12,7 @@ import type { Schedules } from './schedule.ts';
 import type { ServerTls } from './server-tls.ts';
 import type { DefaultGateway } from './setting-parsers.ts';
 import type { SharedSettings } from './cluster-backend.ts';
+import type { SiteDnsSettings } from './site-dns-settings.ts';
 import type { Tls } from './tls.ts';
 
 /** The checked settings of a service. */
@@ -48,6 +49,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly hasOvn: boolean;
   /** Undefined: no dnsmasq is kept in step with the pool. */
   readonly dnsmasq: DnsmasqSettings | undefined;
+  /** Undefined: no DNS server gets updates. */
+  readonly siteDns: SiteDnsSettings | undefined;
   readonly allowedHosts: readonly string[];
   readonly allowedOrigins: readonly string[];
   /** Host names, addresses, and CIDRs outside the public internet that webhooks may reach. */
@@ -106,6 +109,7 @@ export const OFFLINE: Config = {
   hasConsole: false,
   hasOvn: false,
   dnsmasq: undefined,
+  siteDns: undefined,
   allowedHosts: [],
   allowedOrigins: [],
   webhookAllow: [],

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { callerSettings } from './callers.ts';
 import { type Config, DEFAULT_NETWORK } from './config.ts';
 import { dnsmasqSettings } from './dnsmasq-settings.ts';
+import { siteDnsSettings } from './site-dns-settings.ts';
 import { checkedTls } from './tls.ts';
 import { ServerTls, certificateFiles } from './server-tls.ts';
 import { environment, setIn, withoutEffect } from './environment.ts';
@@ -131,6 +132,7 @@ export function loadConfig(
     hasConsole: values.valueOf('console') === undefined || flag('console'),
     hasOvn: flag('ovn'),
     dnsmasq: dnsmasqSettings(values, postgres === undefined ? place : 'postgres'),
+    siteDns: siteDnsSettings(values),
     allowedHosts: [
       hostname(),
       ...(oidc?.browser ? [new URL(oidc.browser.publicUrl).hostname] : []),

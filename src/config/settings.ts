@@ -107,6 +107,15 @@ export const SETTINGS: readonly Setting[] = [
   { name: 'ovn', kind: 'switch', help: 'Serve the external IPAM API of OVN-Kubernetes at /ovn (experimental)' },
   { name: 'dnsmasq', kind: 'text', help: 'Folder in which to keep DHCP and DNS files for a dnsmasq on this host' },
   { name: 'dnsmasq-vrf', kind: 'text', fallback: 'default', help: 'VRF whose networks that dnsmasq serves' },
+  {
+    name: 'dns-server',
+    kind: 'text',
+    help: 'Primary DNS server to keep in step by RFC 2136 updates: HOST or HOST:PORT',
+  },
+  { name: 'dns-key-file', kind: 'text', help: 'BIND key file with the TSIG key for --dns-server' },
+  { name: 'dns-zones', kind: 'list', help: 'Forward and reverse zones to update, separated by commas' },
+  { name: 'dns-owner', kind: 'text', help: 'Name that marks the DNS records of this installation; unique at the site' },
+  { name: 'dns-vrf', kind: 'text', fallback: 'default', help: 'VRF whose names go to --dns-server' },
   { name: 'require-existing', kind: 'switch', help: 'Refuse to start with an empty data folder' },
   {
     name: 'allow-host',

@@ -1,4 +1,5 @@
 import type { Middleware } from 'koa';
+import type { DnsStatus } from '../api/schemas/dns.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import type { ClusterLog } from '../service/cluster/cluster-log.ts';
 import type { Deliveries } from '../webhooks/deliveries.ts';
@@ -55,6 +56,8 @@ export interface AppOptions {
   readonly revisions?: Revisions | undefined;
   /** Absent: a change is complete when it is durable. */
   readonly published?: Published | undefined;
+  /** Absent: no DNS server gets updates. */
+  readonly dns?: (() => DnsStatus) | undefined;
   /** Absent: every caller may do everything. */
   readonly identify?: Identify | undefined;
   /** The pages that sign people in; absent: none. */

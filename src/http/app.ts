@@ -21,6 +21,7 @@ import { accountHandlers } from './routes/accounts.ts';
 import { allocationHandlers } from './routes/allocations.ts';
 import { backupHandlers } from './routes/backup.ts';
 import { clusterHandlers } from './routes/cluster.ts';
+import { dnsHandlers } from './routes/dns.ts';
 import { driftHandlers } from './routes/drift.ts';
 import { eventHandlers } from './routes/events.ts';
 import { executionHandlers } from './routes/execution.ts';
@@ -118,6 +119,7 @@ function nodeHandlers({
   useCases,
   cluster,
   deliveries,
+  dns,
   health,
   ignoredNames,
   log,
@@ -150,6 +152,7 @@ function nodeHandlers({
     ...proposalHandlers(useCases),
     ...executionHandlers(useCases),
     ...jobHandlers(useCases),
+    ...dnsHandlers(dns),
     ...eventHandlers(useCases, callerIds, limits),
     ...importHandlers(useCases, ignoredNames, log),
     ...backupHandlers(useCases.backups, version),

@@ -38,6 +38,11 @@ export interface Settings {
   readonly nodeId?: string | undefined;
   readonly dnsmasq?: string | undefined;
   readonly dnsmasqVrf?: string | undefined;
+  readonly dnsServer?: string | undefined;
+  readonly dnsKeyFile?: string | undefined;
+  readonly dnsZones?: readonly string[] | undefined;
+  readonly dnsOwner?: string | undefined;
+  readonly dnsVrf?: string | undefined;
   readonly webhookAllow?: readonly string[] | undefined;
   readonly secrets?: string | undefined;
   readonly templates?: string | undefined;

@@ -305,6 +305,7 @@ export const RUNNING: readonly Call[] = [
   ['post /api/v1/recommendations/{recommendation}/dismiss', 404, 'resize:nothing', { reason: 'kept' }],
   ['get /api/v1/verify', 200],
   ['get /api/v1/report', 200],
+  ['get /api/v1/dns', 200],
   ['get /api/v1/jobs', 200],
   ['post /api/v1/jobs/{job}/run', 200],
   ['post /api/v1/jobs/{job}/run', 400, '', { dry_run: 'no' }],

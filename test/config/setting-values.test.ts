@@ -350,7 +350,10 @@ describe('setting sources', () => {
     // The binary of the node's own etcd member is read together with the cluster file: see the next test. The files of the
     // server's certificate are read together: see server-tls.test.ts; those of a provider: oidc-settings.test.ts.
     // Redis depends on the limits: limit-settings.test.ts. The VRF of dnsmasq depends on its folder: dnsmasq-settings.test.ts.
-    const others = SETTINGS.filter(({ name }) => !/^(?:dnsmasq|etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name));
+    // The settings of a DNS server need each other: site-dns-settings.test.ts.
+    const others = SETTINGS.filter(
+      ({ name }) => !/^(?:dnsmasq|dns-|etcd-binary$|redis$|tls-|oidc-|public-url$)/.test(name),
+    );
     assert.deepEqual(ROWS.map(({ name }) => name).sort(), others.map(({ name }) => name).sort());
   });
 

@@ -29,6 +29,8 @@ tests:
       - { series: 'ippool_proposals_unattended', values: '0x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '1x600' }
       - { series: 'ippool_host_in_step{host="hv1"}', values: '1x600' }
+      - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '1x600' }
+      - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '0x600' }
     promql_expr_test:
       - { expr: 'count(ALERTS) or vector(0)', eval_time: 3m, exp_samples: [{ labels: '{}', value: 0 }] }
       - { expr: 'count(ALERTS) or vector(0)', eval_time: 9h, exp_samples: [{ labels: '{}', value: 0 }] }
@@ -61,6 +63,8 @@ tests:
       - { series: 'ippool_proposals_unattended', values: '1x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '0x600' }
       - { series: 'ippool_host_in_step{host="hv2"}', values: '0x600' }
+      - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '300x600' }
+      - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '2x600' }
     promql_expr_test:
       - expr: sort(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10h
@@ -82,6 +86,8 @@ tests:
           - { labels: '{alertname="IppoolProposalHalfDone"}', value: 1 }
           - { labels: '{alertname="IppoolHostOffline"}', value: 1 }
           - { labels: '{alertname="IppoolHostOutOfStep"}', value: 1 }
+          - { labels: '{alertname="IppoolDnsBehind"}', value: 1 }
+          - { labels: '{alertname="IppoolDnsNamesFail"}', value: 1 }
     alert_rule_test:
       - alertname: IppoolNetworkNearlyExhausted
         eval_time: 10h

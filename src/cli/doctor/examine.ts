@@ -22,6 +22,7 @@ import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkService } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
+import { checkSiteDns } from './site-dns.ts';
 
 /** For an answer of the service. */
 const TIMEOUT_MS = 5000;
@@ -49,6 +50,7 @@ export async function examine(
   const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : agentsTarget();
   const client = clientOf({ ...target, token }, config, env);
   const served = await servedCertificate(client.server, TIMEOUT_MS);
+  const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now() });
   return [
     ...checkVersions(oldestNode(), process.version, release()),
     checkClock(now()),
@@ -59,7 +61,8 @@ export async function examine(
     ...(isShared ? await checkDatabase(config, now) : []),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),
-    ...(await checkService({ client, dir, hasHandshake: served !== undefined, now: now() })),
+    ...service,
+    ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
   ];

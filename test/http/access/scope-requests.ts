@@ -230,6 +230,7 @@ export const SCOPED_REQUESTS: Table = {
     networks.map((id) => ({ at: `/recommendations/reclaim:${e(id)}/dismiss`, body: { reason: 'test' } })),
   'GET /api/v1/verify': one('/verify'),
   'GET /api/v1/report': one('/report'),
+  'GET /api/v1/dns': one('/dns'),
   'GET /api/v1/jobs': one('/jobs'),
   'POST /api/v1/jobs/{job}/run': () => [
     { at: '/jobs/ip_conflicts/run' },

@@ -1,0 +1,84 @@
+import { type DnsRecord, isText, type RecordType, txtData, type Update } from './message.ts';
+
+// A record belongs to this installation if a TXT record of the same name says so. Both are added and removed in one update:
+//
+//     web1.vm.test.  A    10.88.0.2
+//     web1.vm.test.  TXT  "ippool-owner=site1" "10.88.0.2"
+
+const MARK = 'ippool-owner=';
+/** Seconds. Short, because an address can go to another VM at any time. */
+const TTL = 60;
+/** BIND refuses more than 100 records of one type and name. */
+const MAX_ADDRESSES = 50;
+/** What decides whether a record may be added to a name. */
+const DECISIVE: readonly RecordType[] = ['TXT', 'A', 'AAAA', 'PTR', 'CNAME', 'NS'];
+
+/** The data of each record that a name should have, with its type. */
+export type Wanted = ReadonlyMap<string, 'A' | 'AAAA' | 'PTR'>;
+
+export interface Plan extends Update {
+  /** The records of the name after the update. */
+  readonly result: readonly DnsRecord[];
+  /** Why some wanted records are not added, and the remedy. */
+  readonly problem: string | undefined;
+}
+
+export interface NameState {
+  readonly name: string;
+  readonly wanted: Wanted;
+  readonly existing: readonly DnsRecord[];
+  /** The name of a delegation or DNAME that hides this name. */
+  readonly hiddenBy: string | undefined;
+}
+
+/** Decides how to change one name. The prerequisites make the server refuse the update if `existing` is out of date. */
+export function planName({ name, wanted, existing, hiddenBy }: NameState, owner: string): Plan {
+  const markerOf = ({ data }: DnsRecord) => txtData(MARK + owner, data);
+  const texts = existing.filter(({ type }) => type === 'TXT');
+  const markers = texts.filter(({ data }) => data.startsWith(txtData(MARK + owner)));
+  const own = existing.filter((record) => isText(record.type) && markers.some(({ data }) => data === markerOf(record)));
+  const kept = own.filter(({ data }) => wanted.has(data));
+  const removed = [
+    ...own.filter((record) => !kept.includes(record)),
+    ...markers.filter(({ data }) => !kept.some((record) => markerOf(record) === data)),
+  ];
+  const missing: DnsRecord[] = [];
+  for (const [data, type] of wanted) {
+    if (!existing.some((record) => record.type === type && record.data === data))
+      missing.push({ name, type, ttl: TTL, data });
+    if (missing.length > MAX_ADDRESSES) break;
+  }
+  const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record));
+  const conflict = missing.length > 0 ? conflictOf(name, foreign, hiddenBy) : undefined;
+  const fitting = conflict === undefined ? missing.slice(0, Math.max(0, MAX_ADDRESSES - kept.length)) : [];
+  // All TXT records of a name have one TTL, so a marker must not bring its own.
+  const ttl = texts[0]?.ttl ?? TTL;
+  const added = fitting.flatMap((record): DnsRecord[] => [record, { name, type: 'TXT', ttl, data: markerOf(record) }]);
+  const crowded = `${name} has more than ${MAX_ADDRESSES} addresses, and the others are left out. Give the VMs different host names`;
+  return {
+    prerequisites: (added.length > 0 ? DECISIVE : ['TXT' as const]).flatMap((type) => unchanged(name, type, existing)),
+    changes: [...removed.map((record): DnsRecord => ({ ...record, class: 'NONE', ttl: 0 })), ...added],
+    result: [...existing.filter((record) => !removed.includes(record)), ...added],
+    problem: conflict ?? (fitting.length < missing.length ? crowded : undefined),
+  };
+}
+
+function conflictOf(name: string, foreign: readonly DnsRecord[], hiddenBy: string | undefined): string | undefined {
+  if (hiddenBy !== undefined)
+    return `${name} is below ${hiddenBy}, which is delegated or redirected. Add that zone to --dns-zones, or change the name`;
+  const isReverse = name.endsWith('.arpa');
+  const alternative = isReverse ? 'give the VM another address' : 'give the VM another host name';
+  const marker = foreign.find(({ type, data }) => type === 'TXT' && data.startsWith(MARK, 1))?.data;
+  if (marker !== undefined) {
+    const other = JSON.stringify(marker.slice(1 + MARK.length, 1 + marker.charCodeAt(0)));
+    return `${name} belongs to the ippool with --dns-owner ${other}. Release it there, or ${alternative}`;
+  }
+  const type = foreign.find((record) => record.type !== 'TXT')?.type;
+  return type && `${name} has a record that ippool did not create (${type}). Delete that record, or ${alternative}`;
+}
+
+/** The prerequisites that a name has exactly its known records of a type (RFC 2136, sections 2.4.2 and 2.4.3). */
+function unchanged(name: string, type: RecordType, existing: readonly DnsRecord[]): DnsRecord[] {
+  const records = existing.filter((record) => record.type === type).map((record) => ({ ...record, ttl: 0 }));
+  return records.length > 0 ? records : [{ name, type, class: 'NONE', ttl: 0, data: '' }];
+}

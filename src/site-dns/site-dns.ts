@@ -1,0 +1,102 @@
+import { setMaxListeners } from 'node:events';
+import type { DnsStatus } from '../api/schemas/dns.ts';
+import { sleep } from '../retry.ts';
+import { Scheduler, TimeSlicer } from '../service/core/time-slicer.ts';
+import type { Delivered } from '../store/delivered.ts';
+import { Names, type NamesOptions } from './names.ts';
+import type { DnsServer } from './server.ts';
+import { Zone, type ZoneOptions } from './zone.ts';
+
+/** How long changes are collected before they are sent; milliseconds. */
+const TICK_MS = 200;
+/** How long a stop waits for the last changes; milliseconds. The next start delivers the rest. */
+const FINISH_MS = 1000;
+
+export interface SiteDnsOptions
+  extends
+    Pick<NamesOptions, 'pool' | 'renumberings' | 'vrf'>,
+    Pick<ZoneOptions, 'owner' | 'barrier' | 'clock' | 'log'> {
+  readonly server: ZoneOptions['server'] & Pick<DnsServer, 'address'>;
+  readonly zones: readonly string[];
+  /** Whether this node does the work that only one node of a cluster may do. */
+  readonly isLeader: () => boolean;
+}
+
+/** What a node knows while it is the leader. */
+interface Term {
+  readonly names: Names;
+  readonly zones: readonly Zone[];
+  readonly end: AbortController;
+}
+
+/** Keeps the zones of the site's DNS server in step with the pool. It works in the background, and no request waits for it. */
+export class SiteDns {
+  readonly #options: SiteDnsOptions;
+  #term: Term | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: SiteDnsOptions) {
+    this.#options = options;
+  }
+
+  get status(): DnsStatus {
+    const zones = this.#term?.zones.map(({ status }) => status) ?? [];
+    return { server: this.#options.server.address, active: this.#term !== undefined, zones };
+  }
+
+  /** Call it once the pool is loaded. */
+  start(): void {
+    this.#timer = setInterval(() => void this.sync(), TICK_MS).unref();
+    void this.sync();
+  }
+
+  /** Takes note of a delivery that has been applied. */
+  add({ events }: Delivered): void {
+    this.#term?.names.note(events);
+  }
+
+  /** Does what is due in each zone, independently of the others. Never rejects. */
+  async sync(): Promise<void> {
+    if (!this.#options.isLeader()) return this.#resign();
+    const { names, zones, end } = (this.#term ??= this.#begin());
+    try {
+      await names.settle();
+    } catch (error) {
+      if (end.signal.aborted) return;
+      this.#options.log.warn(`could not read the names for DNS; will retry: ${(error as Error).message}`);
+      return this.#resign();
+    }
+    await Promise.all(zones.map((zone) => zone.run()));
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    const term = this.#term;
+    if (!term) return;
+    // The first call may only join a run that began before the last change.
+    void this.sync()
+      .then(() => (term.end.signal.aborted ? undefined : this.sync()))
+      .then(() => this.#resign());
+    await sleep(FINISH_MS, term.end.signal);
+    this.#resign();
+  }
+
+  #begin(): Term {
+    const { server, owner, log, zones: list } = this.#options;
+    const end = new AbortController();
+    const { signal } = end;
+    setMaxListeners(0, signal); // a connection for each zone
+    const scheduler = new Scheduler();
+    const slicer = () => new TimeSlicer(scheduler, () => signal.aborted);
+    const settle = () => names.settle();
+    const zones = list.map((name) => new Zone(name, { ...this.#options, settle, signal, slicer: slicer() }));
+    const names: Names = new Names({ ...this.#options, zones, slicer: slicer() });
+    log.info(`updating ${list.join(', ')} on the DNS server ${server.address} as the owner ${owner}`);
+    return { names, zones, end };
+  }
+
+  #resign(): void {
+    this.#term?.end.abort();
+    this.#term = undefined;
+  }
+}

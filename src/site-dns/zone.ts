@@ -1,0 +1,221 @@
+import type { DnsZone } from '../api/schemas/dns.ts';
+import { backoffMs } from '../retry.ts';
+import type { TimeSlicer } from '../service/core/time-slicer.ts';
+import type { DnsRecord } from './message.ts';
+import { type Plan, planName } from './ownership.ts';
+import type { DnsServer } from './server.ts';
+
+/** The longest time until the next comparison: after an error, while a name has a problem, and otherwise; milliseconds. */
+const [ERROR_MS, PROBLEM_MS, ROUTINE_MS] = [15_000, 60_000, 300_000] as const;
+const NAMES_PER_UPDATE = 50;
+/** How many problems of a zone are listed and logged. */
+const MAX_LISTED = 20;
+/** For the time slicer: the cost of decoding a record or planning a name. */
+const STEPS = 16;
+
+export interface ZoneOptions {
+  readonly server: Pick<DnsServer, 'transfer' | 'probe' | 'update'>;
+  readonly owner: string;
+  /** Resolves when the wanted records reflect this node's pool. */
+  readonly settle: () => Promise<void>;
+  /** Resolves when this node's pool has all changes of the cluster. */
+  readonly barrier: () => Promise<void>;
+  readonly slicer: TimeSlicer;
+  readonly signal: AbortSignal;
+  /** A monotonic clock; milliseconds. */
+  readonly clock: () => number;
+  readonly log: { info(text: string): void; warn(text: string): void };
+}
+
+/**
+ * Keeps one zone in step with the wanted records. The zone itself is the only memory of what ippool has created: a comparison
+ * transfers it, and later changes are planned against that copy.
+ */
+export class Zone {
+  readonly name: string;
+  readonly #options: ZoneOptions;
+  readonly #wanted = new Map<string, Map<string, 'A' | 'AAAA' | 'PTR'>>();
+  /** Undefined before the first transfer, and after an error, which leaves the outcome of an update unknown. */
+  #copy: Map<string, readonly DnsRecord[]> | undefined;
+  /** The names to update, each with the time of its change, the oldest first. */
+  readonly #pending = new Map<string, number>();
+  readonly #problems = new Map<string, string>();
+  #error: string | undefined;
+  /** The time of the oldest change that only a comparison can deliver. */
+  #behindSince: number | undefined;
+  /** The time of the oldest change in the update that is under way. */
+  #sendingSince: number | undefined;
+  #compareAt = 0;
+  /** How many runs in a row have ended with an error or an outdated copy, and how many comparisons with a problem. */
+  #failures = 0;
+  #problemRounds = 0;
+  #running: Promise<void> | undefined;
+
+  constructor(name: string, options: ZoneOptions) {
+    this.name = name;
+    this.#options = options;
+    this.#behindSince = options.clock();
+  }
+
+  get status(): DnsZone {
+    const problems: string[] = [];
+    for (const text of this.#problems.values()) if (problems.push(text) === MAX_LISTED) break;
+    const now = this.#options.clock();
+    return {
+      zone: this.name,
+      names: this.#wanted.size,
+      lag_seconds: Math.round(now - this.#oldest(now)) / 1000,
+      error: this.#error ?? null,
+      failed_names: this.#problems.size,
+      problems,
+    };
+  }
+
+  add(name: string, type: 'A' | 'AAAA' | 'PTR', data: string): void {
+    this.#wanted.set(name, (this.#wanted.get(name) ?? new Map<string, typeof type>()).set(data, type));
+    this.#queue(name);
+  }
+
+  remove(name: string, data: string): void {
+    const wanted = this.#wanted.get(name);
+    if (wanted?.delete(data) && wanted.size === 0) this.#wanted.delete(name);
+    this.#queue(name);
+  }
+
+  /** Does what is due, unless it is already doing so. Never rejects. */
+  run(): Promise<void> {
+    return (this.#running ??= this.#work()
+      .catch((error: unknown) => this.#fail(error as Error))
+      .finally(() => (this.#running = undefined)));
+  }
+
+  #queue(name: string): void {
+    if (this.#copy && !this.#pending.has(name)) this.#pending.set(name, this.#options.clock());
+  }
+
+  #oldest(now: number): number {
+    const [pending = now] = this.#pending.values();
+    return Math.min(pending, this.#behindSince ?? now, this.#sendingSince ?? now);
+  }
+
+  async #work(): Promise<void> {
+    const { clock, log } = this.#options;
+    const isDue = clock() >= this.#compareAt;
+    if (isDue) await this.#compare();
+    else if (!this.#copy) return;
+    const isCurrent = await this.#flush();
+    if (isDue) {
+      if (this.#error !== undefined) log.info(`the DNS zone ${this.name} has caught up`);
+      this.#error = undefined;
+      this.#compareAt = clock() + ROUTINE_MS;
+      this.#problemRounds = this.#problems.size > 0 ? this.#problemRounds + 1 : 0;
+      if (isCurrent) [this.#failures, this.#behindSince] = [0, undefined];
+    }
+    if (!isCurrent) this.#compareWithin(backoffMs(++this.#failures, 250, ERROR_MS));
+    if (this.#problems.size > 0) this.#compareWithin(backoffMs(this.#problemRounds + 1, 1000, PROBLEM_MS));
+  }
+
+  #compareWithin(ms: number): void {
+    this.#compareAt = Math.min(this.#compareAt, this.#options.clock() + ms);
+  }
+
+  #fail({ message }: Error): void {
+    const { clock, log, signal } = this.#options;
+    if (signal.aborted) return;
+    if (message !== this.#error) log.warn(`the DNS zone ${this.name} is not being updated. ${message}`);
+    this.#error = message;
+    this.#behindSince = this.#oldest(clock());
+    this.#copy = this.#sendingSince = undefined;
+    this.#pending.clear();
+    this.#compareAt = clock() + backoffMs(++this.#failures, 250, ERROR_MS);
+  }
+
+  /** Transfers the zone, and queues the names that differ. */
+  async #compare(): Promise<void> {
+    const { server, slicer, signal, barrier, settle } = this.#options;
+    await server.probe(this.name, signal);
+    const copy = new Map<string, DnsRecord[]>();
+    for await (const records of server.transfer(this.name, signal)) {
+      for (const record of records) {
+        if (copy.get(record.name)?.push(record) === undefined) copy.set(record.name, [record]);
+        if (slicer.isDue(STEPS)) await slicer.pause();
+      }
+    }
+    // The pool must be at least as new as the copy. Otherwise a node that lags would undo the updates of its successor.
+    await barrier();
+    await settle();
+    this.#copy = copy;
+    for (const names of [this.#wanted, copy, this.#problems]) {
+      for (const name of names.keys()) {
+        if (names === copy && this.#wanted.has(name)) continue;
+        const { changes, problem } = this.#plan(name);
+        if (changes.length > 0 || problem !== this.#problems.get(name)) this.#queue(name);
+        if (slicer.isDue(STEPS)) await slicer.pause();
+      }
+    }
+  }
+
+  /** @returns false if the copy has turned out to be outdated */
+  async #flush(): Promise<boolean> {
+    const { settle, slicer, clock } = this.#options;
+    let isCurrent = true;
+    // Later changes wait for the next run, so that a steady stream of them neither postpones a comparison nor is sent one by one.
+    for (let left = this.#pending.size; left > 0; left -= NAMES_PER_UPDATE) {
+      await settle();
+      const plans: [string, Plan][] = [];
+      const [since] = this.#pending.values();
+      this.#sendingSince = since;
+      for (const name of this.#pending.keys()) {
+        this.#pending.delete(name);
+        if (plans.push([name, this.#plan(name)]) === NAMES_PER_UPDATE) break;
+      }
+      if (!(await this.#send(plans))) {
+        isCurrent = false;
+        this.#behindSince = this.#oldest(clock());
+      }
+      this.#sendingSince = undefined;
+      if (slicer.isDue(plans.length * STEPS)) await slicer.pause();
+    }
+    return isCurrent;
+  }
+
+  /** Halves a refused update until the names that cause the refusal are alone. @returns as {@link Zone.#flush} */
+  async #send(plans: readonly (readonly [string, Plan])[]): Promise<boolean> {
+    const { server, signal } = this.#options;
+    const updates = plans.map(([, plan]) => plan).filter(({ changes }) => changes.length > 0);
+    const code = updates.length > 0 ? await server.update(this.name, updates, signal) : 'NOERROR';
+    if (code !== 'NOERROR' && plans.length > 1) {
+      const isFirstCurrent = await this.#send(plans.slice(0, plans.length >> 1));
+      return (await this.#send(plans.slice(plans.length >> 1))) && isFirstCurrent;
+    }
+    if (code === 'NXRRSET' || code === 'YXRRSET') return false;
+    for (const [name, { result, problem }] of plans) {
+      const remedy = "See the server's log. The zone's update-policy must grant A, AAAA, PTR, and TXT";
+      this.#note(name, code === 'NOERROR' ? problem : `The DNS server refuses to update ${name} (${code}). ${remedy}`);
+      if (code !== 'NOERROR') continue;
+      if (result.length > 0) this.#copy?.set(name, result);
+      else this.#copy?.delete(name);
+    }
+    return true;
+  }
+
+  #note(name: string, problem: string | undefined): void {
+    if (problem === this.#problems.get(name)) return;
+    if (problem === undefined) this.#problems.delete(name);
+    else if (this.#problems.set(name, problem).size <= MAX_LISTED) this.#options.log.warn(problem);
+  }
+
+  #plan(name: string): Plan {
+    const wanted = this.#wanted.get(name) ?? new Map<never, never>();
+    const state = { name, wanted, existing: this.#copy?.get(name) ?? [], hiddenBy: this.#cutAbove(name) };
+    return planName(state, this.#options.owner);
+  }
+
+  /** The delegation or DNAME between a name and the top of the zone. */
+  #cutAbove(name: string): string | undefined {
+    const parent = name.slice(name.indexOf('.') + 1);
+    if (parent === name || parent.length <= this.name.length) return undefined;
+    const isCut = this.#copy?.get(parent)?.some(({ type }) => type === 'NS' || type === 'DNAME');
+    return isCut ? parent : this.#cutAbove(parent);
+  }
+}
