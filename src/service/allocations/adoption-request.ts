@@ -3,6 +3,7 @@ import type { Owner } from '../../pool/events.ts';
 import type { AttributesSpec } from '../../pool/decide/update.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Precondition } from '../core/precondition.ts';
 
 /** A request to give an allocation to a VM. */
 export interface AdoptionRequest {
@@ -14,6 +15,7 @@ export interface AdoptionRequest {
   readonly attributes: AttributesSpec;
   /** Takes it away from another VM. */
   readonly force: boolean;
+  readonly precondition?: Precondition<LocatedAllocation>;
 }
 
 /** Who gets an allocation; the owner that it has if nobody does. @throws PoolError `invalid_request` */

@@ -7,6 +7,7 @@ import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { type Affected, affectedBy, type Decision } from '../core/decision.ts';
+import { type Precondition, required } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -174,15 +175,20 @@ export class Allocations {
   }
 
   /** Releases an allocation by its id. @throws PoolError `allocation_not_found`, and as {@link release} */
-  releaseById(scope: Scope, id: string, host?: string): Promise<LocatedAllocation> {
-    return this.#release(scope, () => this.#byId(scope, id), host);
+  releaseById(
+    scope: Scope,
+    id: string,
+    host?: string,
+    precondition?: Precondition<LocatedAllocation>,
+  ): Promise<LocatedAllocation> {
+    return this.#release(scope, () => required(this.#byId(scope, id), precondition), host);
   }
 
   /** Gives an allocation to a VM. @throws PoolError `allocation_not_found`, and as {@link decideAdopt} */
   adopt(scope: Scope, id: string, request: AdoptionRequest): Promise<LocatedAllocation> {
     const owner = (found: LocatedAllocation) => adopterOf(found, request);
     const decide = (found: LocatedAllocation, origin: Origin) => {
-      const { network, allocation } = found;
+      const { network, allocation } = required(found, request.precondition);
       const spec = { ...request, owner: owner(found), attributes: this.#withMac(found, request.attributes) };
       if (spec.owner === allocation) return decideUpdate(network, allocation, spec.attributes, origin);
       return decideAdopt(network, allocation, spec, origin);

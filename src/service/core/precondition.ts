@@ -21,6 +21,13 @@ export function decideIf(refusal: PoolError | undefined, decide: () => PoolEvent
   throw refusal;
 }
 
+/** Returns an object that meets a precondition. @throws PoolError the refusal */
+export function required<T>(current: T, precondition: Precondition<T> | undefined): T {
+  const refusal = precondition?.(current);
+  if (refusal) throw refusal;
+  return current;
+}
+
 function isDone(decide: () => PoolEvent[]): boolean {
   try {
     return decide().length === 0;
