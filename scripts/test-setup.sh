@@ -49,6 +49,8 @@ full_form() {
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
   cached ansible unpack ansible-core python3-jinja2 python3-markupsafe python3-packaging python3-resolvelib python3-yaml \
     python3-cryptography python3-cffi-backend libyaml-0-2
+  cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \
+    python3-charset-normalizer python3-chardet python3-six
   # The supported versions besides 15, which Debian has.
   for version in 13.23 14.23 16.14 17.10 18.6; do
     cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
@@ -116,6 +118,14 @@ unpack() {
 unpack_kernel() {
   update_package_lists
   unpack "$1" "$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: //p')"
+}
+
+# Unpacks Python packages, and the collection netbox.netbox alone out of the hundred in Debian's package ansible.
+unpack_netbox_clients() {
+  unpack "$@"
+  (cd "$1" && apt-get download -qq -o Acquire::Retries=3 ansible)
+  dpkg --fsys-tarfile "$1"/ansible_*.deb | tar -x -C "$1" --wildcards '*/ansible_collections/netbox/*'
+  rm "$1"/ansible_*.deb
 }
 
 # Unpacks the binary of nodejs.org, which the base image of the Dockerfile contains, from its npm package.

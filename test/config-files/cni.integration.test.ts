@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -9,12 +9,11 @@ import { promisify } from 'node:util';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { cached } from '../support/programs/cache.ts';
+import { debianPlugins } from '../support/programs/cni.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 const PLUGINS = fileURLToPath(new URL('../../config/cni', import.meta.url));
-const debianPlugins = () => (existsSync('/usr/lib/cni/bridge') ? '/usr/lib/cni' : join(cached('cni'), 'usr/lib/cni'));
 const GUIDE = JSON.parse(scriptOf('docs/guides/cni.md').find(({ name }) => name === 'vms.conf').content);
 
 describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }) }, () => {

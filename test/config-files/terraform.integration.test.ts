@@ -1,34 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { openTerminal } from '../docs/terminal.ts';
-import { cached } from '../support/programs/cache.ts';
-import { missingProgram } from '../support/programs/tools.ts';
+import { automationVariables, missingAutomation } from '../support/programs/automation.ts';
 
-/** A terminal with OpenTofu and Ansible. OpenTofu finds its provider in a local folder, and asks no registry. */
 function terminalWithTools(t: TestContext) {
-  const [tofu, ansible] = [cached('opentofu'), cached('ansible')];
   const home = mkdtempSync(join(tmpdir(), 'ippool-tofu-'));
   t.after(() => rmSync(home, { recursive: true }));
-  // conda-forge files every provider under "hashicorp".
-  const source = join(tofu, 'plugins/registry.terraform.io/hashicorp/restapi/3.0.0');
-  const target = join(home, 'plugins/registry.opentofu.org/mastercard/restapi/3.0.0');
-  mkdirSync(target, { recursive: true });
-  for (const platform of readdirSync(source)) symlinkSync(join(source, platform), join(target, platform));
-  const variables = {
-    PATH: `${tofu}/bin:${ansible}/usr/bin`,
-    HOME: home,
-    LC_ALL: 'C.UTF-8',
-    CHECKPOINT_DISABLE: '1',
-    TF_CLI_ARGS: '-no-color',
-    TF_CLI_ARGS_init: `-plugin-dir=${home}/plugins`,
-    PYTHONPATH: `${ansible}/usr/lib/python3/dist-packages`,
-  };
-  return openTerminal(t, { variables });
+  return openTerminal(t, { variables: automationVariables(home) });
 }
 
 const configuration = (inputs: string) => `
@@ -44,7 +27,7 @@ const configuration = (inputs: string) => `
   }
   output "nics" { value = module.vm.nics }`;
 
-describe('config/terraform', { skip: missingProgram(() => [cached('opentofu'), cached('ansible')]) }, () => {
+describe('config/terraform', { skip: missingAutomation() }, () => {
   it('works as written in its guide', async (t) => {
     await (await terminalWithTools(t)).follow(scriptOf('docs/guides/terraform.md'));
   });

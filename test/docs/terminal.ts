@@ -7,15 +7,21 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LIMIT_MS } from '../support/limit.ts';
+import type { Machine } from '../support/programs/machine.ts';
 import { MAIN, startServer } from '../support/server.ts';
 import type { Command, scriptOf } from './guide-script.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
-async function check(command: Command, run: (text: string) => { status: number | null; output: string }) {
+interface Result {
+  readonly status: number | null;
+  readonly output: string;
+}
+
+async function check(command: Command, run: (text: string) => Result | Promise<Result>) {
   const deadline = Date.now() + (command.eventually ? LIMIT_MS : 0);
   for (;;) {
-    const { status, output } = run(command.text);
+    const { status, output } = await run(command.text);
     assert.equal(status !== 0, command.fails, `${command.text}\nexited with ${status}:\n${output}`);
     const printed = output.replaceAll(/\s+/g, ' ');
     const missing = command.output.flatMap((line) => line.split('…')).find((part) => !printed.includes(part));
@@ -77,4 +83,18 @@ export async function openTerminal(t: TestContext, { flags = [], variables = {} 
     }
   };
   return { url: server.url, write, run, follow };
+}
+
+/** Follows a page literally on a machine of its own. @param setup lines of shell that set the first variables */
+export async function followOn(machine: Machine, script: ReturnType<typeof scriptOf>, setup = ''): Promise<void> {
+  writeFileSync(join(machine.folder, '.variables'), setup);
+  const run = async (text: string) => {
+    const prelude = 'exec 2>&1; set -o errexit -o pipefail; source .variables';
+    const { code, stdout } = await machine.run(`${prelude}\n${text}\nexport -p > .variables`);
+    return { status: code, output: stdout };
+  };
+  for (const step of script) {
+    if ('name' in step) writeFileSync(join(machine.folder, step.name), step.content);
+    else await check(step, run);
+  }
 }

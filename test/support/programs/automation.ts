@@ -1,0 +1,45 @@
+import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { cached } from './cache.ts';
+import { quoted } from './machine.ts';
+import { missingProgram } from './tools.ts';
+
+const PACKAGES = 'usr/lib/python3/dist-packages';
+
+/** For `skip`: why OpenTofu, Ansible, or pynetbox cannot run, or false. */
+export function missingAutomation(): string | false {
+  return missingProgram(() => ['opentofu', 'ansible', 'netbox-clients'].map(cached));
+}
+
+/**
+ * The variables with which OpenTofu, Ansible, and pynetbox run. OpenTofu finds its provider in a local folder, and asks no registry.
+ * The PATH belongs before the usual one.
+ *
+ * @param home a folder that they may fill
+ */
+export function automationVariables(home: string): Record<string, string> {
+  const [tofu, ansible, netbox] = [cached('opentofu'), cached('ansible'), cached('netbox-clients')];
+  // conda-forge files every provider under "hashicorp".
+  const source = join(tofu, 'plugins/registry.terraform.io/hashicorp/restapi/3.0.0');
+  const target = join(home, 'plugins/registry.opentofu.org/mastercard/restapi/3.0.0');
+  mkdirSync(target, { recursive: true });
+  for (const platform of readdirSync(source)) symlinkSync(join(source, platform), join(target, platform));
+  // The packages are for Debian's Python, which may not be the first on the PATH.
+  mkdirSync(join(home, 'python'));
+  symlinkSync('/usr/bin/python3', join(home, 'python/python3'));
+  return {
+    PATH: `${tofu}/bin:${ansible}/usr/bin:${home}/python`,
+    HOME: home,
+    LC_ALL: 'C.UTF-8',
+    CHECKPOINT_DISABLE: '1',
+    TF_CLI_ARGS: '-no-color',
+    TF_CLI_ARGS_init: `-plugin-dir=${home}/plugins`,
+    PYTHONPATH: `${ansible}/${PACKAGES}:${netbox}/${PACKAGES}`,
+  };
+}
+
+/** A line of shell that sets {@link automationVariables}. */
+export function automationExports(home: string): string {
+  const pairs = Object.entries(automationVariables(home));
+  return `export ${pairs.map(([name, value]) => `${name}=${quoted(value)}${name === 'PATH' ? ':"$PATH"' : ''}`).join(' ')}`;
+}
