@@ -100,7 +100,15 @@ export const LAYERS = {
     node: true,
   },
   'integration/': {
-    imports: ['net/', 'access/', 'api/', 'service/', 'errors.ts', 'pool/located-allocation.ts'],
+    imports: [
+      'net/',
+      'access/',
+      'api/',
+      'service/',
+      'errors.ts',
+      'pool/allocation-id.ts',
+      'pool/located-allocation.ts',
+    ],
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
   },

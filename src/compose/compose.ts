@@ -265,9 +265,11 @@ async function build(
       dns,
     }),
   };
+  const netbox = config.hasNetbox ? await import('../integration/netbox/api.ts') : undefined;
   const apis = [
     cniApi(cases.attachments, serverOf(http, CNI_BODY_LIMIT)),
     ...(config.hasOvn ? [ovnApi(cases.ovn, serverOf(http))] : []),
+    ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, serverOf(http))] : []),
   ];
   const open = async () => {
     await node?.open();

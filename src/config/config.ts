@@ -45,6 +45,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly lockWaitMs: number;
   /** Whether browsers get a page at `/`. */
   readonly hasConsole: boolean;
+  /** Whether it serves the NetBox-compatible API. */
+  readonly hasNetbox: boolean;
   /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */
   readonly hasOvn: boolean;
   /** Undefined: no dnsmasq is kept in step with the pool. */
@@ -107,6 +109,7 @@ export const OFFLINE: Config = {
   requireExisting: false,
   lockWaitMs: 10_000,
   hasConsole: false,
+  hasNetbox: false,
   hasOvn: false,
   dnsmasq: undefined,
   siteDns: undefined,

@@ -130,6 +130,7 @@ export function loadConfig(
     requireExisting: flag('require-existing'),
     lockWaitMs: 0,
     hasConsole: values.valueOf('console') === undefined || flag('console'),
+    hasNetbox: flag('netbox'),
     hasOvn: flag('ovn'),
     dnsmasq: dnsmasqSettings(values, postgres === undefined ? place : 'postgres'),
     siteDns: siteDnsSettings(values),

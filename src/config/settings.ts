@@ -104,6 +104,7 @@ export const SETTINGS: readonly Setting[] = [
     fallback: 'on',
     help: 'Serve the web console at /; --no-console turns it off',
   },
+  { name: 'netbox', kind: 'switch', help: 'Serve a NetBox-compatible API at /netbox/api' },
   { name: 'ovn', kind: 'switch', help: 'Serve the external IPAM API of OVN-Kubernetes at /ovn (experimental)' },
   { name: 'dnsmasq', kind: 'text', help: 'Folder in which to keep DHCP and DNS files for a dnsmasq on this host' },
   { name: 'dnsmasq-vrf', kind: 'text', fallback: 'default', help: 'VRF whose networks that dnsmasq serves' },

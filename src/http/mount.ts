@@ -7,6 +7,7 @@ import { anonymous } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
+import { prefixOf } from './prefix.ts';
 
 /** @param admit the checks that apply to every API; the API's own error handler converts their errors */
 export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Middleware): Middleware {
@@ -30,6 +31,7 @@ export function serverOf({ health, identify = anonymous, limits }: AppOptions, b
     identify(req, state.requestId as string, state.operation as OperationId);
   return {
     health,
+    prefixOf,
     admit: async (ctx: Context, operation: OperationId): Promise<Scope> => {
       ctx.state.operation = operation;
       const set = (headers: Record<string, string>) => ctx.set(headers);

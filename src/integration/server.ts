@@ -10,6 +10,8 @@ export interface Server {
   /** Identifies the caller, and applies the rule and the rate limit of one of our own operations. */
   admit(ctx: Context, operation: OperationId): Promise<Scope>;
   readBody<T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T>;
+  /** The path below which a reverse proxy serves us; empty without one. */
+  prefixOf(ctx: Context): string;
   /** The error that a thrown value stands for, with our status for it. It sets the headers that go with that. */
   fail(ctx: Context, thrown: unknown): { readonly error: PoolError; readonly status: number };
 }

@@ -291,6 +291,7 @@ const ROWS: readonly Row[] = [
   },
   ...Object.entries({
     memory: 'memory',
+    netbox: 'hasNetbox',
     ovn: 'hasOvn',
     'require-existing': 'requireExisting',
     'insecure-no-auth': 'insecureNoAuth',

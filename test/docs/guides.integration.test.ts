@@ -16,8 +16,8 @@ const PAGES = [
       .map((name) => join(folder, name)),
   ),
 ];
-/** These pages need other programs, and the tests in test/config-files run them. */
-const TESTED_ELSEWHERE = ['docs/guides/terraform.md'];
+/** These pages need other programs, and other tests run them. */
+const TESTED_ELSEWHERE = ['docs/guides/netbox-api.md', 'docs/guides/terraform.md'];
 /** The flags with which a page tells the reader to start the server. */
 const SERVER_FLAGS: Readonly<Record<string, readonly string[]>> = { 'docs/guides/ovn.md': ['--ovn'] };
 /** Files that a page has the reader fetch from another product. */

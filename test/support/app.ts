@@ -66,6 +66,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   /** Hosts that webhooks may reach; see --webhook-allow. */
   readonly webhookAllow?: readonly string[];
   readonly apis?: HttpOptions['apis'];
+  readonly hasNetbox?: boolean;
   readonly revisions?: HttpOptions['revisions'];
   readonly identify?: HttpOptions['identify'];
   readonly limits?: HttpOptions['limits'];
@@ -126,6 +127,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     providerAccess,
     webhookAllow = [],
     apis = [],
+    hasNetbox = false,
     revisions,
     identify,
     limits,
@@ -218,13 +220,19 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
       others: [],
     }),
   };
+  const netbox = hasNetbox ? await import('../../src/integration/netbox/api.ts') : undefined;
   // Building the routes takes most of the time, and many tests send no request.
   let app: Koa | undefined;
   let routes: ReturnType<Koa['callback']> | undefined;
   const koa = () =>
     (app ??= createApp({
       ...http,
-      apis: [...apis, cniApi(cases.attachments, serverOf(http)), ovnApi(cases.ovn, serverOf(http))],
+      apis: [
+        ...apis,
+        cniApi(cases.attachments, serverOf(http)),
+        ovnApi(cases.ovn, serverOf(http)),
+        ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, serverOf(http))] : []),
+      ],
     }));
   const regular: TestApp['handler'] = (request, response) => (routes ??= koa().callback())(request, response);
   const handler = isHot ? hotPath(http, regular) : regular;

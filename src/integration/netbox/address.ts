@@ -1,0 +1,52 @@
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../service/networks/networks.ts';
+import { addressId } from './ids.ts';
+import { gatewaysOf } from './prefixes.ts';
+
+/** The label that holds a status other than `active`. */
+export const STATUS_LABEL = 'ippool/netbox-status';
+/** The description by which Proxmox marks a gateway. */
+export const GATEWAY = 'gateway';
+
+/** What NetBox calls an IP address: an allocation, by its first address, or a gateway. */
+export interface IpAddress {
+  readonly network: Network;
+  readonly offset: bigint;
+  /** Milliseconds since 1970. */
+  readonly since: number;
+  readonly description: string;
+  readonly dnsName: string;
+  readonly status: string;
+  readonly role: string;
+  /** Undefined for a gateway. */
+  readonly allocation?: LocatedAllocation['allocation'];
+}
+
+export function allocatedAddress({ network, allocation }: LocatedAllocation): IpAddress {
+  const { description = '', hostname: dnsName = '', meta } = allocation.attributes;
+  const [status, role] = [meta?.labels?.[STATUS_LABEL] ?? 'active', meta?.role ?? ''];
+  return {
+    network,
+    allocation,
+    offset: allocation.offset,
+    since: allocation.allocated_at,
+    description,
+    dnsName,
+    status,
+    role,
+  };
+}
+
+export function gatewayAddress(network: Network, offset: bigint): IpAddress {
+  // Earlier than any allocation in the network, so that none has the same ID.
+  const since = network.created_at - 1;
+  return { network, offset, since, description: GATEWAY, dnsName: '', status: 'active', role: '' };
+}
+
+export function gatewayAddresses(network: Network): IpAddress[] {
+  return gatewaysOf(network).map((offset) => gatewayAddress(network, offset));
+}
+
+export function idOf({ network, offset, since }: IpAddress): number {
+  return addressId(network, offset, since);
+}

@@ -1,0 +1,216 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { invalid, macField } from '../../api/fields.ts';
+import { PoolError } from '../../errors.ts';
+import { formatAddress } from '../../net/address.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { AllocationRequest } from '../../service/allocations/allocations.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import { type Network, statusOf } from '../../service/networks/networks.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';
+import { only } from './errors.ts';
+import type { AddressQuery } from './filters.ts';
+import { nextOffsetFor, STRIDE, vrfId } from './ids.ts';
+import type { Page } from './page.ts';
+import { type IpRange, preferPosted, type Prefixes } from './prefixes.ts';
+import { type AddressBody, type Host, hostField, vrfIdOf } from './requests.ts';
+
+/** The start of the VM IDs that this API makes. */
+const VM_PREFIX = 'netbox:';
+/** Networks or probes between two turns of the event loop: about a millisecond of work. */
+const SLICE = 250;
+
+/** Where addresses are allocated: in a range, or in what a prefix has outside its ranges. */
+export type Source = Pick<IpRange, 'network'> & Partial<IpRange>;
+
+/** A requested address in its network. */
+export interface Placed extends Source {
+  readonly body: AddressBody;
+  /** Undefined: any free one. */
+  readonly host?: Host;
+}
+
+/** NetBox's IP addresses, as allocations. */
+export class Addresses {
+  readonly #cases: Pick<UseCases, 'allocations' | 'listing'>;
+  readonly #prefixes: Prefixes;
+
+  constructor(cases: UseCases, prefixes: Prefixes) {
+    this.#cases = cases;
+    this.#prefixes = prefixes;
+  }
+
+  /** Probes only the addresses that end as the ID does: at most one in each network of up to 65,536 addresses. */
+  async get(scope: Scope, id: number): Promise<IpAddress> {
+    const firstIn = (network: Network) => nextOffsetFor(id, network, network.assignable.space.first);
+    const found: IpAddress[] = [];
+    let steps = 0;
+    for (const network of await this.#prefixes.where(scope, (each) => firstIn(each) <= each.assignable.space.last)) {
+      const { last } = network.assignable.space;
+      found.push(...gatewayAddresses(network).filter((gateway) => idOf(gateway) === id));
+      for (let first = firstIn(network); first <= last;) {
+        if (++steps % SLICE === 0) await nextTurn();
+        const allocation = network.within({ first, last });
+        if (!allocation) break;
+        const address = allocatedAddress({ network, allocation });
+        if (allocation.offset === first && idOf(address) === id) found.push(address);
+        first = allocation.offset > first ? nextOffsetFor(id, network, allocation.offset) : first + STRIDE;
+      }
+    }
+    return only(found);
+  }
+
+  /** Fills a page. A network that matches as a whole is read only as far as the page needs, and counted otherwise. */
+  async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: Page<IpAddress>): Promise<void> {
+    const networks = await this.#prefixes.where(scope, (network) => matchIn(network) !== false);
+    for (const [index, network] of (isExact ? preferPosted(networks) : networks).entries()) {
+      if (index % SLICE === SLICE - 1) await nextTurn();
+      const match = matchIn(network);
+      const matching = (all: IpAddress[]) => (match === true ? all : all.filter((each) => match && match(each)));
+      page.add(matching(gatewayAddresses(network)));
+      const end = page.count + network.count;
+      if (network.count > 0 && (match !== true || page.wantsAnyBefore(end))) {
+        for await (const slice of this.#cases.listing.list(scope, { ...hints, network: network.id })) {
+          page.add(matching(slice.map(allocatedAddress)));
+          if (match === true && page.isFull) break;
+        }
+      }
+      if (match === true) page.count = Math.max(page.count, end);
+    }
+  }
+
+  /** Finds the network of the address in a body. */
+  async place(scope: Scope, body: AddressBody): Promise<Placed & { readonly host: Host }> {
+    const host = hostField('address', body.address);
+    return { body, host, network: await this.#prefixes.around(scope, 'address', host, vrfIdOf(body)) };
+  }
+
+  /** Allocates all or nothing. A MAC that has an address in the network already gets the same one. */
+  async add(scope: Scope, wanted: readonly Placed[]): Promise<IpAddress[]> {
+    const [first] = wanted;
+    if (!first) return [];
+    try {
+      return (await this.#cases.allocations.allocateAll(scope, wanted.map(requestOf))).map(allocatedAddress);
+    } catch (error) {
+      if (!(error instanceof PoolError) || error.details.field !== 'count') throw error;
+      throw new PoolError('pool_exhausted', `${wanted.length} requested`, { cidr: first.network.cidrText });
+    }
+  }
+
+  /** Changes the fields that are present. The address keeps its ID, and follows the MAC in its description. */
+  async update(scope: Scope, address: IpAddress, body: AddressBody): Promise<IpAddress> {
+    const { id, allocation, precondition } = writable(address);
+    const { network, offset } = address;
+    refuseOtherVrf(network, body);
+    if (body.address !== undefined) {
+      const { value, prefixLength = network.cidr.prefixLength } = hostField('address', body.address);
+      if (value !== network.origin + offset || prefixLength !== network.cidr.prefixLength)
+        throw invalid('address', 'it cannot be changed: add the new address, and delete this one');
+    }
+    const mac = macOf(body);
+    const losesMac =
+      mac === undefined && body.description !== undefined && allocation.vm_id === vmIdOf(allocation.attributes.mac);
+    const attributes = { ...attributesOf(body, allocation.attributes.meta?.labels), mac: losesMac ? null : mac };
+    // An allocation never loses its VM, but the old MAC must not find this address again.
+    const vm_id = losesMac ? `${VM_PREFIX}${idOf(address)}` : (vmIdOf(mac) ?? (allocation.vm_id || null));
+    const request = { vm_id, nic: undefined, attributes, force: true, precondition };
+    return allocatedAddress(await this.#cases.allocations.adopt(scope, id, request));
+  }
+
+  async remove(scope: Scope, address: IpAddress): Promise<void> {
+    const { id, precondition } = writable(address);
+    await this.#cases.allocations.releaseById(scope, id, undefined, precondition);
+  }
+}
+
+/** The first free offsets of a source. */
+export function freeIn({ network, pool }: Source, limit: number): bigint[] {
+  const free: bigint[] = [];
+  for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
+    for (let at = network.free.next(first); at !== undefined && at <= last && free.length < limit;) {
+      free.push(at);
+      at = network.free.next(at + 1n);
+    }
+  }
+  return free;
+}
+
+/** The MAC in a description of Proxmox, such as `mac:BC:24:11:00:00:01`. */
+export function macOf({ description }: AddressBody): string | undefined {
+  const [, text] = /^mac:((?:[\da-f]{2}:){5}[\da-f]{2})$/i.exec(description ?? '') ?? [];
+  return text === undefined ? undefined : macField('description', text);
+}
+
+function vmIdOf(mac: string | undefined): string | undefined {
+  return mac === undefined ? undefined : VM_PREFIX + mac;
+}
+
+function requestOf({ network, pool, body, host }: Placed): AllocationRequest {
+  refuseOtherVrf(network, body);
+  if (!host && body.address !== undefined)
+    throw invalid('address', 'ippool chooses it: omit it, or post it to ip-addresses');
+  // A network that is being renumbered would forward the request, and the client would get an address of another prefix.
+  const status = statusOf(network.settings);
+  if (!host && status !== 'active')
+    throw new PoolError('network_draining', `The prefix ${network.cidrText} is ${status}: use another one`);
+  const region = pool ?? (host ? network.pools?.at(host.value - network.origin) : network.pools?.usual);
+  const { ttl, max_ttl, name } = network.pools?.all.find((each) => each === region)?.settings ?? {};
+  if ((ttl ?? max_ttl) !== undefined)
+    throw invalid(
+      'body',
+      `addresses of the pool ${String(name)} expire, and NetBox clients cannot renew them: use another range`,
+    );
+  const mac = macOf(body);
+  return {
+    network: network.id,
+    pool: pool?.settings.name,
+    ip: host && formatAddress(host.family, host.value),
+    owner: { vm_id: vmIdOf(mac) ?? '', nic: '' },
+    attributes: { ...attributesOf(body), mac },
+  };
+}
+
+function attributesOf(
+  { description, dns_name, status, role }: AddressBody,
+  labels: Readonly<Record<string, string>> = {},
+) {
+  const cleared = (text: string | null | undefined) => (text === '' ? null : text);
+  const { [STATUS_LABEL]: _, ...others } = labels;
+  const withStatus = status === 'active' ? others : { ...others, [STATUS_LABEL]: status ?? '' };
+  const meta = { role: cleared(role), labels: status ? withStatus : undefined };
+  return {
+    description: cleared(description),
+    hostname: cleared(dns_name),
+    meta: status || role !== undefined ? meta : undefined,
+  };
+}
+
+function refuseOtherVrf(network: Network, body: AddressBody): void {
+  const id = vrfIdOf(body);
+  if (id !== undefined && id !== vrfId(network.vrf)) throw invalid('vrf', `it must be the VRF of ${network.cidrText}`);
+}
+
+/**
+ * Proxmox deletes whatever has the address that it remembers. So clients may change only single addresses that no other program
+ * manages, and the transaction checks that the owner is still the same.
+ *
+ * @throws PoolError `host_mismatch`
+ */
+function writable({ network, offset, allocation }: IpAddress) {
+  const ip = network.ipAt(offset);
+  const isOurs = allocation?.vm_id === '' ? allocation.key === undefined : allocation?.vm_id.startsWith(VM_PREFIX);
+  if (!allocation || !isOurs || allocation.size > 1n) {
+    const owner = allocation ? allocation.vm_id || 'another client' : 'the router';
+    throw new PoolError(
+      'host_mismatch',
+      `${ip} belongs to ${owner}, and is read-only here: change it with ippool itself`,
+    );
+  }
+  const summary = ({ vm_id, attributes }: typeof allocation) => JSON.stringify([vm_id, attributes.meta]);
+  const precondition = (current: LocatedAllocation) =>
+    summary(current.allocation) === summary(allocation)
+      ? undefined
+      : new PoolError('precondition_failed', `${ip} has just been changed by another request: try again`);
+  return { id: new AllocationIds().of({ network, allocation }), allocation, precondition };
+}

@@ -1,0 +1,213 @@
+import Router, { type RouterContext } from '@koa/router';
+import type { Middleware } from 'koa';
+import type { TenantTable } from '../../access/tenant-table.ts';
+import type { OperationId } from '../../api/endpoints.ts';
+import { invalid } from '../../api/fields.ts';
+import { PoolError } from '../../errors.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import type { Network } from '../../service/networks/networks.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import type { Server } from '../server.ts';
+import { GATEWAY, gatewayAddress, type IpAddress } from './address.ts';
+import { Addresses, freeIn, macOf, type Source } from './addresses.ts';
+import { errors, only } from './errors.ts';
+import { addressQuery, prefixTest, rangeTest, refuseFilters, vrfTest } from './filters.ts';
+import { vrfId } from './ids.ts';
+import { Page, wholeField } from './page.ts';
+import { type IpRange, isPosted, Prefixes, rangesOf } from './prefixes.ts';
+import { checkAddress, checkAddresses, checkPrefix, checkRange } from './requests.ts';
+import { addressView, availableView, optionsView, prefixView, rangeView, vrfView } from './views.ts';
+
+const PREFIX = '/netbox/api';
+/** The release whose shapes we imitate. The Terraform provider warns about those that it has not been tested with. */
+const VERSION = { api: '4.4', full: '4.4.10' } as const;
+
+/** The operations of our own API whose permissions and rate limits apply. */
+const AS = {
+  readNetworks: 'GET /api/v1/networks',
+  addNetwork: 'POST /api/v1/networks',
+  changeNetwork: 'PATCH /api/v1/networks/{network}',
+  deleteNetwork: 'DELETE /api/v1/networks/{network}',
+  readAddresses: 'GET /api/v1/allocations',
+  allocate: 'POST /api/v1/allocations',
+  release: 'POST /api/v1/allocations/{id}/release',
+} as const satisfies Record<string, OperationId>;
+
+export interface NetboxOptions {
+  readonly cases: UseCases;
+  readonly tenants: TenantTable;
+  /** Knows what other nodes have committed. */
+  readonly store: { barrier(): Promise<void> };
+}
+
+/** A request whose caller has been admitted. */
+interface Call {
+  readonly ctx: RouterContext;
+  readonly scope: Scope;
+  readonly url: URL;
+  /** The URL of the API, for links. */
+  readonly root: string;
+  /** The ID in the path; 0 without one. */
+  readonly id: number;
+}
+
+/** The part of NetBox's REST API that Proxmox SDN, pynetbox, Ansible, and Terraform use to get addresses. */
+export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Server) {
+  const prefixes = new Prefixes(cases, tenants);
+  const addresses = new Addresses(cases, prefixes);
+  const router = new Router({ sensitive: true });
+  /** @param run returns the body, if there is one */
+  const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
+    router.register(PREFIX + path, [method], async (ctx) => {
+      const scope = await server.admit(ctx, operation);
+      if (scope.host !== undefined)
+        throw new PoolError('forbidden', 'The NetBox API needs a token that was created without --own');
+      const { url, root } = urlsOf(ctx, server);
+      const isList = method === 'GET' && !path.endsWith(':id');
+      if (!isList) refuseFilters(url.searchParams);
+      const id = wholeField('id', ctx.params.id ?? '0');
+      await store.barrier(); // a client forgets an address that is not found, even if another node has only just added it
+      const body = await run({ ctx, scope, url, id, root });
+      ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
+      ctx.body = body;
+    });
+
+  // pynetbox asks for the version without a token.
+  router.get(PREFIX, (ctx) => {
+    const { root } = urlsOf(ctx, server);
+    ctx.body = { ipam: `${root}/ipam/`, status: `${root}/status/` };
+  });
+  route('GET', '/status', AS.readNetworks, () => ({ 'netbox-version': VERSION.full, plugins: {} }));
+  route('GET', '/ipam/aggregates', AS.readNetworks, ({ url }) => {
+    refuseFilters(url.searchParams);
+    return new Page<object>(url).view((row) => row);
+  });
+
+  route('GET', '/ipam/vrfs', AS.readNetworks, async ({ scope, url, root }) => {
+    const names = (await prefixes.vrfs(scope)).filter(vrfTest(url.searchParams));
+    return new Page<string>(url).add(names).view((name) => vrfView(root, name));
+  });
+  route('GET', '/ipam/vrfs/:id', AS.readNetworks, async ({ scope, root, id }) =>
+    vrfView(root, only((await prefixes.vrfs(scope)).filter((name) => vrfId(name) === id))),
+  );
+
+  route('GET', '/ipam/prefixes', AS.readNetworks, async ({ scope, url, root }) => {
+    const networks = await prefixes.where(scope, prefixTest(url.searchParams));
+    return new Page<Network>(url).add(networks).view((network) => prefixView(root, network));
+  });
+  route('POST', '/ipam/prefixes', AS.addNetwork, async ({ ctx, scope, root }) =>
+    prefixView(root, await prefixes.add(scope, await server.readBody(ctx, checkPrefix))),
+  );
+  route('GET', '/ipam/prefixes/:id', AS.readNetworks, async ({ scope, root, id }) =>
+    prefixView(root, await prefixes.get(scope, id)),
+  );
+  route('DELETE', '/ipam/prefixes/:id', AS.deleteNetwork, async ({ scope, id }) =>
+    prefixes.remove(scope, await prefixes.get(scope, id)),
+  );
+
+  route('GET', '/ipam/ip-ranges', AS.readNetworks, async ({ scope, url, root }) => {
+    const ranges = await prefixes.ranges(scope, rangeTest(url.searchParams));
+    return new Page<IpRange>(url).add(ranges).view((range) => rangeView(root, range));
+  });
+  route('POST', '/ipam/ip-ranges', AS.changeNetwork, async ({ ctx, scope, root }) =>
+    rangeView(root, await prefixes.addRange(scope, await server.readBody(ctx, checkRange))),
+  );
+  route('GET', '/ipam/ip-ranges/:id', AS.readNetworks, async ({ scope, root, id }) =>
+    rangeView(root, await prefixes.range(scope, id)),
+  );
+  route('DELETE', '/ipam/ip-ranges/:id', AS.changeNetwork, async ({ scope, id }) =>
+    prefixes.removeRange(scope, await prefixes.range(scope, id)),
+  );
+
+  const sources = {
+    prefixes: async ({ scope, id }: Call): Promise<Source> => ({ network: await prefixes.get(scope, id) }),
+    'ip-ranges': ({ scope, id }: Call): Promise<Source> => prefixes.range(scope, id),
+  };
+  for (const [kind, sourceOf] of Object.entries(sources)) {
+    route('GET', `/ipam/${kind}/:id/available-ips`, AS.readAddresses, async (call) => {
+      const { url, root } = call;
+      refuseFilters(url.searchParams);
+      if (url.searchParams.has('offset')) throw invalid('offset', 'this list has no pages: use limit');
+      const source = await sourceOf(call);
+      return freeIn(source, new Page(url).limit).map((offset) => availableView(root, source.network, offset));
+    });
+    route('POST', `/ipam/${kind}/:id/available-ips`, AS.allocate, async (call) => {
+      const { items, isList } = await server.readBody(call.ctx, checkAddresses);
+      const source = await sourceOf(call);
+      try {
+        return addedView(
+          call,
+          await addresses.add(
+            call.scope,
+            items.map((body) => ({ ...source, body })),
+          ),
+          isList,
+        );
+      } catch (error) {
+        // An error ends Proxmox's search, but after an empty response it tries its next range.
+        const isFull = error instanceof PoolError && error.code === 'pool_exhausted';
+        const isProxmox = !isList && source.pool !== undefined && items.some(macOf);
+        if (isFull && isProxmox && rangesOf(source.network).some((range) => freeIn(range, 1).length > 0))
+          return undefined;
+        throw error;
+      }
+    });
+  }
+
+  route('OPTIONS', '/ipam/ip-addresses', AS.readAddresses, optionsView);
+  route('GET', '/ipam/ip-addresses', AS.readAddresses, async ({ scope, url, root }) => {
+    const page = new Page<IpAddress>(url);
+    await addresses.list(scope, addressQuery(url.searchParams), page);
+    return page.view((address) => addressView(root, address));
+  });
+  route('POST', '/ipam/ip-addresses', AS.allocate, async (call) => {
+    const { items, isList } = await server.readBody(call.ctx, checkAddresses);
+    const wanted = [];
+    for (const body of items) wanted.push(await addresses.place(call.scope, body));
+    const [first] = wanted;
+    if (isList || first?.body.description !== GATEWAY || !isPosted(first.network))
+      return addedView(call, await addresses.add(call.scope, wanted), isList);
+    const { network, host } = first;
+    await prefixes.addGateway(await server.admit(call.ctx, AS.changeNetwork), network, host);
+    return addressView(call.root, gatewayAddress(network, host.value - network.origin));
+  });
+  route('GET', '/ipam/ip-addresses/:id', AS.readAddresses, async ({ scope, root, id }) =>
+    addressView(root, await addresses.get(scope, id)),
+  );
+  for (const method of ['PATCH', 'PUT']) {
+    // Terraform allocates with a POST and a PUT, so both need the same permission. NetBox's PUT also keeps what it omits.
+    route(method, '/ipam/ip-addresses/:id', AS.allocate, async ({ ctx, scope, root, id }) => {
+      const body = await server.readBody(ctx, checkAddress);
+      return addressView(root, await addresses.update(scope, await addresses.get(scope, id), body));
+    });
+  }
+  route('DELETE', '/ipam/ip-addresses/:id', AS.release, async ({ ctx, scope, id }) => {
+    const address = await addresses.get(scope, id);
+    if (address.allocation) await addresses.remove(scope, address);
+    else await prefixes.removeGateway(await server.admit(ctx, AS.changeNetwork), address.network, address.offset);
+  });
+
+  const routes = router.routes() as Middleware;
+  const unrouted = (method: string, path: string) => {
+    const allow = router.match(path, method).path.flatMap(({ methods }) => methods);
+    if (allow.length > 0) return new PoolError('method_not_allowed', `Method "${method}" not allowed.`, { allow });
+    return new PoolError('route_not_found', `Not found: ippool does not provide ${path.slice(0, 128)}`);
+  };
+  const withVersion: Middleware = async (ctx) => {
+    ctx.set('API-Version', VERSION.api);
+    await routes(ctx, () => Promise.reject(unrouted(ctx.method, ctx.path)));
+  };
+  return { prefix: PREFIX, errorHandler: errors(server), routes: withVersion };
+}
+
+function addedView({ root }: Call, added: readonly IpAddress[], isList: boolean): unknown {
+  const views = added.map((address) => addressView(root, address));
+  return isList ? views : views[0];
+}
+
+/** The URLs as the client knows them. It follows our links with its token, so behind a proxy these must keep HTTPS. */
+function urlsOf(ctx: RouterContext, server: Server): Pick<Call, 'url' | 'root'> {
+  const named = `${ctx.get('X-Forwarded-Proto') === 'https' ? 'https' : ctx.protocol}://${ctx.host}`;
+  const base = (URL.canParse(named) ? new URL(named).origin : 'http://localhost') + server.prefixOf(ctx);
+  return { url: new URL(base + ctx.path + ctx.search), root: base + PREFIX };
+}

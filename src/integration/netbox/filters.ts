@@ -1,0 +1,168 @@
+import { cidrField, invalid } from '../../api/fields.ts';
+import { PoolError } from '../../errors.ts';
+import { formatAddress, parseAddress } from '../../net/address.ts';
+import { contains, formatCidr, overlaps } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { ListFilter } from '../../service/allocations/listing.ts';
+import type { Network } from '../../service/networks/networks.ts';
+import type { IpAddress } from './address.ts';
+import { prefixId, vrfId } from './ids.ts';
+import { wholeField } from './page.ts';
+import { type IpRange, isPosted } from './prefixes.ts';
+import { type Host, hostField } from './requests.ts';
+import { prefixStatusOf } from './views.ts';
+
+// The filters of lists. As in NetBox, a row must match every filter, and one of the values of a filter that is repeated.
+
+type Test<T> = (row: T) => boolean;
+/** Which addresses of a network match: all, none, or those that pass a test. */
+type Match = boolean | Test<IpAddress>;
+/** By name, what turns a value into a test. */
+type Filters<T> = Readonly<Record<string, (text: string) => T>>;
+
+const MAX_VALUES = 100;
+
+const has = (text: string | undefined, part: string) => (text ?? '').toLowerCase().includes(part.toLowerCase());
+
+const BY_NETWORK = {
+  family: (text) => {
+    if (text !== '4' && text !== '6') throw invalid('family', 'it must be 4 or 6');
+    return ({ cidr }) => cidr.family === Number(text);
+  },
+  vrf_id: (text) => {
+    const id = text === 'null' ? vrfId(DEFAULT_VRF) : wholeField('vrf_id', text);
+    return ({ vrf }) => vrfId(vrf) === id;
+  },
+} as const satisfies Filters<Test<Network>>;
+
+const PREFIX_FILTERS: Filters<Test<Network>> = {
+  ...BY_NETWORK,
+  id: (text) => {
+    const id = wholeField('id', text);
+    return (network) => prefixId(network) === id;
+  },
+  prefix: (text) => {
+    const cidr = formatCidr(cidrField('prefix', text));
+    return ({ cidrText }) => cidrText === cidr;
+  },
+  contains: (text) => {
+    const inner = parseAddress(text) ?? cidrField('contains', text);
+    return ({ cidr }) => contains(cidr, inner);
+  },
+  within_include: (text) => {
+    const outer = cidrField('within_include', text);
+    return ({ cidr }) => contains(outer, cidr);
+  },
+  description: (text) => (network) => network.settings.description === text,
+  status: (text) => (network) => prefixStatusOf(network) === text,
+  q: (text) => {
+    const address = parseAddress(text);
+    // Proxmox refuses to add a subnet that it finds this way, so it must not find a network before it has posted it.
+    if (address) return (network) => contains(network.cidr, address) && isPosted(network);
+    return ({ cidrText, settings }) => [cidrText, settings.name, settings.description].some((each) => has(each, text));
+  },
+};
+
+const isAt = ({ cidr, origin }: Network, offset: bigint, { family, value, prefixLength = cidr.prefixLength }: Host) =>
+  family === cidr.family && value === origin + offset && prefixLength === cidr.prefixLength;
+
+const byEnd = (field: string, end: 'first' | 'last') => (text: string) => {
+  const host = hostField(field, text);
+  return ({ network, pool }: IpRange) => isAt(network, pool[end], host);
+};
+const ofRange = (filter: (text: string) => Test<Network>) => (text: string) => {
+  const test = filter(text);
+  return ({ network }: IpRange) => test(network);
+};
+
+const RANGE_FILTERS: Filters<Test<IpRange>> = {
+  start_address: byEnd('start_address', 'first'),
+  end_address: byEnd('end_address', 'last'),
+  family: ofRange(BY_NETWORK.family),
+  vrf_id: ofRange(BY_NETWORK.vrf_id),
+};
+
+const byHost =
+  (host: Host) =>
+  (network: Network): Match =>
+    contains(network.cidr, host) && (({ offset }) => isAt(network, offset, host));
+
+const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
+  ...BY_NETWORK,
+  address: (text) => byHost(hostField('address', text)),
+  parent: (text) => {
+    const parent = cidrField('parent', text);
+    return ({ cidr, origin }) =>
+      contains(parent, cidr) ||
+      (overlaps(parent, cidr) && (({ offset }) => contains(parent, { family: cidr.family, value: origin + offset })));
+  },
+  dns_name: (text) => () => (row) => row.dnsName === text,
+  dns_name__ic: (text) => () => (row) => has(row.dnsName, text),
+  description: (text) => () => (row) => row.description === text,
+  description__ic: (text) => () => (row) => has(row.description, text),
+  status: (text) => () => (row) => row.status === text,
+  role: (text) => () => (row) => row.role === text,
+  q: (text) => {
+    // In NetBox, 10.0.0.10 also finds 10.0.0.100. Proxmox deletes the first result.
+    if (parseAddress(text.split('/')[0] ?? '')) return byHost(hostField('q', text));
+    return (network) => (row) =>
+      has(row.dnsName, text) || has(row.description, text) || network.ipAt(row.offset).startsWith(text.toLowerCase());
+  },
+};
+
+/** For each filter of a query, the tests of its values. @throws PoolError `invalid_request` for an unsupported filter */
+function testsOf<T>(query: URLSearchParams, filters: Filters<T>): T[][] {
+  if (query.size > MAX_VALUES) throw new PoolError('invalid_request', `A query can have at most ${MAX_VALUES} values`);
+  const names = [...new Set(query.keys())].filter((name) => name !== 'limit' && name !== 'offset');
+  return names.map((name) => {
+    const filter = Object.hasOwn(filters, name) ? filters[name] : undefined;
+    const field = name.slice(0, 64);
+    if (!filter) {
+      const text = `The filter ${field} is not supported: use ${[...Object.keys(filters), 'limit', 'offset'].join(', ')}`;
+      throw new PoolError('invalid_request', text, { field });
+    }
+    // An empty variable in a script must not select everything.
+    if (query.getAll(name).includes('')) throw invalid(field, 'it is empty: set a value, or omit the filter');
+    return query.getAll(name).map(filter);
+  });
+}
+
+function testOf<T>(query: URLSearchParams, filters: Filters<Test<T>>): Test<T> {
+  const tests = testsOf(query, filters);
+  return (row) => tests.every((values) => values.some((test) => test(row)));
+}
+
+export const refuseFilters = (query: URLSearchParams): void => void testsOf(query, {});
+export const prefixTest = (query: URLSearchParams) => testOf(query, PREFIX_FILTERS);
+export const rangeTest = (query: URLSearchParams) => testOf(query, RANGE_FILTERS);
+export const vrfTest = (query: URLSearchParams) => testOf<string>(query, { name: (text) => (name) => name === text });
+
+export interface AddressQuery {
+  readonly matchIn: (network: Network) => Match;
+  /** A filter of our own lists that passes every match, and spares most of the other allocations from being read. */
+  readonly hints: ListFilter;
+  /** Whether it is Proxmox's search for one address. */
+  readonly isExact: boolean;
+}
+
+export function addressQuery(query: URLSearchParams): AddressQuery {
+  const filters = testsOf(query, ADDRESS_FILTERS);
+  const matchIn = (network: Network): Match => {
+    const open = filters
+      .map((values) => values.map((each) => each(network)))
+      .filter((matches) => !matches.includes(true));
+    const tests = open.map((matches) => matches.filter((match) => typeof match === 'function'));
+    if (tests.some((values) => values.length === 0)) return false;
+    return tests.length === 0 || ((row) => tests.every((values) => values.some((test) => test(row))));
+  };
+  const single = (name: string) => (query.getAll(name).length === 1 ? (query.get(name) ?? undefined) : undefined);
+  const [searched, named] = ['q', 'address'].map((name) => parseAddress(single(name)?.split('/')[0] ?? ''));
+  const [address, parent] = [searched ?? named, single('parent')];
+  const text = single('description__ic') ?? single('description') ?? single('dns_name__ic') ?? single('dns_name');
+  const hints = {
+    ip: address && formatAddress(address.family, address.value),
+    cidr: parent === undefined ? undefined : cidrField('parent', parent),
+    text: text?.toLowerCase(),
+  };
+  return { matchIn, hints, isExact: searched !== undefined && !query.has('vrf_id') };
+}

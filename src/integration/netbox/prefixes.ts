@@ -1,0 +1,235 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { cidrField, invalid } from '../../api/fields.ts';
+import { PoolError } from '../../errors.ts';
+import { formatAddress } from '../../net/address.ts';
+import { contains, formatCidr } from '../../net/cidr.ts';
+import { formatRange, parseRange } from '../../net/range.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import type { Network, Networks } from '../../service/networks/networks.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import { only } from './errors.ts';
+import { prefixId, rangeId, vrfId } from './ids.ts';
+import { type Host, hostField, type PrefixBody, type RangeBody, vrfIdOf } from './requests.ts';
+
+/** The label of a network that a client has posted: `created`, or `adopted` if ippool had it before. */
+const POSTED = 'ippool/netbox';
+/** The reason of the reservation that keeps a replaced gateway from being allocated until its client deletes it. */
+const PREVIOUS_GATEWAY = 'Previous gateway (NetBox API)';
+/** The limit of our own API. */
+const MAX_POOLS = 64;
+
+type NetworkSpec = Parameters<Networks['update']>[2];
+
+/** An IP range is a pool of a network. */
+export interface IpRange {
+  readonly network: Network;
+  readonly pool: NonNullable<Network['pools']>['all'][number];
+}
+
+/** NetBox's prefixes and IP ranges, as networks and their pools. Containers are not shown. */
+export class Prefixes {
+  readonly #cases: Pick<UseCases, 'containers' | 'networks' | 'deletions' | 'reservations'>;
+  readonly #tenants: TenantTable;
+
+  constructor(cases: UseCases, tenants: TenantTable) {
+    this.#cases = cases;
+    this.#tenants = tenants;
+  }
+
+  /** The visible networks that pass a test, by VRF and address. Other requests are served meanwhile. */
+  async where(scope: Scope, test: (network: Network) => boolean): Promise<Network[]> {
+    const found: Network[] = [];
+    const slices = this.#cases.containers.tree(scope, { isNeeded: (block) => block.kind === 'network' && test(block) });
+    for await (const slice of slices) for (const { block } of slice) if (block.kind === 'network') found.push(block);
+    return found;
+  }
+
+  async get(scope: Scope, id: number): Promise<Network> {
+    return only(await this.where(scope, (network) => prefixId(network) === id));
+  }
+
+  /** The network of an address that a client writes. @throws PoolError `invalid_request`, `ambiguous_vrf` */
+  async around(scope: Scope, field: string, host: Host, vrf: number | undefined): Promise<Network> {
+    const network = await this.#choose(scope, vrf, ({ cidr }) => contains(cidr, host));
+    if (!network) throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
+    if ((host.prefixLength ?? network.cidr.prefixLength) === network.cidr.prefixLength) return network;
+    throw invalid(field, `it must have the length of its prefix, ${network.cidrText}`);
+  }
+
+  /** Without a VRF, a request means a network that was posted, or else the one in the global table, or else the only one. */
+  async #choose(scope: Scope, vrf: number | undefined, test: (network: Network) => boolean) {
+    const found = await this.where(scope, (each) => test(each) && (vrf === undefined || vrfId(each.vrf) === vrf));
+    const [first, second] = preferPosted(found);
+    if (!second || first?.vrf === DEFAULT_VRF) return first;
+    throw new PoolError('ambiguous_vrf', 'Several VRFs have such a prefix: set vrf', { field: 'vrf' });
+  }
+
+  /** The names of the VRFs that have a visible network, or belong to the caller's tenant. The global table is not one of them. */
+  async vrfs(scope: Scope): Promise<string[]> {
+    const names = new Set(this.#ownVrfs(scope));
+    await this.where(scope, ({ vrf }) => {
+      names.add(vrf);
+      return false;
+    });
+    return [...names].filter((name) => name !== DEFAULT_VRF);
+  }
+
+  #ownVrfs({ tenant }: Scope): string[] {
+    return tenant === undefined ? [] : (this.#tenants.find(tenant)?.vrfs.map(([name]) => name) ?? []);
+  }
+
+  /** Adds a network, or adopts the one that has this CIDR. */
+  async add(scope: Scope, body: PrefixBody): Promise<Network> {
+    const cidr = cidrField('prefix', body.prefix);
+    const [text, id] = [formatCidr(cidr), vrfIdOf(body)];
+    const description = body.description || undefined;
+    const existing = await this.#choose(scope, id, ({ cidrText }) => cidrText === text);
+    if (existing) {
+      return this.#update(scope, existing, () => {
+        if (isPosted(existing))
+          throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
+        return { description, meta: { labels: { ...existing.settings.meta?.labels, [POSTED]: 'adopted' } } };
+      });
+    }
+    const own = this.#ownVrfs(scope);
+    const usual = own.length === 1 ? own[0] : DEFAULT_VRF;
+    const vrf = id === undefined ? usual : (await this.vrfs(scope)).find((name) => vrfId(name) === id);
+    if (vrf === undefined) throw invalid('vrf', 'no VRF has this ID');
+    return this.#cases.networks.add(scope, {
+      cidr,
+      vrf,
+      description,
+      gateway: null,
+      meta: { labels: { [POSTED]: 'created' } },
+    });
+  }
+
+  /** Deletes a network without addresses. One that was adopted stays, because others may rely on it. */
+  async remove(scope: Scope, network: Network): Promise<void> {
+    if (!isAdopted(network)) return this.#cases.deletions.delete(scope, { network: network.id });
+    await this.#update(scope, network, () => {
+      const { [POSTED]: _, ...labels } = network.settings.meta?.labels ?? {};
+      return { meta: { labels } };
+    });
+  }
+
+  async ranges(scope: Scope, test: (range: IpRange) => boolean): Promise<IpRange[]> {
+    const matching = (network: Network) => rangesOf(network).filter(test);
+    const networks = await this.where(scope, (network) => matching(network).length > 0);
+    // Posted networks come first, because Proxmox takes the first result.
+    return [...networks.filter(isPosted), ...networks.filter((each) => !isPosted(each))].flatMap(matching);
+  }
+
+  async range(scope: Scope, id: number): Promise<IpRange> {
+    return only(await this.ranges(scope, ({ network, pool }) => rangeId(network, pool.settings.range) === id));
+  }
+
+  /** Adds a pool, unless there is one with these ends. Addresses that are in use there stay. */
+  async addRange(scope: Scope, body: RangeBody): Promise<IpRange> {
+    const [start, end] = [hostField('start_address', body.start_address), hostField('end_address', body.end_address)];
+    const network = await this.around(scope, 'start_address', start, vrfIdOf(body));
+    if (!contains(network.cidr, end) || end.value < start.value)
+      throw invalid('end_address', `it must be in ${network.cidrText}, and not before start_address`);
+    const range = { family: start.family, first: start.value, last: end.value };
+    const same = () => rangesOf(network).filter(({ pool }) => pool.settings.range === formatRange(range));
+    await this.#update(scope, network, () => {
+      if (same().length > 0) return {};
+      const pools = [
+        ...poolSpecsOf(network),
+        { name: `netbox-${rangeId(network, formatRange(range)).toString(36)}`, range },
+      ];
+      if (pools.length <= MAX_POOLS) return { pools };
+      throw invalid('start_address', `a prefix can have at most ${MAX_POOLS} ranges`);
+    });
+    return only(same());
+  }
+
+  async removeRange(scope: Scope, { network, pool }: IpRange): Promise<void> {
+    await this.#update(scope, network, () => ({
+      pools: poolSpecsOf(network).filter(({ name }) => name !== pool.settings.name),
+    }));
+  }
+
+  /** Proxmox adds a new gateway before it deletes the old one, which nobody else may get in between. */
+  async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
+    const { networks, reservations } = this.#cases;
+    const { gateway: old, cidr, origin, id } = network;
+    const mustKeep = old !== undefined && old !== gateway.value && !previousGatewaysOf(network).has(old - origin);
+    const kept = mustKeep
+      ? await reservations.add(scope, id, {
+          range: { family: cidr.family, first: old, last: old },
+          reason: PREVIOUS_GATEWAY,
+          owner: undefined,
+          expires_at: undefined,
+        })
+      : undefined;
+    try {
+      await networks.update(scope, id, { gateway });
+    } catch (error) {
+      // After any other error, the gateway may have changed.
+      const isRefused = error instanceof PoolError && ['network_in_use', 'invalid_request'].includes(error.code);
+      if (kept && isRefused) await reservations.remove(scope, id, kept.reservation.id);
+      throw error;
+    }
+  }
+
+  /** An adopted network keeps its current gateway, because the address of its router must not become free. */
+  async removeGateway(scope: Scope, network: Network, offset: bigint): Promise<void> {
+    if (!isPosted(network)) {
+      const text = `${network.ipAt(offset)} is the gateway of ${network.cidrText}: change it with ippool network update`;
+      throw new PoolError('network_in_use', text);
+    }
+    const reservation = previousGatewaysOf(network).get(offset);
+    if (reservation !== undefined) await this.#cases.reservations.remove(scope, network.id, reservation);
+    const isRemoved = () => network.gateway === network.origin + offset && !isAdopted(network);
+    await this.#update(scope, network, () => (isRemoved() ? { gateway: null } : {}));
+  }
+
+  /** Makes a change that depends on the current settings, and starts again if another request has changed them first. */
+  async #update(scope: Scope, network: Network, change: () => NetworkSpec): Promise<Network> {
+    const { settings } = network;
+    const changed = new PoolError('precondition_failed', `${network.cidrText} has changed: try again`);
+    try {
+      return await this.#cases.networks.update(scope, network.id, change(), undefined, (current) =>
+        current.settings === settings ? undefined : changed,
+      );
+    } catch (error) {
+      if (error !== changed || network.settings === settings) throw error;
+      return this.#update(scope, network, change);
+    }
+  }
+}
+
+export function isPosted({ settings }: Network): boolean {
+  return settings.meta?.labels?.[POSTED] !== undefined;
+}
+
+function isAdopted({ settings }: Network): boolean {
+  return settings.meta?.labels?.[POSTED] === 'adopted';
+}
+
+/** Proxmox names no VRF and acts on the first result, which must not be from a network with the same addresses elsewhere. */
+export function preferPosted(networks: Network[]): Network[] {
+  return networks.some(isPosted) ? networks.filter(isPosted) : networks;
+}
+
+export function rangesOf(network: Network): IpRange[] {
+  return network.pools?.all.map((pool) => ({ network, pool })) ?? [];
+}
+
+/** The offsets of the gateway, and of previous ones that have not been deleted. */
+export function gatewaysOf(network: Network): bigint[] {
+  const current = network.gateway === undefined ? [] : [network.gateway - network.origin];
+  return network.reservations.size === 0 ? current : [...new Set([...current, ...previousGatewaysOf(network).keys()])];
+}
+
+/** The IDs of their reservations, by offset. */
+function previousGatewaysOf({ reservations }: Network): Map<bigint, string> {
+  const kept = [...reservations.values()].filter(({ reason }) => reason === PREVIOUS_GATEWAY);
+  return new Map(kept.map(({ first, id }) => [first, id]));
+}
+
+function poolSpecsOf({ settings: { pools = [] } }: Network) {
+  return pools.map((pool) => ({ ...pool, range: parseRange(pool.range) }));
+}

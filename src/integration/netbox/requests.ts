@@ -1,0 +1,128 @@
+import * as Type from 'typebox';
+import { addressField, invalid } from '../../api/fields.ts';
+import { nullable } from '../../api/schema.ts';
+import { Description } from '../../api/schemas/networks.ts';
+import { type Checked, checker } from '../../api/validate.ts';
+import type { Address } from '../../net/address.ts';
+import { enclosingNetwork } from '../../net/cidr.ts';
+
+/** The choices of an address, with their labels. */
+export const STATUSES = {
+  active: 'Active',
+  reserved: 'Reserved',
+  deprecated: 'Deprecated',
+  dhcp: 'DHCP',
+  slaac: 'SLAAC',
+} as const;
+export const ROLES = {
+  loopback: 'Loopback',
+  secondary: 'Secondary',
+  anycast: 'Anycast',
+  vip: 'VIP',
+  vrrp: 'VRRP',
+  hsrp: 'HSRP',
+  glbp: 'GLBP',
+  carp: 'CARP',
+} as const;
+
+/** Objects in one request. They are decided in one turn of the event loop. */
+const MAX_ITEMS = 256;
+/** What clients send back although it cannot be written. Ansible adds the `prefix` that it allocates from. */
+const READ_ONLY: readonly string[] = ['id', 'url', 'display', 'family', 'created', 'last_updated', 'prefix'];
+
+const optional = <T extends Type.TSchema>(schema: T) => Type.Optional(nullable(schema));
+const oneOf = (names: readonly string[]) =>
+  Type.String({ pattern: `^(?:${names.join('|')})?$`, description: `one of ${names.join(', ')}` });
+const IP_RULE = 'an address such as 10.1.0.5/24';
+const Ip = Type.String({ description: IP_RULE });
+const Id = Type.Integer({ minimum: 0 });
+const COMMON = {
+  description: optional(Description),
+  vrf: optional(Type.Union([Id, Type.Object({ id: Type.Optional(Id) })], { description: 'the ID of a VRF' })),
+} as const;
+
+const AddressBody = Type.Object(
+  {
+    ...COMMON,
+    address: Type.Optional(Ip),
+    dns_name: optional(Type.String({ pattern: '^[\\w.*-]{0,255}$', description: 'a DNS name' })),
+    status: optional(oneOf(Object.keys(STATUSES))),
+    role: optional(oneOf(Object.keys(ROLES))),
+  },
+  { description: 'an object such as {"address":"10.1.0.5/24"}' },
+);
+export type AddressBody = Type.Static<typeof AddressBody>;
+
+const PrefixBody = Type.Object(
+  {
+    ...COMMON,
+    prefix: Type.String({ description: 'a network such as 10.1.0.0/24' }),
+    status: optional(oneOf(['active'])),
+  },
+  { description: 'an object such as {"prefix":"10.1.0.0/24"}' },
+);
+export type PrefixBody = Type.Static<typeof PrefixBody>;
+
+const RangeBody = Type.Object(
+  { vrf: COMMON.vrf, start_address: Ip, end_address: Ip, status: optional(oneOf(['active'])) },
+  { description: 'an object with start_address and end_address' },
+);
+export type RangeBody = Type.Static<typeof RangeBody>;
+
+export const checkAddress = strictChecker(AddressBody);
+export const checkPrefix = strictChecker(PrefixBody);
+export const checkRange = strictChecker(RangeBody);
+
+/** NetBox takes one address or a list, and responds in the same form. */
+export function checkAddresses(value: unknown): Checked<{ items: AddressBody[]; isList: boolean }> {
+  const isList = Array.isArray(value);
+  const values: unknown[] = isList ? value : [value];
+  if (values.length > MAX_ITEMS)
+    return { problem: { field: 'body', message: `A list can have at most ${MAX_ITEMS} addresses` } };
+  const items: AddressBody[] = [];
+  for (const checked of values.map(checkAddress)) {
+    if ('problem' in checked) return checked;
+    items.push(checked.value);
+  }
+  return { value: { items, isList } };
+}
+
+/** Also refuses a value for a field that ippool does not store, which would be lost. */
+function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => Checked<Type.Static<S>> {
+  const check = checker(schema);
+  const known = Object.keys(schema.properties);
+  return (value) => {
+    const checked = check(value);
+    if ('problem' in checked) return checked;
+    const members = Object.entries(value as object);
+    const [name] =
+      members.find(([name, each]) => !known.includes(name) && !READ_ONLY.includes(name) && !isEmpty(each)) ?? [];
+    if (name === undefined) return checked;
+    const field = name.slice(0, 64);
+    return { problem: { field, message: `${field} is not supported: ippool stores only ${known.join(', ')}` } };
+  };
+}
+
+function isEmpty(value: unknown): boolean {
+  return !value || (typeof value === 'object' && Object.keys(value).length === 0);
+}
+
+/** The ID of the VRF that a body names. Terraform sends an object without an ID for none. */
+export function vrfIdOf({ vrf }: Pick<AddressBody, 'vrf'>): number | undefined {
+  const id = typeof vrf === 'number' ? vrf : vrf?.id;
+  return id === 0 ? undefined : id;
+}
+
+/** An address, with the prefix length that may follow it. */
+export interface Host extends Address {
+  readonly prefixLength: number | undefined;
+}
+
+/** @throws PoolError `invalid_request` */
+export function hostField(field: string, text = ''): Host {
+  const [ip = '', length] = text.split('/');
+  const address = addressField(field, ip);
+  const prefixLength = enclosingNetwork(text)?.prefixLength;
+  if (length !== undefined && prefixLength === undefined) throw invalid(field, `it must be ${IP_RULE}`);
+  return { ...address, prefixLength };
+}
