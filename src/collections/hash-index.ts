@@ -10,6 +10,8 @@ const TARGET_LOAD = 0.6;
 /** Below this load, a table shrinks. */
 const MIN_LOAD = 0.25;
 const MIN_SLOTS = 8;
+/** Entries with one hash that a table keeps. Each of them lengthens the probes for all others, and for their neighbors. */
+const CROWD = 16;
 
 /** Whether the object that a number identifies has a text. */
 type HasText = (number: number, text: string) => boolean;
@@ -25,6 +27,8 @@ export class HashIndex {
   // Made for the first entry: a network has several indexes, and most of them stay empty.
   #shards: readonly Shard[] | undefined;
   #hash: KeyedHash | undefined;
+  /** The entries of hashes that have too many for a table, such as the 10,000 addresses of one VM: how often each number occurs. */
+  #crowds: Map<number, Map<number, number>> | undefined;
   readonly #seed: number;
   readonly #hasText: HasText;
   #size = 0;
@@ -48,14 +52,17 @@ export class HashIndex {
       const number = shard.numberAt(slot);
       if (this.#hasText(number, text)) return number;
     }
+    const crowd = this.#crowds?.get(hash);
+    if (crowd) for (const number of crowd.keys()) if (this.#hasText(number, text)) return number;
     return undefined;
   }
 
-  /** The numbers with a text, in no order. */
+  /** The numbers with a text, in no order. One that was added several times may occur several times. */
   all(text: string): number[] {
     if (!this.#hash) return [];
     const hash = this.#hash.of(text);
-    const numbers = this.#shardOf(hash)?.numbersOf(hash) ?? [];
+    const crowd = this.#crowds?.get(hash);
+    const numbers = crowd ? [...crowd.keys()] : (this.#shardOf(hash)?.numbersOf(hash) ?? []);
     return numbers.filter((number) => this.#hasText(number, text));
   }
 
@@ -67,14 +74,37 @@ export class HashIndex {
     }
     if (this.#size === SMALL && this.#shards?.length === 1) this.#spread();
     const hash = this.#hash.of(text);
-    this.#shardOf(hash)?.add(hash, number);
+    const crowd = this.#crowds?.get(hash);
+    if (crowd) crowd.set(number, (crowd.get(number) ?? 0) + 1);
+    else if (this.#shardOf(hash)?.add(hash, number) === CROWD) this.#separate(hash);
     this.#size++;
   }
 
   /** Deletes a number if it is there. */
   delete(text: string, number: number): void {
     const hash = this.#hash?.of(text) ?? 0;
-    if (this.#shardOf(hash)?.delete(hash, number)) this.#size--;
+    if (this.#shardOf(hash)?.delete(hash, number) || this.#deleteFromCrowd(hash, number)) this.#size--;
+  }
+
+  /** Moves the entries of a hash from their table to a crowd. */
+  #separate(hash: number): void {
+    const shard = this.#shardOf(hash);
+    const crowd = new Map<number, number>();
+    for (const number of shard?.numbersOf(hash) ?? []) {
+      shard?.delete(hash, number);
+      crowd.set(number, (crowd.get(number) ?? 0) + 1);
+    }
+    (this.#crowds ??= new Map()).set(hash, crowd);
+  }
+
+  #deleteFromCrowd(hash: number, number: number): boolean {
+    const crowd = this.#crowds?.get(hash);
+    const count = crowd?.get(number);
+    if (!crowd || count === undefined) return false;
+    if (count > 1) crowd.set(number, count - 1);
+    else crowd.delete(number);
+    if (crowd.size === 0) this.#crowds?.delete(hash);
+    return true;
   }
 
   #shardOf(hash: number): Shard | undefined {
@@ -124,10 +154,11 @@ class Shard {
       if (this.#hashAt(slot) !== 0) visit(this.#hashAt(slot), this.numberAt(slot));
   }
 
-  add(hash: number, number: number): void {
+  /** @returns how many other entries have the hash */
+  add(hash: number, number: number): number {
     if (this.#size >= this.#slots * MAX_LOAD) this.#resize(this.#size + 1);
     this.#size++;
-    this.#put(hash, number);
+    return this.#put(hash, number);
   }
 
   delete(hash: number, number: number): boolean {
@@ -149,10 +180,15 @@ class Shard {
     return -1;
   }
 
-  #put(hash: number, number: number): void {
+  #put(hash: number, number: number): number {
     let slot = this.#home(hash);
-    while (this.#hashAt(slot) !== 0) slot = this.#after(slot);
+    let same = 0;
+    for (let held = this.#hashAt(slot); held !== 0; held = this.#hashAt(slot)) {
+      if (held === hash) same++;
+      slot = this.#after(slot);
+    }
     this.#write(slot, hash, number);
+    return same;
   }
 
   #closeGap(start: number): void {

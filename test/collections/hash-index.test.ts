@@ -54,6 +54,24 @@ describe('HashIndex', () => {
   });
 });
 
+describe('HashIndex with many entries for one text', () => {
+  it('keeps them out of its tables, where they would lengthen every probe', () => {
+    const index = new HashIndex((number, text) => (number === 1) === (text === 'one'), 1);
+    const numbers = Array.from({ length: 100 }, (_, n) => n + 2);
+    index.add('one', 1);
+    for (const number of [...numbers, ...numbers]) index.add('many', number);
+    for (const number of numbers) index.delete('many', number);
+    assert.deepEqual(inOrder(index.all('many')), numbers);
+    assert.deepEqual([index.size, index.get('one')], [101, 1]);
+    for (const number of numbers.slice(1)) index.delete('many', number);
+    assert.equal(index.get('many'), 2);
+    index.delete('many', 2);
+    assert.deepEqual([index.size, index.get('many')], [1, undefined]);
+    for (let count = 0; count < 100; count++) index.add('many', 7);
+    assert.deepEqual(index.all('many'), [7]); // a table would have an entry for each
+  });
+});
+
 describe('HashIndex of large numbers', () => {
   it('holds numbers up to 2^32 - 1', () => {
     const numbers = [1, 2 ** 24, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1];
