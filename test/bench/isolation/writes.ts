@@ -1,0 +1,308 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { BULK_LIMIT, CARVE_LIMIT, PLAN_LIMIT } from '../../../src/api/limits.ts';
+import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
+import { formatAddress } from '../../../src/net/address.ts';
+import type { Door } from '../connection.ts';
+import type { Samples } from './sample.ts';
+
+/** Scales a documented limit. */
+type Part = (limit: number) => number;
+
+const list = <T>(length: number, item: (index: number) => T) => Array.from({ length }, (_, index) => item(index));
+const address = (base: number, index: number) => formatAddress(4, BigInt(base + index));
+
+async function call<T = { id: string }>(door: Door, method: string, path: string, body?: object): Promise<T> {
+  return JSON.parse(String(await door.call(method, path, body && JSON.stringify(body))) || '{}') as T;
+}
+
+/** For a step that fails if an earlier sample has already taken it. */
+const tolerate = (step: Promise<unknown>) => step.catch(() => undefined);
+
+/** Makes networks for samples that need one of their own: each is a /16 of 20.0.0.0/8. */
+function networkMaker() {
+  let count = 0;
+  return async (door: Door, allocations = 0, settings: object = {}) => {
+    const prefix = `20.${count++}`;
+    const { id: network } = await call(door, 'POST', '/networks', { cidr: `${prefix}.0.0/16`, ...settings });
+    if (allocations > 0) await door.bulk(list(allocations, (n) => ({ network, vm_id: `${network}-vm-${n}` })));
+    return { network, prefix };
+  };
+}
+
+type MakeNetwork = ReturnType<typeof networkMaker>;
+
+/**
+ * The most expensive requests to the operations that change something.
+ *
+ * @param share of the documented limits, 0 to 1
+ */
+export function writesOf(share: number): Samples {
+  const part: Part = (limit) => Math.ceil(share * limit);
+  const makeNetwork = networkMaker();
+  return {
+    ...allocationSamples(part),
+    ...networkSamples(part, makeNetwork),
+    ...reshapingSamples(),
+    ...planSamples(part),
+    ...renumberingSamples(part, makeNetwork),
+    ...importSamples(part),
+    ...hostSamples(part, makeNetwork),
+    ...discoverySamples(part),
+    ...settingSamples(part),
+  };
+}
+
+function allocationSamples(part: Part): Samples {
+  let count = 0;
+  const prepare = async (door: Door) => {
+    const vm_id = `sample-${count++}`;
+    const body = { network: 'large', vm_id, ttl: 3600 };
+    const { id, ip } = await call<{ id: string; ip: string }>(door, 'POST', '/allocations', body);
+    return { id, ip, vm_id };
+  };
+  const requests = (prefix: string) => list(part(BULK_LIMIT), (n) => ({ network: 'large', vm_id: `${prefix}-${n}` }));
+  const nics = list(16, (n) => ({ name: `eth${n}`, networks: [`net-${n}`], mac: 'auto' }));
+  return {
+    'POST /api/v1/ip/allocate': [{ body: () => ({ vm_id: 'hooked', networks: list(16, (n) => `net-${n}`) }) }],
+    'DELETE /api/v1/ip/release/{vm_id}': [{ prepare, query: 'network=*' }],
+    'DELETE /api/v1/ip/release-by-ip/{ip}': [{ prepare }],
+    'POST /api/v1/allocations': [
+      { body: () => ({ network: 'large', vm_id: 'many', count: part(BULK_LIMIT), contiguous: false }) },
+      { name: 'with a new MAC', body: () => ({ network: 'large', vm_id: 'one', mac: 'auto' }) },
+    ],
+    'POST /api/v1/allocations/bulk': [
+      { body: () => ({ requests: requests('bulk') }) },
+      { name: 'atomic', body: () => ({ requests: requests('atomic'), atomic: true }) },
+    ],
+    'PATCH /api/v1/allocations/{id}': [{ prepare, body: () => ({ description: 'changed' }) }],
+    'POST /api/v1/allocations/{id}/renew': [{ prepare, body: () => ({ ttl: 7200 }) }],
+    'POST /api/v1/allocations/{id}/release': [{ prepare }],
+    'PUT /api/v1/vms/{vm_id}': [{ path: { vm_id: 'declared' }, body: () => ({ nics }) }],
+    'DELETE /api/v1/vms/{vm_id}': [{ prepare, query: 'all_vrfs=true' }],
+    'POST /api/v1/reconcile': [{ body: () => ({ live: list(part(200_000), (n) => `large-vm-${n}`) }) }],
+  };
+}
+
+function networkSamples(part: Part, makeNetwork: MakeNetwork): Samples {
+  const drained = async (door: Door) => {
+    const { network } = await makeNetwork(door, part(BULK_LIMIT));
+    await call(door, 'PATCH', `/networks/${network}`, { drain: true });
+    return { network };
+  };
+  const deleted = async (door: Door) => {
+    const { network } = await drained(door);
+    await call(door, 'DELETE', `/networks/${network}?force=true`);
+    return { network };
+  };
+  const reserved = async (door: Door) => {
+    const { id } = await call(door, 'POST', '/networks/large/reservations', { range: '10.91.0.0/24', reason: 'kept' });
+    return { reservation: id };
+  };
+  return {
+    'POST /api/v1/networks': [{ body: () => ({ cidr: '12.0.0.0/8' }) }],
+    'PATCH /api/v1/networks/{network}': [
+      { body: () => ({ excluded: list(part(1000), (n) => address(0x0a40_0002, 100 * n)) }) },
+      { name: 'pools', body: () => ({ pools: [{ name: 'all', range: '10.64.0.2-10.80.0.0' }] }) },
+    ],
+    'DELETE /api/v1/networks/{network}': [{ prepare: drained, query: 'force=true' }],
+    'POST /api/v1/networks/{network}/restore': [{ prepare: deleted }],
+    'POST /api/v1/networks/{network}/children': [
+      { path: { network: 'spare' }, body: () => ({ prefix_length: 24, count: part(CARVE_LIMIT), strategy: 'random' }) },
+    ],
+    'POST /api/v1/networks/{network}/reservations': [{ body: () => ({ range: '10.90.0.0/16', reason: 'kept' }) }],
+    'DELETE /api/v1/networks/{network}/reservations/{reservation}': [{ prepare: reserved }],
+  };
+}
+
+/** Each leaves `large` with its ID and all its allocations. */
+function reshapingSamples(): Samples {
+  const split = { prefix_length: 11, gateway: 'first' };
+  const halve = async (door: Door) => void (await call(door, 'POST', '/networks/large/split', split));
+  return {
+    'POST /api/v1/networks/{network}/split': [{ body: () => split }],
+    'POST /api/v1/networks/{network}/merge': [{ prepare: halve, body: () => ({ prefix_length: 10 }) }],
+    'POST /api/v1/networks/{network}/resize': [{ body: () => ({ cidr: '10.64.0.0/11' }) }],
+    'POST /api/v1/networks/{network}/move': [{ body: () => ({ vrf: 'blue' }) }],
+  };
+}
+
+function planSamples(part: Part): Samples {
+  let count = 0;
+  // The container of a plan counts against the limit.
+  const request = () => ({
+    container: `${30 + count}.0.0.0/8`,
+    requirements: [{ name: `planned-${count++}`, prefix_length: 24, count: part(PLAN_LIMIT) - 1 }],
+  });
+  const prepare = async (door: Door) => ({ plan: (await call(door, 'POST', '/plans?save=true', request())).id });
+  return {
+    'POST /api/v1/plans': [{ body: request }, { name: 'saved', query: 'save=true', body: request }],
+    'POST /api/v1/plans/{plan}/apply': [{ prepare }],
+    'POST /api/v1/plans/{plan}/rebase': [{ prepare }],
+    'DELETE /api/v1/plans/{plan}': [{ prepare }],
+  };
+}
+
+function renumberingSamples(part: Part, makeNetwork: MakeNetwork): Samples {
+  const path = '/api/v1/networks/{network}/renumbering';
+  let [source, to] = ['', ''];
+  const pair = async (door: Door, allocations: number) => {
+    to = (await makeNetwork(door)).network;
+    source = (await makeNetwork(door, allocations)).network;
+    return { network: source };
+  };
+  const until = async (door: Door, isDone: (text: string) => boolean, suffix = '') => {
+    while (!isDone(String(await door.call('GET', `/networks/${source}/renumbering${suffix}`))));
+  };
+  const running = async (door: Door) => {
+    await pair(door, 100);
+    await call(door, 'POST', `/networks/${source}/renumbering`, { to });
+    await until(door, (text) => !text.includes('"waiting"'), '/addresses');
+    return { network: source };
+  };
+  const aborted = async (door: Door) => {
+    await running(door);
+    await call(door, 'POST', `/networks/${source}/renumbering/abort`);
+    await until(door, (text) => text.includes('"aborted"'));
+    return { network: source };
+  };
+  return {
+    [`POST ${path}`]: [{ prepare: (door) => pair(door, part(BULK_LIMIT)), body: () => ({ to }) }],
+    [`PATCH ${path}`]: [{ prepare: running, body: () => ({ status: 'paused' }) }],
+    [`POST ${path}/confirm`]: [{ prepare: running, body: () => ({ vm_ids: list(100, (n) => `${source}-vm-${n}`) }) }],
+    [`POST ${path}/abort`]: [{ prepare: running }],
+    [`DELETE ${path}`]: [{ prepare: aborted }],
+  };
+}
+
+function importSamples(part: Part): Samples {
+  const row = (n: number) => ({ network: 'large', ip: address(0x0a48_0000, n), vm_id: `imported-${n}` });
+  const unknownNames = (count: number) => Object.fromEntries(list(count, (n) => [`x${n}`, 0]));
+  return {
+    'POST /api/v1/import': [
+      { body: () => ({ allocations: list(part(IMPORT_LIMIT), row) }) },
+      {
+        name: 'networks',
+        body: () => ({
+          networks: list(part(IMPORT_NETWORKS), (n) => ({ cidr: `${address(0x1500_0000, 256 * n)}/24` })),
+        }),
+      },
+      {
+        name: 'unknown names',
+        body: () => ({ allocations: [{ ...row(IMPORT_LIMIT), ...unknownNames(part(600_000)) }] }),
+        isRefused: true,
+      },
+      { name: 'too many rows', body: () => ({ allocations: list(part(2_700_000), () => ({})) }), isRefused: true },
+    ],
+  };
+}
+
+function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
+  let count = 0;
+  let network = '';
+  const declaration = () => ({ reason: 'start', nics: [{ mac: '52:54:00:00:00:01', networks: [network] }] });
+  const bindings = () => ({ bindings: [{ networks: [network] }] });
+  const unknown = async (door: Door) => {
+    ({ network } = await makeNetwork(door, part(BULK_LIMIT), { gateway: 'first', unique_mac: true }));
+    return { host: `host-${count}`, vm_id: `local-${count++}` };
+  };
+  const registered = async (door: Door) => {
+    const values = await unknown(door);
+    await call(door, 'PUT', `/hosts/${values.host}`, bindings());
+    return values;
+  };
+  const started = async (door: Door) => {
+    const values = await registered(door);
+    await call(door, 'PUT', `/hosts/${values.host}/vms/${values.vm_id}`, declaration());
+    return values;
+  };
+  const dead = async (door: Door) => {
+    const values = await registered(door);
+    await call(door, 'POST', `/hosts/${values.host}/declare-dead?force=true`);
+    return values;
+  };
+  return {
+    'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
+    'POST /api/v1/hosts/{host}/declare-dead': [{ prepare: started, query: 'force=true' }],
+    'DELETE /api/v1/hosts/{host}': [{ prepare: dead }],
+    'PUT /api/v1/hosts/{host}/vms/{vm_id}': [{ prepare: registered, body: declaration }],
+    'PATCH /api/v1/hosts/{host}/vms/{vm_id}': [{ prepare: started, body: () => ({ hostname: 'renamed' }) }],
+    'DELETE /api/v1/hosts/{host}/vms/{vm_id}': [{ prepare: started }],
+  };
+}
+
+function discoverySamples(part: Part): Samples {
+  const observation = (provider: string, ...counts: number[]) => ({
+    provider,
+    listings: counts.map((count, region) => ({
+      kind: 'vm',
+      region: `region-${region}`,
+      complete: true,
+      resources: list(count, (n) => ({ kind: 'vm', id: `vm-${n}` })),
+    })),
+  });
+  const pushed = async (door: Door) => {
+    await door.post('/discovery/observations', observation('removed', part(50_000)));
+    return { provider: 'removed' };
+  };
+  return {
+    'POST /api/v1/discovery/observations': [
+      { body: () => observation('bench', ...list(5, () => part(50_000))) },
+      { name: 'too many', body: () => observation('bench', 50_001), isRefused: true },
+    ],
+    'DELETE /api/v1/providers/{provider}': [{ prepare: pushed }],
+  };
+}
+
+/** Operations that add or remove one small object. */
+function settingSamples(part: Part): Samples {
+  const kinds = [
+    { path: '/accounts', parameter: 'account', key: 'onprem:bench', body: { key: 'onprem:bench' } },
+    { path: '/policies', parameter: 'policy', key: 'bench', body: { name: 'bench', provider: 'bench' } },
+    {
+      path: '/drift/rules',
+      parameter: 'rule',
+      key: 'bench',
+      body: { name: 'bench', provider: 'bench', to_vrf: 'green' },
+    },
+    {
+      path: '/tenants',
+      parameter: 'tenant',
+      key: 'bench',
+      body: { name: 'bench', networks: list(part(1000), (n) => `net-${n}`), addresses: 1_000_000 },
+    },
+  ];
+  const pairs = kinds.flatMap(({ path, parameter, key, body }): [string, Samples[string]][] => {
+    const prepare = (door: Door) => tolerate(door.post(path, body)).then(() => ({ [parameter]: key }));
+    return [
+      [`POST /api/v1${path}`, [{ body: () => body }]],
+      [`DELETE /api/v1${path}/{${parameter}}`, [{ prepare }]],
+    ];
+  });
+  let url = '';
+  const listen = async () => void (url ||= await startReceiver());
+  const webhook = () => ({ url: `${url}/${Math.random()}`, types: ['network_added'] });
+  const subscribed = async (door: Door) => {
+    await listen();
+    return { webhook: (await call(door, 'POST', '/webhooks', webhook())).id };
+  };
+  return {
+    ...Object.fromEntries(pairs),
+    'POST /api/v1/providers': [{ body: () => ({ name: 'pushing', type: 'push' }) }],
+    'POST /api/v1/freezes': [{ body: () => ({ reason: 'benchmark' }) }],
+    'POST /api/v1/freezes/lift': [{ body: () => ({}) }],
+    'POST /api/v1/webhooks': [{ prepare: listen, body: webhook }],
+    'POST /api/v1/webhooks/{webhook}/test': [{ prepare: subscribed }],
+    'POST /api/v1/webhooks/{webhook}/resend': [{ prepare: subscribed }],
+    'DELETE /api/v1/webhooks/{webhook}': [{ prepare: subscribed }],
+  };
+}
+
+/** Accepts the deliveries of webhooks until the process ends. @returns its URL */
+async function startReceiver(): Promise<string> {
+  const server = createServer((request, response) => request.resume().on('end', () => response.end()));
+  server.on('connection', (socket) => socket.unref());
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
