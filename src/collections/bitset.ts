@@ -90,6 +90,16 @@ export class Bitset {
     }
   }
 
+  /** Adds each member of another set plus `shift`, a multiple of 32; ignores offsets that are out of bounds. */
+  addShifted(other: Bitset, shift: number): void {
+    const start = Math.max(shift, 0);
+    const end = Math.min(shift + other.#size, this.#size) - 1;
+    if (start > end) return;
+    for (let index = start >>> 5; index <= end >>> 5; index++) {
+      this.#write(index, this.#word(0, index) | (other.#word(0, index - shift / 32) & wordMask(index, start, end)));
+    }
+  }
+
   /** Deletes `first` to `last` (inclusive), a word at a time. */
   deleteRange(first: number, last: number): void {
     const start = Math.max(first, 0);

@@ -33,6 +33,13 @@ export class DenseOffsets implements Offsets {
     this.#bits.addRange(this.#position(first), this.#position(last));
   }
 
+  /** Adds the members of another set that are within this space. @returns false, without any change, unless their words are aligned */
+  addAligned(other: DenseOffsets): boolean {
+    if ((other.#low - this.#low) % 32n !== 0n) return false;
+    this.#bits.addShifted(other.#bits, this.#position(other.#low));
+    return true;
+  }
+
   delete(first: bigint, last: bigint): void {
     this.#bits.deleteRange(this.#position(first), this.#position(last));
   }

@@ -9,3 +9,17 @@ const DENSE_SIZE = 1n << 24n;
 export function makeIntervals(low: bigint, size: bigint, bounds: Bounds<number>): Intervals<number> {
   return size <= DENSE_SIZE ? new PagedIntervals(low, size, bounds) : new SortedIntervals(bounds);
 }
+
+/** A table with the same values for another space, which contains all of them. The given table must not be used afterwards. */
+export function resizeIntervals(
+  table: Intervals<number>,
+  low: bigint,
+  size: bigint,
+  bounds: Bounds<number>,
+): Intervals<number> {
+  const resized = makeIntervals(low, size, bounds);
+  if (table instanceof SortedIntervals && resized instanceof SortedIntervals) return table;
+  if (table instanceof PagedIntervals && resized instanceof PagedIntervals && resized.takePages(table)) return resized;
+  for (const value of table.from(low)) resized.set(value);
+  return resized;
+}

@@ -9,3 +9,16 @@ const DENSE_SIZE = 1n << 24n;
 export function makeOffsets(low: bigint, size: bigint): Offsets {
   return size <= DENSE_SIZE ? new DenseOffsets(low, size) : new SparseOffsets(low, size);
 }
+
+/** A set for another space, with the members that are within it. */
+export function resizeOffsets(set: Offsets, low: bigint, size: bigint): Offsets {
+  const resized = makeOffsets(low, size);
+  if (set instanceof DenseOffsets && resized instanceof DenseOffsets && resized.addAligned(set)) return resized;
+  const end = low + size;
+  for (let first = set.next(low); first !== undefined && first < end;) {
+    const gap = set.gap(first, end);
+    resized.add(first, gap - 1n);
+    first = set.next(gap);
+  }
+  return resized;
+}

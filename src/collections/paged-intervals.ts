@@ -37,6 +37,24 @@ export class PagedIntervals implements Intervals<number> {
     return this.#size;
   }
 
+  /**
+   * Fills an empty table with the pages of another one, whose values are all within this space.
+   *
+   * @returns false, without any change, unless both consist of whole pages that begin at the same offsets
+   */
+  takePages(other: PagedIntervals): boolean {
+    if ((other.#low - this.#low) % BigInt(PAGE_SIZE) !== 0n) return false;
+    if (this.#slots % PAGE_SIZE !== 0 || other.#slots % PAGE_SIZE !== 0) return false;
+    const shift = this.#slot(other.#low) / PAGE_SIZE;
+    for (let page = other.#inUse.next(0); page !== undefined; page = other.#inUse.next(page + 1)) {
+      this.#pages[page + shift] = other.#pages[page];
+      this.#used[page + shift] = other.#used[page] ?? 0;
+      this.#inUse.add(page + shift);
+    }
+    this.#size = other.#size;
+    return true;
+  }
+
   get(offset: bigint): number | undefined {
     const slot = this.#slot(offset);
     if (slot < 0 || slot >= this.#slots) return undefined;

@@ -1,10 +1,11 @@
+import { finish, type Steps } from '../collections/steps.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { PoolError } from '../errors.ts';
 import { creatorOf } from './creator.ts';
 import { DeletedBlocks } from './deleted.ts';
 import { DueNetworks, nextCoolingEnd, nextExpiry } from './due-networks.ts';
-import type { NetworkPart, PoolEvent } from './events.ts';
+import type { NetworkPart, NetworksReshaped, PoolEvent } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './event-records.ts';
 import { settingsOf } from './network-settings.ts';
@@ -14,7 +15,8 @@ import { NetworkViews } from './network-views.ts';
 import { spellingsOf } from './normalize.ts';
 import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
-import { moveContents } from './reshape.ts';
+import { Replacement } from './replacement.ts';
+import { copyCursors, findSharedOwner } from './reshape.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
@@ -38,6 +40,8 @@ export class AddressSpace {
   #time = 0;
   /** How many networks have been added. */
   #added = 0;
+  /** See {@link prepare}. */
+  #prepared: Replacement | undefined;
 
   /** @param seed of the hashes over owners and ids; random if clients choose them */
   constructor(seed = 0) {
@@ -113,6 +117,11 @@ export class AddressSpace {
     return this.#records.tally.of(fact, name);
   }
 
+  /** How much is allocated in the networks of a VRF. */
+  amountIn(vrf: string): Readonly<Amount> {
+    return this.#records.tally.inVrf(vrf);
+  }
+
   /** How many addresses belong to VMs that no longer exist, as far as a list of live VMs has shown. */
   get missing(): bigint {
     return this.#records.tally.all.missing;
@@ -125,9 +134,12 @@ export class AddressSpace {
 
   /** The allocation that an id is stored with. {@link ./allocation-id.ts findById} also finds derived ids. */
   withStoredId(id: string): LocatedAllocation | undefined {
-    const found = this.#records.withId(id);
-    const network = found && this.#networks.get(found.network);
-    return network && { network, allocation: found.allocation };
+    for (const found of this.#records.withId(id)) {
+      const network = this.#networks.get(found.network);
+      const allocation = network?.byRecord(found.record);
+      if (network && allocation) return { network, allocation };
+    }
+    return undefined;
   }
 
   /** The allocations of a VM in all networks, in the order in which the networks were added. */
@@ -139,15 +151,10 @@ export class AddressSpace {
     );
   }
 
-  #indexVms(): VmIndex {
-    const index = new VmIndex(this.#seed);
-    for (const network of this.networks) for (const vmId of network.vmIds()) index.add(vmId, network.id);
-    return index;
-  }
-
   /** Whether an allocation of a VRF has a MAC. */
   hasMac(mac: string, vrf: string): boolean {
-    return this.#networks.inVrf(vrf).some((network) => network.byMac(mac).length > 0);
+    const networks = this.#records.vms?.networksWithMac(mac).flatMap((id) => this.#networks.get(id) ?? []);
+    return (networks ?? this.#networks.inVrf(vrf)).some((each) => each.vrf === vrf && each.byMac(mac).length > 0);
   }
 
   /** The allocations of all networks, as records; {@link Network.byRecord} finds those of a network. Read only. */
@@ -162,6 +169,30 @@ export class AddressSpace {
   }
 
   /**
+   * Does the work of a split, merge, or move in advance, so that {@link apply} only has to exchange the networks. It changes nothing
+   * that can be read, and is ignored if one of the networks changes before the event is applied.
+   *
+   * @returns the steps that free what is left over; take them afterwards, whether or not the event was applied
+   */
+  *prepare(event: NetworksReshaped): Steps<Steps> {
+    const replacement = (this.#prepared = this.#replacementFor(event));
+    yield* replacement.check();
+    yield* replacement.fill();
+    return this.#discard(replacement);
+  }
+
+  *#discard(replacement: Replacement): Steps {
+    if (this.#prepared === replacement) this.#prepared = undefined;
+    yield* replacement.discard();
+  }
+
+  /** An allocation whose owner would have two after a merge. */
+  sharedOwnerOf(event: NetworksReshaped): LocatedAllocation | undefined {
+    const prepared = this.#prepared;
+    return prepared?.isReadyFor(event) ? prepared.sharedOwner : finish(findSharedOwner(this.#replacedBy(event)));
+  }
+
+  /**
    * Applies an event: the only path for replay, for our own writes, and for those of other nodes. It cannot fail, because
    * {@link ./rules/invariants.ts} finds events that contradict the state before.
    */
@@ -170,7 +201,8 @@ export class AddressSpace {
     this.deleted.apply(event);
     if (event.type === 'network_added') {
       const { at, created_at = at, updated_at = created_at, vrf } = event;
-      this.#add(event, vrf, created_at, updated_at, creatorOf(event));
+      const added = this.#make(event, vrf);
+      if (added) this.#add(added, { created_at, updated_at, created_by: creatorOf(event) });
       return;
     }
     if (event.type === 'time_told') return;
@@ -181,6 +213,7 @@ export class AddressSpace {
     }
     this.#views.keep(network);
     if ('expires_at' in event) this.timed.add(network);
+    if (event.type !== 'networks_reshaped') this.#prepared?.noteChange(network);
     switch (event.type) {
       case 'network_updated': {
         const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
@@ -195,19 +228,9 @@ export class AddressSpace {
       case 'network_removed':
         this.#remove(network);
         return;
-      case 'networks_reshaped': {
-        const before = [network, ...(event.merged ?? []).flatMap((id) => this.#networks.get(id) ?? [])];
-        for (const each of before) this.#remove(each);
-        const parts = event.parts.flatMap((part) => {
-          const isNew = part.network !== network.id;
-          const created_by = isNew ? creatorOf(event) : network.created_by;
-          const created_at = isNew ? event.at : network.created_at;
-          return this.#add(part, event.to_vrf ?? event.vrf, created_at, event.at, created_by) ?? [];
-        });
-        for (const each of before) moveContents(each, parts);
-        for (const each of parts) for (const set of [this.#cooling, this.timed]) set.add(each);
+      case 'networks_reshaped':
+        this.#reshape(network, event);
         return;
-      }
       case 'reservation_added':
         network.reserve(reservationOf(network, event));
         return;
@@ -252,32 +275,65 @@ export class AddressSpace {
     }
   }
 
+  #reshape(network: Network, event: NetworksReshaped): void {
+    const prepared = this.#prepared?.isReadyFor(event) && !this.#prepared.sharedOwner ? this.#prepared : undefined;
+    const replacement = prepared ?? this.#replacementFor(event);
+    if (!prepared) finish(replacement.fill());
+    const { before, parts } = replacement;
+    for (const each of before) {
+      copyCursors(each, parts);
+      this.#prepared?.noteChange(each);
+      this.#remove(each);
+    }
+    for (const part of parts) {
+      const { created_at, created_by } =
+        part.id === network.id ? network : { created_at: event.at, created_by: creatorOf(event) };
+      this.#add(part, { created_at, updated_at: event.at, created_by });
+      for (const set of [this.#cooling, this.timed]) set.add(part);
+    }
+    replacement.state = 'exchanged';
+    if (!prepared) finish(replacement.discard());
+  }
+
+  #replacedBy({ network, merged = [] }: NetworksReshaped): Network[] {
+    return [network, ...merged].flatMap((id) => this.#networks.get(id) ?? []);
+  }
+
+  #replacementFor(event: NetworksReshaped): Replacement {
+    const parts = event.parts.flatMap((part) => this.#make(part, event.to_vrf ?? event.vrf) ?? []);
+    return new Replacement(event, this.#replacedBy(event), parts);
+  }
+
   #remove(network: Network): void {
     this.#views.keep(network);
     this.#networks.remove(network);
     this.tree.removed(network);
     this.#cooling.delete(network);
     this.timed.delete(network);
+    network.leave();
   }
 
-  #add(
-    part: NetworkPart,
-    vrf: string | undefined,
-    created_at: number,
-    updated_at: number,
-    created_by: string | undefined,
-  ): Network | undefined {
+  /** A network that is not in the pool yet. */
+  #make(part: NetworkPart, vrf: string | undefined): Network | undefined {
     const cidr = parseCidr(part.cidr);
     if (!cidr) return undefined;
     const shape = { cidr, gateway: gatewayOf(part.gateway), settings: settingsOf(part) };
-    const network = new Network(part.network, shape, created_at, this.#records, this.#seed, vrf);
-    network.updated_at = updated_at;
-    network.created_by = created_by;
+    return new Network(part.network, shape, this.#records, this.#seed, vrf);
+  }
+
+  #add(network: Network, history: Pick<Network, 'created_at' | 'updated_at' | 'created_by'>): void {
+    network.created_at = history.created_at;
+    network.updated_at = history.updated_at;
+    network.created_by = history.created_by;
     network.sequence = this.#added++;
+    network.enter();
     this.#networks.add(network);
-    // Here rather than at the first lookup, so that a start builds the index before any hook waits for it.
-    if (this.#networks.size > FEW_NETWORKS) this.#records.vms ??= this.#indexVms();
     this.tree.added(network);
-    return network;
+    if (this.#records.vms) network.indexIn(this.#records.vms);
+    // Here rather than at the first lookup, so that a start builds the index before any hook waits for it.
+    else if (this.#networks.size > FEW_NETWORKS) {
+      const vms = (this.#records.vms = new VmIndex(this.#seed));
+      for (const each of this.networks) each.indexIn(vms);
+    }
   }
 }

@@ -3,7 +3,7 @@ import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
 import type { RecordPredicate } from './table/record-cursor.ts';
-import { AllocationTable } from './table/allocation-table.ts';
+import { AllocationTable, type Contents } from './table/allocation-table.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Assignable } from './space/assignable.ts';
@@ -13,12 +13,16 @@ import { Cooldown } from './space/cooldown.ts';
 import type { Offsets } from '../collections/offsets.ts';
 import type { AllocationRecords } from './table/allocation-records.ts';
 import { PendingMacs } from './table/pending-macs.ts';
+import type { VmIndex } from './table/vm-index.ts';
 import type { Reservation } from './reservation.ts';
 import { SearchCursor } from './space/search-cursor.ts';
-import { type Span, subtractSpans } from '../collections/span.ts';
+import type { Span } from '../collections/span.ts';
+import type { Steps } from '../collections/steps.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 
+/** The cost of discarding an allocation; see {@link Steps}. */
+const DISCARD = 10;
 const NO_RESERVATIONS: ReadonlyMap<string, Reservation> = new Map();
 
 /**
@@ -38,8 +42,8 @@ export class Network {
   /** The VRF as the events of this network carry it: `default` is left out. */
   readonly vrfField: { readonly vrf: string } | undefined;
   readonly origin: bigint;
-  readonly created_at: number;
-  updated_at: number;
+  created_at = 0;
+  updated_at = 0;
   /** See {@link ./creator.ts}. */
   created_by: string | undefined;
   /** Increases in the order in which this process has added the networks. */
@@ -59,20 +63,11 @@ export class Network {
   #reservations: Map<string, Reservation> | undefined;
 
   /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
-  constructor(
-    id: string,
-    shape: NetworkShape,
-    created_at: number,
-    records: AllocationRecords,
-    seed: number,
-    vrf = DEFAULT_VRF,
-  ) {
+  constructor(id: string, shape: NetworkShape, records: AllocationRecords, seed: number, vrf = DEFAULT_VRF) {
     this.id = id;
     this.vrf = vrf;
     this.vrfField = vrf === DEFAULT_VRF ? undefined : { vrf };
     this.origin = shape.cidr.base;
-    this.created_at = created_at;
-    this.updated_at = created_at;
     this.#seed = seed;
     this.#shape = shape;
     this.cidrText = formatCidr(shape.cidr);
@@ -178,10 +173,23 @@ export class Network {
     return this.#allocations.ofVm(vmId);
   }
 
-  /** See {@link AllocationTable.vmIds}. */
-  vmIds(): Iterable<string> {
-    return this.#allocations.vmIds(this.assignable.space.first);
+  /** What the allocations that begin in a span amount to. */
+  contentsOf(span: Span): Contents {
+    return this.#allocations.contentsOf(span);
   }
+
+  /** The allocations that include an offset of some spans, in order. @param spans joined */
+  *touching(spans: readonly Span[]): Generator<Allocation, void, void> {
+    let previous: bigint | undefined;
+    for (const { first, last } of spans) {
+      for (const allocation of this.allocations(first)) {
+        if (allocation.offset > last) break;
+        if (allocation.offset !== previous) yield allocation;
+        previous = allocation.offset;
+      }
+    }
+  }
+
   get hasOddSpelling(): boolean {
     return this.#allocations.hasOddSpelling;
   }
@@ -229,6 +237,29 @@ export class Network {
     this.freeSpace.release(allocation);
   }
 
+  /** See {@link AllocationTable.indexIn}. */
+  indexIn(vms: VmIndex): void {
+    this.#allocations.indexIn(vms);
+  }
+
+  /** Makes its allocations count in the totals of the pool; see {@link AllocationTable.countIn}. */
+  enter(): void {
+    this.#allocations.countIn(this.vrf);
+  }
+
+  /** Reverses {@link enter}. */
+  leave(): void {
+    this.#allocations.countIn(undefined);
+  }
+
+  /** Frees the records of a network that is in no pool. */
+  *discard(): Steps {
+    for (const allocation of this.allocations()) {
+      this.remove(allocation);
+      yield DISCARD;
+    }
+  }
+
   /** Restores released addresses. @param isSuperseded the owner has had another address since, so they are not sticky */
   cool(cooling: CoolingSpan, isSuperseded: boolean): void {
     if (isSuperseded) this.cooldown.cool(cooling);
@@ -249,21 +280,21 @@ export class Network {
     this.gatewayText = formatGateway(shape);
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
-    else if (!hasSameAssignable(before, shape)) {
-      const assignable = this.#makeAssignable();
-      const [was, now] = [this.assignable.spans, assignable.spans];
-      this.freeSpace.setAssignable(assignable, [...subtractSpans(was, now), ...subtractSpans(now, was)]);
-    }
+    else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
     this.#allocations.pools = poolsOf(this);
   }
 
   #resize(cidrText: string): void {
     this.cidrText = cidrText;
     const assignable = this.#makeAssignable();
+    const { first, last } = assignable.space;
+    // A range that is partly outside stops cooling as a whole.
+    const cut = [first, last].flatMap((offset) => this.released?.at(offset) ?? []);
     this.#allocations.move(assignable.space);
     this.released?.keepWithin(assignable.space);
     this.cursor.keepWithin(assignable.space);
     this.freeSpace.setAssignable(assignable);
+    for (const cooling of cut) this.freeSpace.release(cooling);
   }
 
   reserve(reservation: Reservation): void {

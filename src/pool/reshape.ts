@@ -1,3 +1,5 @@
+import { joinSpans, type Span, subtractSpans } from '../collections/span.ts';
+import type { Steps } from '../collections/steps.ts';
 import type { Cidr } from '../net/cidr.ts';
 import { lastAddress } from '../net/cidr.ts';
 import { Allocation, ownerKey, ownerOf } from './allocation.ts';
@@ -8,6 +10,10 @@ import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
 import { cursorAt, regionsOf } from './space/network-pools.ts';
 import { foldVm } from './uuid.ts';
+
+// The costs of reading and of copying an allocation; see {@link Steps}.
+const READ = 6;
+const COPY = 16;
 
 /** A network that takes the place of another one, or of a part of it. */
 export interface Part {
@@ -28,7 +34,10 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
   });
   const misplaced: Allocation[] = [];
   let at = 0;
-  for (const allocation of network.allocations()) {
+  // Only these addresses can be a problem: those that are not for hosts, and those at which a part ends.
+  const others = subtractSpans([network.assignable.space], joinSpans(spaces.flatMap(({ hostSpans }) => hostSpans)));
+  const ends = spaces.map(({ space: { last } }) => ({ first: last, last }));
+  for (const allocation of network.touching(joinSpans([...others, ...ends]))) {
     if (misplaced.length >= limit) break;
     const { offset: first, last, attributes } = allocation;
     while (first > (spaces[at]?.space.last ?? first)) at++;
@@ -37,58 +46,67 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
   return misplaced;
 }
 
-/** How many addresses are allocated in a block of a network; exact up to 2^53. */
-export function countAllocated(network: Network, block: Cidr): number {
-  const last = lastAddress(block) - network.origin;
-  let count = 0n;
-  for (const allocation of network.allocations(block.base - network.origin)) {
-    if (allocation.offset > last) break;
-    count += allocation.size;
-  }
-  return Number(count);
+/** The offsets that a block has in a network. */
+export function spanOf({ origin }: Network, block: Cidr): Span {
+  return { first: block.base - origin, last: lastAddress(block) - origin };
 }
 
 /** An allocation whose owner has one in another of these networks, too. */
-export function findSharedOwner(networks: readonly Network[]): LocatedAllocation | undefined {
+export function* findSharedOwner(networks: readonly Network[]): Steps<LocatedAllocation | undefined> {
+  const used = networks.filter(({ count }) => count > 0);
   const owners = new Map<string, Network>();
-  for (const network of networks) {
+  for (const network of used.length > 1 ? used : []) {
     for (const allocation of network.allocations()) {
+      yield READ;
       const key = ownerKey({ ...ownerOf(allocation), vm_id: foldVm(allocation.vm_id) });
       if (key === undefined) continue;
       if ((owners.get(key) ?? network) !== network) return { network, allocation };
-      owners.set(key, network);
+      if (network !== used.at(-1)) owners.set(key, network);
     }
   }
   return undefined;
 }
 
-/** Moves what is at the addresses of a network to the networks that have these addresses now. */
-export function moveContents(from: Network, parts: readonly Network[]): void {
+/** Copies what is at the addresses of a network to the networks that take its place. */
+export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   const ids = new AllocationIds();
+  const [coolingOnly, returnable] = [from.released?.coolingOnly() ?? [], from.released?.returnable() ?? []];
   for (const to of parts) {
-    const [first, last] = [to.cidr.base - from.origin, lastAddress(to.cidr) - from.origin];
+    const { first, last } = spanOf(from, to.cidr);
     const shift = from.origin - to.origin;
     for (const reservation of from.reservations.values()) {
       if (reservation.first < first || reservation.last > last) continue;
       to.reserve({ ...reservation, first: reservation.first + shift, last: reservation.last + shift });
+      yield COPY + to.reservations.size;
     }
     // A range that two networks have a part of can no longer be returned to its owner.
-    const cool = (cooling: CoolingSpan, isSuperseded: boolean) => {
+    const cool = (cooling: CoolingSpan, isSuperseded: boolean): number => {
       const [begin, end] = [max(cooling.offset, first), min(cooling.last, last)];
-      if (begin > end) return;
+      if (begin > end) return 1;
       const isWhole = begin === cooling.offset && end === cooling.last;
       to.cool({ ...cooling, offset: begin + shift, last: end + shift }, isSuperseded || !isWhole);
+      return COPY;
     };
-    for (const cooling of from.cooldown.coolingOnly()) cool(cooling, true);
-    for (const cooling of from.cooldown.returnable()) cool(cooling, false);
+    for (const cooling of coolingOnly) yield cool(cooling, true);
+    for (const cooling of returnable) yield cool(cooling, false);
     for (const allocation of from.allocations(first)) {
       if (allocation.offset > last) break;
-      from.remove(allocation);
+      // Another node may have allocated across two parts since the decision. The copy is then stale, and will be discarded.
+      if (allocation.offset < first || allocation.last > last) continue;
       const { offset, allocated_at, attributes } = allocation;
       // Clients know it by an id that may be derived from its former VRF.
       const storedId = to.vrf === from.vrf ? allocation.storedId : ids.of({ network: from, allocation });
       to.put(new Allocation(allocation, offset + shift, allocation.last + shift, allocated_at, attributes, storedId));
+      yield COPY;
     }
+  }
+}
+
+/** Lets the searches for free addresses continue in the networks that take the place of one. */
+export function copyCursors(from: Network, parts: readonly Network[]): void {
+  for (const to of parts) {
+    const { first, last } = spanOf(from, to.cidr);
+    const shift = from.origin - to.origin;
     for (const { cursor } of regionsOf(from)) {
       if (cursor.last === undefined || cursor.last < first || cursor.last > last) continue;
       cursorAt(to, cursor.last + shift).last = cursor.last + shift;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { finish } from '../../src/collections/steps.ts';
 import { PoolError } from '../../src/errors.ts';
 import { parseCidr, sizeOf } from '../../src/net/cidr.ts';
 import { formatRange, parseRange } from '../../src/net/range.ts';
-import { AllocationIds } from '../../src/pool/allocation-id.ts';
+import { AllocationIds, findById } from '../../src/pool/allocation-id.ts';
 import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideMerge } from '../../src/pool/decide/merge.ts';
 import { decideMove } from '../../src/pool/decide/move.ts';
@@ -12,6 +13,7 @@ import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideReserve } from '../../src/pool/decide/reservation.ts';
 import { decideSplit } from '../../src/pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../src/pool/events.ts';
+import { checkConsistency } from '../../src/pool/rules/consistency.ts';
 import { violation } from '../../src/pool/rules/invariants.ts';
 import type { Network } from '../../src/pool/network.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
@@ -25,11 +27,14 @@ const NETWORKS = [
   { cidr: '10.0.0.0/26', vrf: 'default' },
   { cidr: '10.0.0.0/26', vrf: 'blue' },
   { cidr: 'fd00::/122', vrf: 'default' },
+  // Large enough for indexes with several pages, and for sorted ones.
+  { cidr: '10.1.16.0/20', vrf: 'default' },
+  { cidr: 'fd01::/64', vrf: 'default' },
 ];
 
 it(`keeps every allocation at its address, whatever becomes of its network, seed ${SEED}`, () => {
   const seen = { split: 0, merge: 0, resize: 0, move: 0, refused: 0 };
-  for (let round = 0; round < sized(25, 120); round++) {
+  for (let round = 0; round < sized(12, 120); round++) {
     const random = new Random(SEED + round);
     const pool = new AddressSpace();
     const ids = new AllocationIds();
@@ -65,11 +70,24 @@ it(`keeps every allocation at its address, whatever becomes of its network, seed
       const what =
         choice === 0 ? 'split' : choice === 11 ? 'merge' : choice === 10 ? 'resize' : choice === 9 ? 'move' : undefined;
       if (what) seen[events ? what : 'refused']++;
+      const [first] = events ?? [];
+      const isPrepared = first?.type === 'networks_reshaped' && random.below(4) > 0;
+      const leftovers = isPrepared ? finish(pool.prepare(first)) : undefined;
+      check(pool, model);
+      if (leftovers && random.below(3) === 0) {
+        // It is overtaken by a release, or never committed.
+        const [gone] = network.allocations();
+        if (gone) events?.unshift(...decideRelease(network, gone, 'released', at(step)));
+        else events?.pop();
+      }
       apply(pool, events ?? []);
       for (const event of events ?? []) {
         if (event.type === 'ip_allocated') model.set(ids.ofEvent(event), textOf(event));
         if (event.type === 'ip_released') model.delete(ids.ofEvent(event));
       }
+      check(pool, model);
+      if (!leftovers) continue;
+      finish(leftovers);
       check(pool, model);
     }
     const copy = new AddressSpace();
@@ -130,11 +148,22 @@ function check(pool: AddressSpace, model: ReadonlyMap<string, string>): void {
         textOf({ ip, ...(last > offset && { end_ip: network.ipAt(last) }), vm_id, hostname: attributes.hostname! }),
       );
       assert.equal(network.byOwner(allocation)?.offset, offset);
+      assert.deepEqual(findById(pool, id), { network, allocation });
+      assert.deepEqual(pool.ofVm(vm_id), [{ network, allocation }]);
       assert.equal(pool.networksAt(ip, network.vrf)[0], network);
       assert.equal(network.free.next(offset) === offset, false, `${ip} is free`);
       addresses += last - offset + 1n;
     }
     assert.equal(network.allocated, addresses);
+    const { count, amount } = network.contentsOf(network.assignable.space);
+    assert.deepEqual([count, amount], [network.count, network.amount]);
+    assert.equal([...checkConsistency(network)].find(Boolean), undefined);
+  }
+  for (const vrf of ['default', 'blue', 'green']) {
+    assert.equal(
+      pool.amountIn(vrf).addresses,
+      pool.inVrf(vrf).reduce((sum, { allocated }) => sum + allocated, 0n),
+    );
   }
   assert.deepEqual([...found].sort(), [...model].sort());
 }

@@ -9,7 +9,7 @@ import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { findPoolConflict } from '../pool-settings.ts';
-import { findSharedOwner, misplacedIn } from '../reshape.ts';
+import { misplacedIn } from '../reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
@@ -34,6 +34,15 @@ const OWN: ReadonlySet<string> = new Set(['name', 'description', 'tags', 'flags'
  *   when an owner has an address in two of them
  */
 export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
+  const events = draftMerge(pool, network, spec, origin);
+  const shared = events[0] && pool.sharedOwnerOf(events[0]);
+  if (!shared) return events;
+  const what = `has an address for ${shared.allocation.vm_id}, which also has an address in another of the networks: release one of them`;
+  throw inUseError(shared.network, [shared.allocation], what);
+}
+
+/** As {@link decideMerge}, without the comparison of the owners, which is quick only once the event has been prepared. */
+export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
   if (spec.prefixLength > cidr.prefixLength)
@@ -44,11 +53,6 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
   const networks = neighborsIn(pool, block, vrf);
   const others = networks.filter((each) => each !== network);
   for (const other of others) refuseDifference(network, other);
-  const shared = findSharedOwner(networks);
-  if (shared) {
-    const what = `has an address for ${shared.allocation.vm_id}, which also has an address in another of the networks: release one of them`;
-    throw inUseError(shared.network, [shared.allocation], what);
-  }
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
   const current = kept === undefined ? undefined : { family: cidr.family, value: kept };
   const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined));

@@ -7,7 +7,7 @@ import type { NetworkPart, NetworksReshaped, Origin } from '../events.ts';
 import { changeMetadata } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import { countAllocated, misplacedIn, type Part } from '../reshape.ts';
+import { misplacedIn, type Part, spanOf } from '../reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
@@ -59,7 +59,9 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
     ...(gateway === undefined ? {} : { gateway: formatAddress(family, gateway) }),
     ...settingsIn(index === 0 ? settings : shared, cidr),
     ...metadataIn(network, { cidr, gateway }),
-    ...movedOf(countAllocated(network, cidr) - (index === 0 ? Number(network.allocated) : 0)),
+    ...movedOf(
+      Number(network.contentsOf(spanOf(network, cidr)).addresses) - (index === 0 ? Number(network.allocated) : 0),
+    ),
   });
   return [{ type: 'networks_reshaped', network: id, ...vrfField, cidr: cidrText, parts: parts.map(partOf), ...origin }];
 }

@@ -1,3 +1,4 @@
+import { joinSpans, subtractSpans } from '../../collections/span.ts';
 import type { Allocation } from '../allocation.ts';
 import { Assignable } from '../space/assignable.ts';
 import type { Network } from '../network.ts';
@@ -12,7 +13,10 @@ import type { NetworkShape } from '../network-shape.ts';
 export function orphansOf(network: Network, { cidr, gateway, settings }: NetworkShape, limit: number): Allocation[] {
   const assignable = new Assignable(cidr, gateway, settings, [], network.origin);
   const orphans: Allocation[] = [];
-  for (const allocation of network.allocations()) {
+  const outside = [assignable.hostSpans, assignable.rangeSpans].flatMap((spans) =>
+    subtractSpans([network.assignable.space], spans),
+  );
+  for (const allocation of network.touching(joinSpans(outside))) {
     if (orphans.length >= limit) break;
     const { offset: first, last, attributes } = allocation;
     const isPrefix = attributes.prefix_length !== undefined;

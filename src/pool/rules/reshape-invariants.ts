@@ -4,7 +4,7 @@ import type { NetworksReshaped } from '../events.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { Network } from '../network.ts';
 import { AddressSpace } from '../address-space.ts';
-import { findSharedOwner, misplacedIn, type Part } from '../reshape.ts';
+import { misplacedIn, type Part } from '../reshape.ts';
 import { badShape } from './shape-invariants.ts';
 
 /** The rule that an event breaks which puts networks in the place of others; see {@link ./invariants.ts}. */
@@ -40,6 +40,6 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
     if (misplaced)
       return `${network.ipAt(misplaced.offset)} does not fit into any network that replaces ${network.cidrText}`;
   }
-  const shared = merged.length > 0 ? findSharedOwner([...before.values()]) : undefined;
+  const shared = pool.sharedOwnerOf(event);
   return shared && `${shared.allocation.vm_id} would have two addresses in network ${id}`;
 }

@@ -175,6 +175,19 @@ export class Assignable {
     return this.#gateway === undefined || this.#gateway < first || this.#gateway > last;
   }
 
+  /** The offsets with which {@link isForHosts} is true for any allocation; joined. */
+  get hostSpans(): Span[] {
+    return subtractSpans(
+      [this.#hosts],
+      this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }],
+    );
+  }
+
+  /** The offsets in its ranges; joined. */
+  get rangeSpans(): readonly Span[] {
+    return this.#ranges;
+  }
+
   /** Whether the first offset is not assignable only because it is the network address. */
   get isSpareNetworkAddress(): boolean {
     const { first } = this.space;

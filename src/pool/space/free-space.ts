@@ -1,5 +1,5 @@
 import type { Assignable } from './assignable.ts';
-import { makeOffsets } from '../../collections/make-offsets.ts';
+import { makeOffsets, resizeOffsets } from '../../collections/make-offsets.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import { ownBounds } from '../../collections/own-bounds.ts';
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
@@ -99,19 +99,23 @@ export class FreeSpace {
     return false;
   }
 
-  /** Replaces the assignable offsets. `spans` may have changed; undefined: all of them, because the space is another one. */
-  setAssignable(assignable: Assignable, spans?: readonly Span[]): void {
+  /** Replaces the assignable offsets, and perhaps the space. @param spans those that may have changed; default: those that have */
+  setAssignable(assignable: Assignable, spans = differenceOf(this.#assignable.spans, assignable.spans)): void {
+    const { first, last } = assignable.space;
+    const before = this.#assignable.space;
     this.#assignable = assignable;
-    if (spans) {
-      for (const { first, last } of spans) {
-        this.free.delete(first, last);
-        this.release({ offset: first, last });
-      }
-      return;
+    if (first !== before.first || last !== before.last) {
+      this.#free &&= resizeOffsets(this.#free, first, last - first + 1n);
+      this.#released()?.sticky.reset();
     }
-    this.#free = this.#makeFree();
-    this.#released()?.sticky.reset();
-    this.release({ offset: assignable.space.first, last: assignable.space.last });
+    for (const span of spans) {
+      for (const inside of clipSpans([span], first, last)) {
+        this.free.delete(inside.first, inside.last);
+        this.#released()?.sticky.take({ offset: inside.first, last: inside.last });
+      }
+      for (const open of clipSpans(assignable.spans, span.first, span.last))
+        this.release({ offset: open.first, last: open.last });
+    }
   }
 
   *#claimsWithin(first: bigint, last: bigint): Generator<Claim> {
@@ -129,4 +133,9 @@ export class FreeSpace {
     for (const { first, last } of spans) free.add(first, last);
     return free;
   }
+}
+
+/** The offsets that are in only one of two lists of spans. */
+function differenceOf(a: readonly Span[], b: readonly Span[]): readonly Span[] {
+  return [...subtractSpans(a, b), ...subtractSpans(b, a)];
 }

@@ -1,7 +1,8 @@
 import { type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { parseRange } from '../../net/range.ts';
 import type { Allocation } from '../allocation.ts';
-import { Amount } from '../table/amount.ts';
+import type { Contents } from '../table/allocation-table.ts';
+import type { Amount } from '../table/amount.ts';
 import { Assignable } from './assignable.ts';
 import type { NetworkShape } from '../network-shape.ts';
 import type { PoolSettings } from '../pool-settings.ts';
@@ -16,8 +17,7 @@ interface Network extends NetworkShape {
   readonly assignable: Assignable;
   /** Undefined: none until now. */
   readonly pools: NetworkPools | undefined;
-  /** From an offset on, in the order of their addresses. */
-  allocations(from: bigint): Iterable<Allocation>;
+  contentsOf(span: Span): Contents;
 }
 
 /** Where an allocation may get its address: a pool, or what is outside all pools. */
@@ -39,7 +39,7 @@ export class NetworkPool implements Region, Span {
   /** What counts against its quota. */
   readonly amount: Amount;
   /** How many addresses are allocated, those of delegated prefixes included. */
-  allocated = 0n;
+  allocated: bigint;
 
   /** @param before the pool of that name until now */
   constructor(settings: PoolSettings, { first, last }: Span, network: Network, before: NetworkPool | undefined) {
@@ -50,15 +50,17 @@ export class NetworkPool implements Region, Span {
     this.cursor = before?.cursor ?? new SearchCursor();
     this.cursor.keepWithin(this);
     const isSame = before?.first === first && before.last === last;
-    this.amount = isSame ? before.amount : new Amount();
-    if (isSame) this.allocated = before.allocated;
-    else for (const allocation of allocationsFrom(network, this)) this.count(allocation, allocation.size);
+    const { amount, addresses } = isSame
+      ? { amount: before.amount, addresses: before.allocated }
+      : network.contentsOf(this);
+    this.amount = amount;
+    this.allocated = addresses;
   }
 
   /** Counts an allocation. @param size how many addresses it has; negative: it ends */
-  count({ attributes }: Pick<Allocation, 'attributes'>, size: bigint): void {
+  count({ attributes: { prefix_length } }: Pick<Allocation, 'attributes'>, size: bigint): void {
     this.allocated += size;
-    this.amount.add(attributes, size);
+    this.amount.add(prefix_length === undefined ? {} : { prefix_length }, size);
   }
 
   get strategy(): StrategyName | undefined {
@@ -150,12 +152,4 @@ export function poolField({ pools }: Pick<Network, 'pools'>, offset: bigint): { 
 export function coolingAt({ pools, settings }: Pick<Network, 'pools' | 'settings'>, offset: bigint) {
   const { cooldown_seconds = 0, sticky_seconds = 0 } = settings;
   return { cooldown_seconds: pools?.at(offset)?.settings.cooldown_seconds ?? cooldown_seconds, sticky_seconds };
-}
-
-/** The allocations that begin in a span. */
-function* allocationsFrom(network: Network, { first, last }: Span): Generator<Allocation> {
-  for (const allocation of network.allocations(first)) {
-    if (allocation.offset > last) return;
-    if (allocation.offset >= first) yield allocation;
-  }
 }

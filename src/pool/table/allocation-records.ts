@@ -107,12 +107,9 @@ export class AllocationRecords implements Bounds<number> {
     this.#slabs.free(record);
   }
 
-  /** The allocation with a stored id, and the id of its network. */
-  withId(id: string): { readonly network: string; readonly allocation: Allocation } | undefined {
-    const record = this.#byId.get(id);
-    return record === undefined
-      ? undefined
-      : { network: this.#fact(record, 'network') ?? '', allocation: this.read(record) };
+  /** The records with a stored id, each with the id of its network. There are two while a network is being replaced. */
+  withId(id: string): { readonly network: string; readonly record: number }[] {
+    return this.#byId.all(id).map((record) => ({ network: this.#fact(record, 'network') ?? '', record }));
   }
 
   /** Records that may contain a text, in parts of at most a few thousand: it may also be in what nobody searches. */
@@ -180,8 +177,20 @@ export class AllocationRecords implements Bounds<number> {
     return this.vmId(record) === vmId;
   }
 
+  mac(record: number): string | undefined {
+    return this.#fact(record, 'mac');
+  }
+
   hasMac(record: number, mac: string): boolean {
-    return this.#fact(record, 'mac') === mac;
+    return this.mac(record) === mac;
+  }
+
+  isRange(record: number): boolean {
+    return (this.#open(record).byte() & IS_RANGE) !== 0;
+  }
+
+  isPrefix(record: number): boolean {
+    return this.#fact(record, 'prefix_length') !== undefined;
   }
 
   #write(fact: Fact, text: string): void {

@@ -3,7 +3,7 @@ import { Amount } from './amount.ts';
 import type { Owner } from '../events.ts';
 import type { NetworkPools } from '../space/network-pools.ts';
 import { SnapshotView } from './snapshot-view.ts';
-import { makeIntervals } from '../../collections/make-intervals.ts';
+import { makeIntervals, resizeIntervals } from '../../collections/make-intervals.ts';
 import type { Interval, Intervals } from '../../collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { RecordPredicate } from './record-cursor.ts';
@@ -13,8 +13,19 @@ import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Span } from '../../collections/span.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
+import type { VmIndex } from './vm-index.ts';
 
 type Leases = Omit<LeaseExpiry, 'change'>;
+
+/** What the allocations that begin in a span amount to. */
+export interface Contents {
+  /** A range counts as one. */
+  readonly count: number;
+  /** Those of delegated prefixes included. */
+  readonly addresses: bigint;
+  /** What counts against quotas. */
+  readonly amount: Amount;
+}
 
 const NONE: readonly never[] = [];
 const NO_LEASES: Leases = new LeaseExpiry(
@@ -55,6 +66,10 @@ export class AllocationTable {
   #watchers: ((offset: bigint) => void)[] | undefined;
   #addresses = 0n;
   readonly #amount = new Amount();
+  /** The amount of its VRF; undefined: its network is not in a pool, and its allocations count in no total. */
+  #total: Amount | undefined;
+  /** The index that has its allocations. */
+  #vms: VmIndex | undefined;
 
   /**
    * @param records the allocations of all networks
@@ -67,6 +82,7 @@ export class AllocationTable {
     this.#network = network;
     this.#space = space;
     this.#seed = seed;
+    this.#vms = records.vms;
   }
 
   /** Read it for each use: the first lease replaces the object. */
@@ -123,9 +139,50 @@ export class AllocationTable {
     return first ? [first, ...others] : others;
   }
 
-  /** The VM of each allocation from an offset on. The table must not change between two steps. */
-  *vmIds(offset: bigint): Generator<string, void, void> {
-    for (const record of this.#byAddress?.from(offset) ?? NONE) yield this.#records.vmId(record);
+  /** Takes some nanoseconds for each allocation, because it reads only the sizes. */
+  contentsOf({ first, last }: Span): Contents {
+    const records = this.#records;
+    const mayHavePrefixes = this.#amount.prefixes > 0n;
+    const amount = new Amount();
+    let [singles, others, addresses] = [0, 0, 0n];
+    for (let from = first; from <= last;) {
+      const batch = this.batch(from);
+      const [begin, end] = [batch[0], batch.at(-1)];
+      if (begin === undefined || end === undefined) break;
+      from = records.last(end) + 1n;
+      const isInside = (record: number) => records.offset(record) >= first && records.offset(record) <= last;
+      for (const record of isInside(begin) && isInside(end) ? batch : batch.filter(isInside)) {
+        if (!records.isRange(record) && !(mayHavePrefixes && records.isPrefix(record))) {
+          singles++;
+          continue;
+        }
+        const size = records.last(record) - records.offset(record) + 1n;
+        others++;
+        addresses += size;
+        if (records.isPrefix(record)) amount.prefixes++;
+        else amount.addresses += size;
+      }
+    }
+    amount.addresses += BigInt(singles);
+    return { count: singles + others, addresses: addresses + BigInt(singles), amount };
+  }
+
+  /** Adds its allocations to an index, and maintains them there from now on. */
+  indexIn(vms: VmIndex): void {
+    if (this.#vms === vms) return;
+    this.#vms = vms;
+    for (const record of this.#byAddress?.from(this.#space.first) ?? NONE)
+      vms.add(this.#records.vmId(record), this.#macs && this.#records.mac(record), this.#network);
+  }
+
+  /**
+   * Makes its allocations count in a VRF, or nowhere. The other totals stay as they are: a network that has allocations enters or
+   * leaves a pool only in exchange for others that have the same ones.
+   */
+  countIn(vrf: string | undefined): void {
+    this.#total?.addAll(this.#amount, -1n);
+    this.#total = vrf === undefined ? undefined : this.#records.tally.inVrf(vrf);
+    this.#total?.addAll(this.#amount);
   }
 
   /** The allocations from an offset on, in the order of their addresses. The table may change between two steps. */
@@ -184,7 +241,7 @@ export class AllocationTable {
     if (attributes.mac !== undefined)
       (this.#macs ??= new MacIndex(this.#records, this.#seed)).add(attributes.mac, allocation.vm_id, after);
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
-    this.#records.vms?.add(allocation.vm_id, this.#network);
+    this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
     return !before;
@@ -203,11 +260,8 @@ export class AllocationTable {
 
   /** Changes the space; all allocations are within the new one. */
   move(space: Span): void {
-    const before = this.#byAddress;
     this.#space = space;
-    if (!before) return;
-    this.#byAddress = this.#makeIndex();
-    for (const record of before.from(space.first)) this.#byAddress.set(record);
+    this.#byAddress &&= resizeIntervals(this.#byAddress, space.first, space.last - space.first + 1n, this.#records);
   }
 
   /** Searches again at each step, because the index may be replaced and a record reused between two steps. */
@@ -268,7 +322,7 @@ export class AllocationTable {
     if (key !== undefined) this.#byOwner?.delete(key, record);
     if (mac !== undefined) this.#macs?.delete(mac, record);
     if (allocation.nic !== '') this.#byVm?.delete(allocation.vm_id, record);
-    this.#records.vms?.delete(allocation.vm_id, this.#network);
+    this.#vms?.delete(allocation.vm_id, mac, this.#network);
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
   }
@@ -280,6 +334,8 @@ export class AllocationTable {
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);
+    if (!this.#total) return;
+    this.#total.add(attributes, size);
     this.#records.tally.add(attributes, size);
   }
 

@@ -16,4 +16,11 @@ export class Amount {
     if (prefix_length === undefined) this.addresses += size;
     else this.prefixes += size > 0n ? 1n : -1n;
   }
+
+  /** @param sign -1: subtracts it */
+  addAll({ addresses, prefixes, missing }: Readonly<Amount>, sign: 1n | -1n = 1n): void {
+    this.addresses += sign * addresses;
+    this.prefixes += sign * prefixes;
+    this.missing += sign * missing;
+  }
 }

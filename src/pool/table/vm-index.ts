@@ -2,32 +2,45 @@ import { HashIndex } from '../../collections/hash-index.ts';
 import { foldVm } from '../uuid.ts';
 
 /**
- * The networks in which each VM has an allocation. It has one entry of 11 to 13 bytes for each allocation: the hash of the VM's ID and
- * a number that stands for the network. The network's own indexes then find the allocations.
+ * The networks in which each VM, and each MAC, has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the MAC,
+ * and a number that stands for the network. The network's own indexes then find the allocations.
  */
 export class VmIndex {
-  readonly #index: HashIndex;
+  readonly #vms: HashIndex;
+  readonly #macs: HashIndex;
   readonly #numbers = new Map<string, number>();
   /** The ID of each network, at its number minus 1. */
   readonly #ids: string[] = [];
 
   /** @param seed of the hashes */
   constructor(seed: number) {
-    this.#index = new HashIndex(() => true, seed);
+    this.#vms = new HashIndex(() => true, seed);
+    this.#macs = new HashIndex(() => true, seed);
   }
 
-  /** The IDs of the networks in which a VM has an allocation, and of others if hashes collide. */
+  /** The IDs of the networks in which a VM has an allocation, and perhaps of others. */
   networksOf(vmId: string): string[] {
-    return [...new Set(this.#index.all(foldVm(vmId)))].flatMap((number) => this.#ids[number - 1] ?? []);
+    return this.#idsOf(this.#vms.all(foldVm(vmId)));
   }
 
-  add(vmId: string, network: string): void {
-    if (vmId !== '') this.#index.add(foldVm(vmId), this.#numberOf(network));
+  /** As {@link networksOf}, for a MAC. */
+  networksWithMac(mac: string): string[] {
+    return this.#idsOf(this.#macs.all(mac));
+  }
+
+  add(vmId: string, mac: string | undefined, network: string): void {
+    if (vmId !== '') this.#vms.add(foldVm(vmId), this.#numberOf(network));
+    if (mac !== undefined) this.#macs.add(mac, this.#numberOf(network));
   }
 
   /** Reverses one {@link add}. */
-  delete(vmId: string, network: string): void {
-    if (vmId !== '') this.#index.delete(foldVm(vmId), this.#numberOf(network));
+  delete(vmId: string, mac: string | undefined, network: string): void {
+    if (vmId !== '') this.#vms.delete(foldVm(vmId), this.#numberOf(network));
+    if (mac !== undefined) this.#macs.delete(mac, this.#numberOf(network));
+  }
+
+  #idsOf(numbers: readonly number[]): string[] {
+    return [...new Set(numbers)].flatMap((number) => this.#ids[number - 1] ?? []);
   }
 
   #numberOf(network: string): number {

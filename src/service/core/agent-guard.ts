@@ -123,6 +123,7 @@ export class AgentGuard {
   }
 
   #anyServing(network: Network): string | undefined {
+    if (![...this.#hosts.all.keys()].some((host) => this.#hosts.serves(host, network.id))) return undefined;
     for (const { attributes } of network.allocations()) {
       const [host] = this.#serving(network, attributes);
       if (host !== undefined) return host;

@@ -42,6 +42,8 @@ export interface Exclusive {
    * has decided about. It must have put its addresses on hold.
    */
   share(owners: ReadonlySet<LockKey>): Promise<void>;
+  /** Lets changes outside some networks run during some work, and then waits for them. */
+  narrow<T>(networks: readonly string[], work: () => Promise<T>): Promise<T>;
   /** Lets them run until the end, for example during the commit. */
   open(owners: ReadonlySet<LockKey>): void;
   end(): void;
@@ -60,7 +62,7 @@ export class InFlight {
   /** Decisions are synchronous and need no mutex; changes of networks wait, and run one at a time. */
   readonly #mutex = new Mutex();
   /** The change of a network that is under way, or waits for earlier changes in it. */
-  #alone: { readonly network: string; readonly ended: Promise<void> } | undefined;
+  #alone: { readonly closed: ReadonlySet<string>; readonly ended: Promise<void> } | undefined;
   /** The owners that a change has decided about, while it lets others run. */
   #shared: { readonly has: (owner: LockKey) => boolean; readonly ended: Promise<void> } | undefined;
 
@@ -71,8 +73,8 @@ export class InFlight {
   /** The outcome of a change that these have to wait for; undefined when there is none. */
   before(networks: readonly Network[], owners: readonly LockKey[]): Promise<void> | undefined {
     if (this.#alone) {
-      const { network, ended } = this.#alone;
-      if (network === ALL || networks.some(({ id }) => id === network)) return ended;
+      const { closed, ended } = this.#alone;
+      if (closed.has(ALL) || networks.some(({ id }) => closed.has(id))) return ended;
     }
     for (const owner of owners) {
       const earlier = this.#owners.get(owner) ?? (this.#shared?.has(owner) ? this.#shared : undefined);
@@ -84,23 +86,34 @@ export class InFlight {
   /**
    * Waits until no change is under way in a network, or in any ({@link ALL}), and makes later changes wait.
    *
-   * @param limited the subjects of quotas, which also wait for its commit: what it allocates counts, and is not in the pool yet
+   * @param isLimited whether a key is that of a quota, whose changes also wait for its commit: what it allocates counts, and is not in the pool yet
    */
-  async alone(network: string, limited: () => readonly LockKey[]): Promise<Exclusive> {
+  async alone(network: string, isLimited: (key: LockKey) => boolean): Promise<Exclusive> {
     const release = await this.#mutex.acquire();
     const whole = settlement();
-    let resume = this.#close(network);
+    let resume = this.#close([network]);
     await this.#idle(network);
-    const open = (owners: ReadonlySet<LockKey>, others: readonly LockKey[] = []) => {
-      this.#shared = { has: (owner) => owners.has(owner) || others.includes(owner), ended: whole.ended };
+    const open = (owners: ReadonlySet<LockKey>, isOther?: (key: LockKey) => boolean) => {
+      this.#shared = { has: (owner) => owners.has(owner) || isOther?.(owner) === true, ended: whole.ended };
       resume();
     };
+    const close = (networks: readonly string[]) => {
+      resume();
+      resume = this.#close(networks);
+    };
     return {
-      open: (owners) => open(owners, limited()),
+      open: (owners) => open(owners, isLimited),
+      narrow: async (networks, work) => {
+        close(networks);
+        const result = await work();
+        close([network]);
+        await this.#idle(network);
+        return result;
+      },
       share: async (owners) => {
         open(owners);
         await new Promise(setImmediate);
-        resume = this.#close(network);
+        close([network]);
         await this.#idle(network);
       },
       end: () => {
@@ -113,9 +126,9 @@ export class InFlight {
   }
 
   /** Makes later changes wait. Returns a function that ends this. */
-  #close(network: string): () => void {
+  #close(networks: readonly string[]): () => void {
     const { ended, end } = settlement();
-    this.#alone = { network, ended };
+    this.#alone = { closed: new Set(networks), ended };
     return () => {
       this.#alone = undefined;
       end();

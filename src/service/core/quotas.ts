@@ -1,3 +1,4 @@
+import type { TenantSet } from '../../access/events.ts';
 import { hasQuota, type Quota } from '../../access/quota.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
@@ -32,14 +33,20 @@ export class Quotas {
   }
 
   /**
-   * Those of a change that have a quota: the token of its scope, its networks (default: all), and their tenants. Their changes
+   * Those of a change that have a quota: the token of its scope, its networks, and their tenants. Their changes
    * wait for each other, because each depends on the sum.
    */
-  lockKeysOf(scope: Scope, networks: Iterable<Network> = this.#pool.networks): LockKey[] {
+  lockKeysOf(scope: Scope, networks: Iterable<Network>): LockKey[] {
     const token = this.#tokenOf(scope);
     const limited = token ? [this.#ofToken(token)] : [];
     for (const { id, vrf } of networks) limited.push(...this.#limitedIn(id, vrf));
     return limited.length === 0 ? [] : [...new Set(limited.map(subjectOf))];
+  }
+
+  /** Makes a test of whether a key is among {@link lockKeysOf} for any networks. */
+  lockKeyTestOf(scope: Scope): (key: LockKey) => boolean {
+    const [own] = this.lockKeysOf(scope, []);
+    return (key) => key === own || (key.startsWith('\0') && !key.startsWith('\0token/'));
   }
 
   /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
@@ -92,15 +99,15 @@ export class Quotas {
     const tenant = this.#tokens.tenants.limitedBy({ id, vrf });
     if (!tenant) return own;
     const { name } = tenant;
-    return [{ kind: 'tenant', name, quota: tenant, amount: () => this.#amountOfTenant(name) }, ...own];
+    return [{ kind: 'tenant', name, quota: tenant, amount: () => this.#amountOfTenant(tenant) }, ...own];
   }
 
-  #amountOfTenant(name: string): Amount {
+  #amountOfTenant({ vrfs, networks }: TenantSet): Amount {
     const sum = new Amount();
-    for (const network of this.#pool.networks) {
-      if (this.#tokens.tenants.limitedBy(network)?.name !== name) continue;
-      sum.addresses += network.amount.addresses;
-      sum.prefixes += network.amount.prefixes;
+    for (const [vrf] of vrfs) sum.addAll(this.#pool.amountIn(vrf));
+    for (const [id] of networks) {
+      const network = this.#pool.find(id);
+      if (network && this.#tokens.tenants.ownerOf(network.vrf) === undefined) sum.addAll(network.amount);
     }
     return sum;
   }

@@ -29,9 +29,13 @@ const NEEDS_ROOM: ReadonlySet<ErrorCode> = new Set(['pool_exhausted', 'address_t
  * The networks whose expired leases may cause an error.
  *
  * @param own those of the change
- * @param all among which a quota may count some
+ * @param due those with expired leases, of which a quota may count some
  */
-export function networksToSweep(code: ErrorCode, own: Iterable<Network>, all: Iterable<Network>): Iterable<Network> {
-  if (code === 'quota_exceeded') return all;
+export function networksToSweep(
+  code: ErrorCode,
+  own: Iterable<Network>,
+  due: () => Iterable<Network>,
+): Iterable<Network> {
+  if (code === 'quota_exceeded') return due();
   return NEEDS_ROOM.has(code) ? own : [];
 }

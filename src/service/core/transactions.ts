@@ -1,5 +1,6 @@
+import type { Steps } from '../../collections/steps.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
 import { contradictionOf } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -11,12 +12,13 @@ import { unavailable, withTimeout } from './deadline.ts';
 import { type Affected, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';
 import { Expiry } from './expiry.ts';
 import { refuseGrowth } from './heap-limit.ts';
-import { ALL, InFlight } from './inflight.ts';
+import { ALL, type Exclusive, InFlight } from './inflight.ts';
 import { networksChangedBy } from './network-events.ts';
 import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
+import { TimeSlicer } from './time-slicer.ts';
 import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
@@ -162,7 +164,8 @@ export class Transactions {
       return this.#decideAndCommit(scope, this.#origin(scope, now), own, all, decide);
     };
     const committed = this.#run(scope, step, async (code) => {
-      for (const each of networksToSweep(code, all?.networks ?? [], this.#pool.networks)) await this.settle(each);
+      const due = () => this.#pool.timed.at(this.now());
+      for (const each of networksToSweep(code, all?.networks ?? [], due)) await this.settle(each);
     });
     if (!this.#onCommit) return committed;
     return committed.then((result) => {
@@ -186,16 +189,20 @@ export class Transactions {
    *
    * @param id the network, or ALL
    * @param decide may take several turns of the event loop
+   * @param draft the split, merge, or move that `decide` is expected to return. Its work is done first, in slices, during which only
+   *   changes in the networks that it replaces have to wait
    */
-  commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>): Promise<T> {
+  commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>, draft?: Draft): Promise<T> {
     return this.#run(scope, async (isLate): Promise<Step<T>> => {
       const network = id();
-      for (const each of network === ALL ? [...this.#pool.networks] : [this.#pool.find(network)]) {
+      for (const each of network === ALL ? this.#pool.timed.at(this.now()) : [this.#pool.find(network)]) {
         if (each && this.#expiry.hasExpired(each)) await this.sweep(each);
       }
-      const access = await this.#inFlight.alone(network, () => this.#quotas.lockKeysOf(scope));
+      const access = await this.#inFlight.alone(network, this.#quotas.lockKeyTestOf(scope));
       const holds: (() => void)[] = [];
+      let leftovers: Steps | undefined;
       try {
+        if (draft && id() === network) leftovers = await this.#prepare(draft(this.#origin(scope)), access);
         if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now
         const origin = this.#origin(scope);
         this.#pool.advance(origin.at);
@@ -213,8 +220,17 @@ export class Transactions {
       } finally {
         for (const release of holds) release();
         access.end();
+        if (leftovers) void new TimeSlicer().run(leftovers); // no request depends on it
       }
     });
+  }
+
+  /** @returns as {@link AddressSpace.prepare} */
+  async #prepare(event: NetworksReshaped | undefined, access: Exclusive): Promise<Steps | undefined> {
+    return (
+      event &&
+      access.narrow([event.network, ...(event.merged ?? [])], () => new TimeSlicer().run(this.#pool.prepare(event)))
+    );
   }
 
   /** Releases everything in a network that has expired. @throws PoolError if that cannot be committed */
@@ -328,6 +344,7 @@ export class Transactions {
   }
 }
 
+type Draft = (origin: Origin) => NetworksReshaped | undefined;
 type IsLate = () => boolean;
 type MakeRoom = (code: ErrorCode) => Promise<void>;
 type Attempt<T> = (isLate: IsLate) => Promise<Step<T>> | Step<T>;

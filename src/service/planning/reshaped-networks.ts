@@ -1,7 +1,7 @@
-import { lastAddress } from '../../net/cidr.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { spanOf } from '../../pool/reshape.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 
 /** A network with the number of what lies in it. */
@@ -45,11 +45,8 @@ export function reshapedBy(pool: AddressSpace, network: Network, event: PoolEven
 function countIn(networks: readonly Network[], { cidr }: Pick<Network, 'cidr'>): Omit<CountedNetwork, 'network'> {
   const counts = { allocations: 0, reservations: 0 };
   for (const network of networks) {
-    const [first, last] = [cidr.base - network.origin, lastAddress(cidr) - network.origin];
-    for (const { offset } of network.allocations(first)) {
-      if (offset > last) break;
-      counts.allocations++;
-    }
+    const { first, last } = spanOf(network, cidr);
+    counts.allocations += network.contentsOf({ first, last }).count;
     for (const each of network.reservations.values())
       if (each.first >= first && each.last <= last) counts.reservations++;
   }

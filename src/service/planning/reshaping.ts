@@ -4,7 +4,7 @@ import { BITS } from '../../net/address.ts';
 import { type Cidr, contains } from '../../net/cidr.ts';
 import { refuseForwardedTo, refuseRenumbering } from '../../plan/renumbering/decide.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
-import { decideMerge, type MergeSpec } from '../../pool/decide/merge.ts';
+import { decideMerge, draftMerge, type MergeSpec } from '../../pool/decide/merge.ts';
 import { decideMove } from '../../pool/decide/move.ts';
 import { decideUpdateNetwork, type Gateway } from '../../pool/decide/network.ts';
 import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
@@ -80,11 +80,11 @@ export class Reshaping {
   /** Merges a network with its neighbors. @throws PoolError as {@link decideMerge}; otherwise as {@link split} */
   merge(scope: Scope, text: string, spec: MergeSpec, options: ReshapeOptions): Promise<ReshapedNetworks> {
     const { pool, visibility } = this.#options;
-    const decide = (network: Network, origin: Origin) => {
+    const by = (decide: typeof decideMerge) => (network: Network, origin: Origin) => {
       visibility.requireVrf(scope, network.vrf);
-      return decideMerge(pool, network, spec, origin);
+      return decide(pool, network, spec, origin);
     };
-    return this.#reshape(scope, text, options, decide, ALL);
+    return this.#reshape(scope, text, options, by(decideMerge), ALL, by(draftMerge));
   }
 
   /**
@@ -117,32 +117,44 @@ export class Reshaping {
     });
   }
 
-  /** @param alone what must be idle; undefined: the network */
+  /**
+   * @param alone what must be idle; undefined: the network
+   * @param draft returns the same event as `decide`, and is quick even before that has been prepared
+   */
   #reshape(
     scope: Scope,
     text: string,
     { vrf, isDryRun, precondition }: ReshapeOptions,
     decide: (network: Network, origin: Origin) => PoolEvent[],
     alone?: typeof ALL,
+    draft = decide,
   ): Promise<ReshapedNetworks> {
-    const { pool, transactions, visibility } = this.#options;
+    const { pool, transactions, visibility, renumberings, guard, agents } = this.#options;
     const find = () => visibility.resolveNetwork(scope, text, vrf);
+    const permitted = (by: typeof decide, origin: Origin) => {
+      const network = find();
+      const events = decideIf(precondition?.(network), () => by(network, origin));
+      if (events[0]?.type === 'networks_reshaped') {
+        const ids = [network.id, ...(events[0].merged ?? [])];
+        this.#refuseLimited(ids);
+        refuseRenumbering(renumberings, ids);
+        refuseForwardedTo(renumberings, ids);
+      }
+      guard.check(scope, events);
+      agents.protect(events, origin); // a commit does that too, but only after the preparation
+      return events;
+    };
     return transactions.commitExclusive(
       scope,
       () => alone ?? find().id,
       (origin) => {
-        const network = find();
-        const events = decideIf(precondition?.(network), () => decide(network, origin));
-        const result = reshapedBy(pool, network, events[0]);
-        if (events[0]?.type === 'networks_reshaped') {
-          const ids = [network.id, ...(events[0].merged ?? [])];
-          this.#refuseLimited(ids);
-          refuseRenumbering(this.#options.renumberings, ids);
-          refuseForwardedTo(this.#options.renumberings, ids);
-        }
-        this.#options.guard.check(scope, events);
-        if (isDryRun) this.#options.agents.protect(events, origin); // a commit does that itself
-        return { events: isDryRun ? [] : events, result };
+        const events = permitted(decide, origin);
+        return { events: isDryRun ? [] : events, result: reshapedBy(pool, find(), events[0]) };
+      },
+      (origin) => {
+        const [event] = permitted(draft, origin);
+        // Of the dry runs, only that of a merge has work to do: it compares the owners.
+        return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },
     );
   }

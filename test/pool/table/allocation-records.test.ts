@@ -61,7 +61,7 @@ describe('AllocationRecords', () => {
         for (const [record, allocation] of model) {
           const { storedId } = allocation;
           if (storedId !== undefined && ids.indexOf(storedId) === ids.lastIndexOf(storedId))
-            assert.deepEqual(records.withId(storedId), { network: `net-${allocation.offset}`, allocation });
+            assert.deepEqual(records.withId(storedId), [{ network: `net-${allocation.offset}`, record }]);
           assert.deepEqual(records.read(record), allocation);
           assert.equal(records.offset(record), allocation.offset);
           assert.equal(records.last(record), allocation.last);

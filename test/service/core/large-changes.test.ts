@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { Network } from '../../../src/pool/network.ts';
+import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
+import { settled } from '../../support/manual-store.ts';
+import { ELSEWHERE, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
+
+const COUNT = 2000;
+const COMMIT = { isDryRun: false };
+
+/** A service with the networks `large` and `next`, which are the halves of 10.1.0.0/19. */
+async function start() {
+  const service = await startService('10.0.0.0/24');
+  for (const [network, third] of [
+    ['large', 0],
+    ['next', 16],
+  ] as const) {
+    await service.add(`10.1.${third}.0/20`, network);
+    for (let n = 0; n < COUNT; n++) {
+      const ip = `10.1.${third + Math.floor(n / 250)}.${1 + (n % 250)}`;
+      service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network, ip, vm_id: `${network}-${n}` });
+    }
+  }
+  return service;
+}
+
+type Service = Awaited<ReturnType<typeof start>>;
+
+/** Commits everything until a change has ended. @returns the most records that were read in one turn of the event loop */
+async function mostReads(t: TestContext, { store }: Service, change: () => Promise<unknown>): Promise<number> {
+  const read = Object.getOwnPropertyDescriptor(AllocationRecords.prototype, 'read')!;
+  let [reads, most] = [0, 0];
+  AllocationRecords.prototype.read = function (record) {
+    most = Math.max(most, ++reads);
+    return read.value.call(this, record);
+  };
+  t.after(() => Object.defineProperty(AllocationRecords.prototype, 'read', read));
+  const ended = change();
+  for (; await isPending(ended); reads = 0) store.commits[0]?.succeed();
+  await ended;
+  return most;
+}
+
+async function untilCommit({ store }: Service): Promise<void> {
+  while (store.commits.length === 0) await settled();
+}
+
+describe('a change of a network with many allocations', () => {
+  const changes = {
+    split: ({ reshaping }: Service) => reshaping.split(SCOPE, 'large', { prefixLength: 21 }, COMMIT),
+    merge: ({ reshaping }: Service) => reshaping.merge(SCOPE, 'large', { prefixLength: 19 }, COMMIT),
+    move: ({ reshaping }: Service) => reshaping.move(SCOPE, 'large', 'blue', COMMIT),
+    resize: ({ reshaping }: Service) => reshaping.resize(SCOPE, 'large', { cidr: parseCidr('10.1.0.0/21')! }, COMMIT),
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    it(`never reads all of them in one turn: ${name}`, async (t) => {
+      const service = await start();
+      assert.ok((await mostReads(t, service, () => change(service))) < COUNT);
+      assert.equal(service.pool.network('large').count, name === 'merge' ? 2 * COUNT : COUNT);
+    });
+  }
+
+  it('lets allocations in other networks pass, and shows nothing before it is durable', async () => {
+    const service = await start();
+    const { pool, commit, allocate, ask, durable } = service;
+    const moved = changes.move(service);
+    await settled();
+    const [inside, outside] = [ask('inside', { network: 'large' }), allocate('outside')];
+    assert.deepEqual(
+      commit().events.map(({ type, network }) => [type, network]),
+      [['ip_allocated', 'default']],
+    );
+    commit().succeed();
+    await outside;
+    await untilCommit(service);
+    assert.equal(commit().events[0]?.type, 'networks_reshaped');
+    const where = () => [pool.ofVm('large-7').map(({ network }) => network.vrf), pool.amountIn('blue').addresses];
+    assert.deepEqual(where(), [['default'], 0n]);
+    commit().succeed();
+    assert.deepEqual(where(), [['blue'], BigInt(COUNT)]);
+    await moved;
+    assert.equal((await durable(inside)).network.vrf, 'blue');
+  });
+
+  it('includes what another node allocates during the preparation', async () => {
+    const service = await start();
+    const split = changes.split(service);
+    await settled();
+    await settled();
+    service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'large', ip: '10.1.0.251', vm_id: 'late' });
+    await untilCommit(service);
+    await service.durable(split);
+    assert.deepEqual([service.pool.network('large').count, service.pool.ofVm('late').length], [COUNT + 1, 1]);
+  });
+
+  it('frees what it has prepared if the commit fails', async () => {
+    const service = await start();
+    const moved = rejects(changes.move(service), 'storage_full');
+    await untilCommit(service);
+    service.commit().fail();
+    await moved;
+    for (let turn = 0; turn < COUNT && service.pool.hasStoredIds; turn++) await settled();
+    assert.deepEqual([service.pool.hasStoredIds, service.pool.network('large').count], [false, COUNT]);
+  });
+
+  it('refuses a merge if a VM is in both networks', async () => {
+    const service = await start();
+    service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'next', ip: '10.1.31.9', vm_id: 'large-7' });
+    await rejects(changes.merge(service), 'network_in_use');
+  });
+});
+
+describe('an allocation among many networks', () => {
+  async function startMany() {
+    const service = await startService('10.0.0.0/24');
+    for (let n = 0; n < 20; n++) await service.add(`10.1.${n}.0/24`, `n${n}`, { vrf: n < 10 ? 'default' : 'blue' });
+    return service;
+  }
+
+  it('looks for a generated MAC only in the networks that have it', async (t) => {
+    const { ask, durable, pool } = await startMany();
+    const auto = async (vm_id: string) =>
+      (await durable(ask(vm_id, { ip: '10.0.0.9', attributes: { mac: 'auto' } }))).allocation;
+    const first = await auto('a');
+    pool.network('default').remove(first);
+    await durable(ask('b', { network: 'n3', attributes: { mac: first.attributes.mac } }));
+    const byMac = t.mock.method(Network.prototype, 'byMac');
+    assert.notEqual((await auto('c')).attributes.mac, first.attributes.mac);
+    assert.deepEqual(
+      byMac.mock.calls.map((call) => call.this.id),
+      ['n3'],
+    );
+  });
+
+  it('is charged to its tenant without visiting the other networks', async (t) => {
+    const { allocations, tokens, durable, pool } = await startMany();
+    await durable(tokens.setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: ['n0'], addresses: 3 }));
+    const allocate = (network: string) => durable(allocations.allocate(SCOPE, requestOf('a', { network })));
+    const listed = t.mock.getter(Object.getPrototypeOf(pool), 'networks');
+    for (const network of ['n0', 'n1', 'n10', 'n11']) await allocate(network);
+    await rejects(allocate('n12'), 'quota_exceeded');
+    assert.equal(listed.mock.callCount(), 0);
+  });
+});
