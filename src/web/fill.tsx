@@ -9,5 +9,5 @@ export function fillLook(percent = 0): string {
 /** Says in words what {@link fillLook} says in color. */
 export function FillTag({ percent = 0 }: { readonly percent: number | undefined }) {
   if (percent < NEARLY_FULL) return null;
-  return percent >= 100 ? <small class="pill alarm">Full</small> : <small class="pill caution">Nearly full</small>;
+  return percent >= 100 ? <small class="pill alarm">Full</small> : <small class="pill warn">Nearly full</small>;
 }

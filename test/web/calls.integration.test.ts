@@ -18,13 +18,13 @@ describe('the calls of a page', () => {
     await page.locator('.roles').waitFor();
     const calls = callsOf(page);
     await page.goto(`${server.url}/#/networks?text=barred`);
-    const bars = page.getByRole('img', { name: '25 % of the container' });
+    const bars = page.getByRole('img', { name: '25.0 % of the container' });
     await bars.nth(3).waitFor();
     assert.equal(await bars.first().locator('span').getAttribute('style'), 'left: 25%; width: 25%;');
     assert.equal(new Set(calls).size, 1);
   });
 
-  it('are shared by the map by last change and the list of changes', async (t) => {
+  it('are two for the map by last change', async (t) => {
     const server = await startServer({ args: ['--memory'] }); // on which nothing changes
     t.after(() => server.stop());
     await new Client({ server: server.url }).ip.allocate({ vm_id: 'shared' });
@@ -33,9 +33,8 @@ describe('the calls of a page', () => {
     const calls = callsOf(page);
     await page.goto(`${server.url}/#/networks/default?by=change`);
     await page.locator('.legend', { hasText: /last (?:minute|hour)/ }).waitFor();
-    for (const part of ['.changes li', '.chart canvas']) await page.locator(part).first().waitFor();
     const paths = calls.map((call) => call.replace(/\?.*/, '')).sort();
-    assert.deepEqual(paths, ['/audit', '/networks/default/summary', '/networks/default/usage']);
+    assert.deepEqual(paths, ['/audit', '/networks/default/summary']);
   });
 
   it('are repeated only for changes of a network that the connection has left out', async (t) => {
@@ -44,7 +43,7 @@ describe('the calls of a page', () => {
     const client = new Client({ server: server.url });
     await client.networks.add({ cidr: '198.19.80.0/24', name: 'busy' });
     await client.ip.allocate({ vm_id: 'loaded' });
-    const { page } = await openPage((await consoleSite()).browser, `${server.url}/#/networks/default`);
+    const { page } = await openPage((await consoleSite()).browser, `${server.url}/#/networks/default?tab=changes`);
     const entries = page.locator('.changes li');
     await entries.filter({ hasText: 'loaded' }).waitFor();
     const calls = callsOf(page);

@@ -38,6 +38,19 @@ describe('the page of health', () => {
     }
   });
 
+  it('groups findings by rule, and opens the notes on request', async () => {
+    const { page, problems } = await (await sampleSite()).open('#/health');
+    const { group } = healthPage(page);
+    await group('Networks that are nearly full').getByText('2 findings').waitFor();
+    await group('Networks that are nearly full').getByRole('link', { name: '10.40.0.0/26' }).waitFor();
+    const overlaps = group('Networks that overlap across VRFs');
+    assert.equal(await overlaps.getByRole('row').count(), 0);
+    await overlaps.locator('summary').press('Enter');
+    await overlaps.getByRole('row').first().waitFor();
+    assert.doesNotMatch((await page.locator('.rule summary').allInnerTexts()).join(), /_/);
+    assert.deepEqual(problems, []);
+  });
+
   it('dismisses a recommendation with a reason', async () => {
     const { client, open } = await sampleSite();
     const { page, problems } = await open('#/health/recommendations?kind=resize');

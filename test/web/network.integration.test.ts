@@ -8,15 +8,16 @@ describe('the page of a network', () => {
   it('reserves, excludes, and allocates the addresses that one selects in the map', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.11.0.0/26', name: 'mapped' });
-    const { page, problems } = await open(`#/networks/${id}`);
-    const { form, shows, point, drag, says, choose, outline } = networkPage(page);
+    const { page, problems } = await open(`#/networks/${id}?tab=map`);
+    const { form, shows, point, drag, says, choose, outline, axes } = networkPage(page);
     await drag(4, 6);
     await says('10.11.0.4-10.11.0.6');
     assert.deepEqual(await outline(), { x: 4, y: 0, width: 3, height: 1 });
+    assert.deepEqual((await axes.allTextContents()).slice(-4), ['+28', '+30', '.0.0', '.0.32']);
     await choose('Reserve');
     await shows('These 3 addresses will be allocated to nobody');
     await form.submit('Reserve', { Reason: 'routers' });
-    await shows('0 of 59 addresses are in use');
+    await shows('59 free');
     await drag(32, 33);
     await choose('Exclude');
     await form.submit('Exclude');
@@ -43,7 +44,7 @@ describe('the page of a network', () => {
     const { id } = await client.networks.add({ cidr: '10.11.1.0/26', name: 'wordy' });
     const [vm_id, hostname] = ['vm-wordy'.repeat(12), 'host-wordy'.repeat(6)];
     await client.allocations.create({ network: id, vm_id, hostname, ip: '10.11.1.9' });
-    const { page } = await open(`#/networks/${id}`);
+    const { page } = await open(`#/networks/${id}?tab=map`);
     const { map, point, says } = networkPage(page);
     await map.waitFor();
     const before = await map.boundingBox();
@@ -56,9 +57,10 @@ describe('the page of a network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '11.0.0.0/8', name: 'large' });
     await client.allocations.create({ network: id, vm_id: 'vm-far', ip: '11.0.0.1', labels: { team: 'web' } });
-    const { page, problems } = await open(`#/networks/${id}`);
-    const { heading, map, says, colorBy } = networkPage(page);
+    const { page, problems } = await open(`#/networks/${id}?tab=map`);
+    const { heading, map, says, colorBy, axes } = networkPage(page);
     await says('11.0.0.0/20');
+    assert.deepEqual(await axes.allTextContents(), ['11.0.0.0/10', '11.64.0.0/10', '11.192.0.0/10', '11.128.0.0/10']);
     await map.hover({ position: { x: 3, y: 3 } });
     await says('in use: vm-far');
     await page.mouse.wheel(0, -120);
@@ -85,7 +87,7 @@ describe('the page of a network', () => {
     const { id } = await client.networks.add({ cidr: '10.12.1.0/24' });
     const ranges = Array.from({ length: 101 }, (_, index) => `10.12.1.${index + 2}`);
     await Promise.all(ranges.map((range) => client.networks.reserve(id, { range, reason: 'many' })));
-    const { page } = await open(`#/networks/${id}`);
+    const { page } = await open(`#/networks/${id}?tab=map`);
     await page.locator('.reservations li').nth(99).waitFor();
     await page.getByRole('button', { name: 'Show all 101' }).click();
     await page.locator('.reservations li').nth(100).waitFor();
@@ -94,16 +96,19 @@ describe('the page of a network', () => {
   it('shows the use over time, and what each change of the settings has changed', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.12.0.0/28', name: 'before' });
-    const { page, problems } = await open(`#/networks/${id}`);
-    const { press, shows, chart } = networkPage(page);
+    const { page, problems } = await open(`#/networks/${id}?tab=usage`);
+    const { press, shows, chart, tab } = networkPage(page);
     await chart.waitFor();
     await shows('There is no forecast yet');
     await client.networks.update(id, { name: 'after', excluded: ['10.12.0.9'] });
+    await tab('Changes');
     await page.getByText('Changes of the settings').click();
     await shows('name: before → after');
     await shows('excluded: none → 10.12.0.9');
     await client.networks.reserve(id, { range: '10.12.0.4', reason: 'a printer' });
+    await tab('Map');
     await press('End the reservation of 10.12.0.4');
+    await tab('Changes');
     await shows('Removed the reservation of 10.12.0.4');
     assert.deepEqual(await client.networks.reservations(id), []);
     await assertAccessible(page);

@@ -63,7 +63,7 @@ describe('a newcomer who does not begin on the overview', () => {
   it('may begin a reservation with the network, and sees what is free there', async () => {
     const { page } = await (await sampleSite()).open('#/networks?reserve=1');
     const { form, shows } = networkPage(page);
-    await form.dialog.getByRole('combobox').selectOption('net_management');
+    await form.dialog.getByRole('combobox').selectOption('net_management?tab=map');
     await shows(/Free: 10\.30\.0\./);
   });
 

@@ -5,6 +5,7 @@ import { Client } from '../../src/client/client.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { addDiscovery } from './sample-discovery.ts';
 import { addProposals } from './sample-proposals.ts';
+import { addVms } from './sample-vms.ts';
 import { addToday, writeSample } from './sample.ts';
 
 /** Starts the built server on a journal with the sample data. The folder is deleted when it exits. */
@@ -17,6 +18,7 @@ export async function startSample(now: number): Promise<{ readonly server: Serve
   try {
     await addDiscovery(client);
     await addProposals(server.url);
+    await addVms(client);
     await addToday(client);
   } catch (error) {
     await server.stop();

@@ -46,9 +46,9 @@ const empty = await startServer({ args: ['--memory'] });
 try {
   for (const [name, [hash, ...selectors]] of Object.entries(await tourOf(client)))
     await take(name, `${server.url}/${hash}`, selectors);
-  await take('one-network', empty.url, ['.filling .empty']);
+  await take('one-network', empty.url, ['.fullest .calm']);
   await new Client({ server: empty.url }).networks.remove('default');
-  await take('empty', empty.url, ['.first']);
+  await take('empty', empty.url, ['.first-steps']);
 } finally {
   await browser.close();
   await Promise.all([server.stop(), empty.stop()]);

@@ -50,7 +50,7 @@ describe('a newcomer on the overview', () => {
     const { form, link, reservation, shows } = networkPage(page);
     await link('Reserve a range').click();
     await form.submit('Reserve', { Addresses: '10.30.1.200 - 10.30.1.210', Reason: 'printers' });
-    await reservation('10.30.1.200-10.30.1.210 printers').waitFor();
+    await reservation('10.30.1.200-10.30.1.210').getByText('printers').waitFor();
     await shows('You have reserved these 11 addresses: 10.30.1.200-10.30.1.210.');
     assert.deepEqual(problems, []);
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '../../src/client/client.ts';
 import { REUSED } from './sample.ts';
+import { MAIL } from './sample-vms.ts';
 
 /** Every page of the console over the sample data, by name: its URL, and the elements that show that it has loaded. */
 export async function tourOf(client: Client): Promise<Readonly<Record<string, readonly [string, ...string[]]>>> {
@@ -13,11 +14,21 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     overview: ['#/', '.filling li', '.latest li', '.created i:not(.none)'],
     networks: ['#/networks', '.tree'],
     'networks-table': ['#/networks?view=table', '.list tbody'],
-    network: ['#/networks/net_build', '.legend', '.chart canvas', '.changes li'],
+    network: ['#/networks/servers', '.addresses tbody'],
+    'network-six': ['#/networks/net_alongnameassomes?state=free', '.addresses tr.free'],
+    'network-map': ['#/networks/net_customers?tab=map', '.legend'],
+    'network-usage': ['#/networks/net_build?tab=usage', '.chart canvas'],
+    'network-settings': ['#/networks/servers?tab=settings', '.settings'],
+    'network-changes': ['#/networks/net_build?tab=changes', '.changes li'],
+    vms: ['#/vms?network=servers', '.inventory tbody'],
+    vm: [`#/vms/${MAIL.id}`, '.guest-config pre', '.timeline li'],
+    hypervisors: ['#/hypervisors', '.step .pill'],
     container: ['#/networks/net_production', '.tree'],
     allocations: ['#/allocations?within=10.20.4.0%2F28', 'tbody'],
     history: [`#/allocations?text=${REUSED.ip}`, '.timeline li', 'tbody'],
     allocation: [`#/allocations/${allocation.id}`, '.timeline + .timeline'],
+    import: ['#/import', '.drop'],
+    'new-network': ['#/networks?add=1', 'dialog details'],
     plans: ['#/plans', 'tbody'],
     plan: [`#/plans/${plan.id}`, '.layout'],
     'new-plan': ['#/plans/new', '.requirement'],
@@ -30,7 +41,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     proposals: ['#/proposals', '.status.applied'],
     proposal: [`#/proposals/${pending.id}`, '.comments li'],
     'proposal-done': [`#/proposals/${sent.id}`, 'h1 .applied', '.sent li'],
-    realization: [`#/networks/${String(pending.action.block)}`, '.realization', '.legend'],
+    realization: [`#/networks/${String(pending.action.block)}`, '.realization', '.addresses tbody'],
     health: ['#/health', '.remedy'],
     recommendations: ['#/health/recommendations', '.remedy'],
     integrity: ['#/health/integrity', '.list .empty'],

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
 import { formatLabels, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { labelOf } from '../words.ts';
 
 const FACTS = ['Addresses', 'Name', 'VM', 'MAC', 'Account', 'Region', 'Tags'] as const;
 type Fact = (typeof FACTS)[number];
@@ -108,7 +109,7 @@ export function Card({ drift, children }: { readonly drift: Drift; readonly chil
         <h2>
           <span class="address">{subject}</span> <small class="tag">{severity}</small>{' '}
           <small>
-            {kind}
+            {labelOf(kind)}
             {vrf !== 'default' && ` in VRF ${vrf}`}
           </small>
         </h2>

@@ -8,6 +8,7 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { labelOf } from '../words.ts';
 import { Card } from './card.tsx';
 import { type DriftsProps, Ignore, StopIgnoring } from './ignore.tsx';
 import { type Change, CHANGES, Propose } from './propose.tsx';
@@ -16,7 +17,7 @@ import { Severities } from './severities.tsx';
 
 const FILTERS: readonly Filter[] = [
   { name: 'severity', title: 'Severity', options: DRIFT_SEVERITIES },
-  { name: 'kind', title: 'Kind', options: DRIFT_KINDS },
+  { name: 'kind', title: 'Kind', options: DRIFT_KINDS, titleOf: labelOf },
   PROVIDER_FILTER,
   ...NETWORK_FILTERS,
   { name: 'vrf', title: 'VRF', example: 'default' },

@@ -2,79 +2,93 @@ import { useState } from 'preact/hooks';
 import type { Finding } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { counted, Pending, Problem } from '../parts.tsx';
-import type { Column } from '../table/column.ts';
-import { TEXT_FILTER } from '../table/filter.ts';
-import { SubjectTable } from './subject-table.tsx';
-import { Subjects } from './subjects.tsx';
+import { Command, counted, Pending, Problem } from '../parts.tsx';
+import { Export } from '../table/export.tsx';
+import { type Filter, filtersIn, NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
+import { ActiveFilters, FilterBar } from '../table/filter-bar.tsx';
+import { pageOf, type Valued } from '../table/rows.ts';
+import { rowsMatching } from './matching.ts';
+import { RuleGroup, SEVERITIES } from './rule-group.tsx';
+import { RULES, titleOfRule } from './rules.ts';
 
-const COLUMNS: readonly Column<Finding>[] = [
-  {
-    name: 'severity',
-    title: 'Severity',
-    look: 'fit',
-    value: ({ severity }) => severity,
-    cell: ({ severity }) => <span class={`tag ${severity}`}>{severity}</span>,
-  },
-  {
-    name: 'problem',
-    title: 'Problem and remedy',
-    look: 'text',
-    value: ({ problem }) => problem,
-    cell: ({ objects, problem, remedy, command }) => (
-      <>
-        <Subjects objects={objects} />
-        <div>{problem}</div>
-        <div class="hint">{remedy}</div>
-        <code class="remedy">{command}</code>
-      </>
-    ),
-  },
-  { name: 'rule', title: 'Rule', look: 'medium fit', value: ({ rule }) => rule, canSort: true },
+/** What the search looks into, and an export has. */
+const COLUMNS: readonly Valued<Finding>[] = [
+  { name: 'severity', value: ({ severity }) => severity },
+  { name: 'problem', value: ({ problem }) => problem },
+  { name: 'rule', value: ({ rule }) => rule },
   { name: 'remedy', value: ({ remedy }) => remedy },
   { name: 'objects', value: ({ objects }) => objects.map(({ at }) => at).join(' ') },
   { name: 'command', value: ({ command }) => command },
 ];
-const FILTERS = [
+const FILTERS: readonly Filter[] = [
   TEXT_FILTER,
-  { name: 'severity', title: 'Severity', options: ['error', 'warning', 'info'] },
-  { name: 'rule', title: 'Rule', example: 'duplicate_mac' },
-] as const;
+  {
+    name: 'severity',
+    title: 'Severity',
+    options: Object.keys(SEVERITIES),
+    titleOf: (severity) => Object.entries(SEVERITIES).find(([name]) => name === severity)?.[1][0] ?? severity,
+  },
+  { name: 'rule', title: 'Rule', options: RULES, titleOf: titleOfRule },
+  ...NETWORK_FILTERS,
+];
 
-/** What the health rules find, the most severe first. */
+/** What the health rules find, grouped by rule, the most severe first. */
 export function Findings({ client, route }: PageProps) {
   const [run, setRun] = useState(0);
-  const { value, error } = useLoaded(undefined, () => client.check(), [client, run]);
-  if (!value) return <Pending error={error} />;
-  const { findings, counts, networks, allocations } = value;
-  const found = [counted(counts.error, 'error'), counted(counts.warning, 'warning'), counted(counts.info, 'note')].join(
-    ', ',
-  );
-  const note = (
-    <>
-      <Problem error={error} />
-      <p role="status">
-        {found} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
-      </p>
-    </>
-  );
+  const { value: report, error } = useLoaded(undefined, () => client.check(), [client, run]);
+  const set = filtersIn(route.query, FILTERS);
+  const isFiltered = Object.keys(set).length > 0;
+  const filter = async () => {
+    if (!report) return undefined;
+    const { ofNetworks, filters } = splitFilters(set);
+    const found = await rowsMatching(client, report.findings, ({ objects }) => objects, ofNetworks);
+    return pageOf(found, COLUMNS, { filters, sort: undefined, cursor: undefined, limit: Infinity }).rows;
+  };
+  const { value: findings, error: filterError } = useLoaded(undefined, filter, [report, JSON.stringify(set)]);
+  if (!report) return <Pending error={error} />;
+  const { counts, networks, allocations } = report;
+  const found = [counted(counts.error, 'error'), counted(counts.warning, 'warning'), counted(counts.info, 'note')];
   return (
-    <SubjectTable
-      title="Findings"
-      route={route}
-      client={client}
-      rows={findings}
-      subjectsOf={({ objects }) => objects}
-      columns={COLUMNS}
-      filters={FILTERS}
-      keyOf={({ id }) => id}
-      note={note}
-      path="/api/v1/check"
-      empty="All is well."
-    >
-      <button type="button" onClick={() => setRun(run + 1)}>
-        Check again
-      </button>
-    </SubjectTable>
+    <section class="list">
+      <div class="tools">
+        <h1>Findings</h1>
+        <FilterBar filters={FILTERS} query={route.query} />
+        <Export
+          title="Findings"
+          columns={COLUMNS}
+          load={() => Promise.resolve({ rows: findings ?? [], next: undefined })}
+        />
+        <button type="button" onClick={() => setRun(run + 1)}>
+          Check again
+        </button>
+      </div>
+      <Problem error={error ?? filterError} />
+      <p role="status">
+        {found.join(', ')} in {counted(networks, 'network')} and {counted(allocations, 'allocation')}.
+      </p>
+      <ActiveFilters filters={FILTERS} query={route.query} />
+      {byRule(findings ?? []).map((group, index) => (
+        <RuleGroup
+          key={group[0].rule}
+          findings={group}
+          isOpen={isFiltered || index === 0 || group[0].severity !== 'info'}
+        />
+      ))}
+      {findings?.length === 0 && (
+        <div class="empty">{isFiltered ? 'Nothing matches these filters.' : 'All is well.'}</div>
+      )}
+      <Command path="/api/v1/check" />
+    </section>
   );
+}
+
+/** In the order of each rule's first finding. */
+function byRule(findings: readonly Finding[]): [Finding, ...Finding[]][] {
+  const groups = new Map<string, [Finding, ...Finding[]]>();
+  for (const finding of findings) {
+    const group = groups.get(finding.rule);
+    if (group) group.push(finding);
+    else groups.set(finding.rule, [finding]);
+  }
+  return [...groups.values()];
 }

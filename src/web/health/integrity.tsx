@@ -4,6 +4,7 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
+import { labelOf } from '../words.ts';
 import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 
@@ -27,7 +28,14 @@ const COLUMNS: readonly Column<Conflict>[] = [
       </>
     ),
   },
-  { name: 'kind', title: 'Kind', look: 'medium fit', value: ({ kind }) => kind, canSort: true },
+  {
+    name: 'kind',
+    title: 'Kind',
+    look: 'medium fit',
+    value: ({ kind }) => kind,
+    cell: ({ kind }) => labelOf(kind),
+    canSort: true,
+  },
   { name: 'object', value: ({ object }) => object?.at },
 ];
 

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { SORT_FIELDS } from '../../api/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
+import { fillLook, FillTag } from '../fill.tsx';
 import type { PageProps } from '../page.ts';
 import { amount, formatLabels, percent, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -34,10 +35,13 @@ export const COLUMNS: readonly Column<Row>[] = [
   {
     ...field('cidr', 'Network'),
     look: '',
-    cell: ({ id, cidr }) => (
-      <a class="address" href={linkTo('networks', id)}>
-        {cidr}
-      </a>
+    cell: ({ id, cidr, stats }) => (
+      <>
+        <a class="address" href={linkTo('networks', id)}>
+          {cidr}
+        </a>{' '}
+        <FillTag percent={stats?.utilization_percent} />
+      </>
     ),
   },
   field('name', 'Name'),
@@ -71,7 +75,7 @@ export const COLUMNS: readonly Column<Row>[] = [
     cell: ({ stats }) => stats && amount(stats.available_ips),
   },
   {
-    ...{ name: 'utilization_percent', title: 'Full', look: 'number', canSort: true },
+    ...{ name: 'utilization_percent', title: 'Full', look: 'number share', canSort: true },
     value: ({ stats }) => stats?.utilization_percent,
     cell: ({ stats }) => stats && percent(stats.utilization_percent),
   },
@@ -101,6 +105,7 @@ export function NetworkList({ client, live, route, selection, children }: ListPr
       filters={FILTERS}
       load={({ filters, ...place }) => client.networks.page({ ...toQuery(filters), ...place })}
       keyOf={({ id }) => id}
+      lookOf={({ stats }) => fillLook(stats?.utilization_percent)}
       path={pathOf(filtersIn(route.query, FILTERS))}
       empty="There is no network yet."
     >

@@ -36,6 +36,9 @@ export function NetworksPage(props: PageProps) {
           <button type="button" onClick={() => changeQuery(route.query, { reserve: '1' })}>
             Reserve a range
           </button>
+          <a class="button" href={linkTo('import')}>
+            Import
+          </a>
           <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
             Add a network
           </button>

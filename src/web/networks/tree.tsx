@@ -1,4 +1,5 @@
 import type { ListedNetwork } from '../../client/client.ts';
+import { fillLook, FillTag } from '../fill.tsx';
 import { amount, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { PlaceBar } from './place-bar.tsx';
@@ -16,8 +17,18 @@ interface TreeProps {
   readonly onCarve: (container: ListedNetwork) => void;
 }
 
+const DETAILS = [
+  ['vrf', 'VRF'],
+  ['vlan', 'VLAN'],
+  ['site', 'Site'],
+  ['description', 'Description'],
+] as const;
+const BLANK: readonly unknown[] = [undefined, ''];
+
 /** Containers and networks as rows that open and close. */
 export function Tree({ networks, ...props }: TreeProps) {
+  // A column in which no row has a value would only take room.
+  const details = DETAILS.filter(([name]) => networks.some((network) => !BLANK.includes(network[name])));
   return (
     <table class="tree">
       <thead>
@@ -27,7 +38,11 @@ export function Tree({ networks, ...props }: TreeProps) {
           </th>
           <th>Network</th>
           <th class="medium">Name</th>
-          <th class="wide">VRF</th>
+          {details.map(([name, title]) => (
+            <th key={name} class="wide">
+              {title}
+            </th>
+          ))}
           <th class="medium space">Space</th>
           <th class="number medium">Free</th>
           <th class="number">Full</th>
@@ -35,23 +50,28 @@ export function Tree({ networks, ...props }: TreeProps) {
       </thead>
       <tbody>
         {networks.map((network) => (
-          <Row key={network.id} network={network} {...props} />
+          <Row key={network.id} network={network} details={details} {...props} />
         ))}
       </tbody>
     </table>
   );
 }
 
-type RowProps = Omit<TreeProps, 'networks'> & { readonly network: ListedNetwork };
+type RowProps = Omit<TreeProps, 'networks'> & {
+  readonly network: ListedNetwork;
+  readonly details: readonly (typeof DETAILS)[number][];
+};
 
-function Row({ network, closed, selection, onToggle, onCarve }: RowProps) {
-  const { id, kind, cidr, name, vrf, status, stats } = network;
+function Row({ network, details, closed, selection, onToggle, onCarve }: RowProps) {
+  const { id, kind, cidr, name, status, stats } = network;
   const depth = closed ? (network.depth ?? 0) : 0;
   const isContainer = kind === 'container';
   const isOpen = closed?.includes(id) !== true;
   const space = takenIn(network);
   return (
-    <tr class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''}`}>
+    <tr
+      class={`${isContainer ? 'container' : ''} ${selection.networks.has(id) ? 'selected' : ''} ${fillLook(stats?.utilization_percent)}`}
+    >
       <td class="pick">
         <Pick network={network} selection={selection} />
       </td>
@@ -82,12 +102,17 @@ function Row({ network, closed, selection, onToggle, onCarve }: RowProps) {
         </span>
       </td>
       <td class="text medium">
-        {name} {status !== 'active' && <small class="tag">{status}</small>}
+        {name} {status !== 'active' && <small class="tag">{status}</small>}{' '}
+        <FillTag percent={stats?.utilization_percent} />
       </td>
-      <td class="wide text vrf">{vrf}</td>
+      {details.map(([field]) => (
+        <td key={field} class={`wide text of-${field}`}>
+          {network[field]}
+        </td>
+      ))}
       <td class="medium space">{space ? <PlaceBar space={space} /> : stats && <UseBar stats={stats} />}</td>
       <td class="number medium">{stats && amount(stats.available_ips)}</td>
-      <td class="number">
+      <td class="number share">
         {space && percent(space.share)}
         {stats && percent(stats.utilization_percent)}
       </td>

@@ -5,18 +5,43 @@ interface Point {
   readonly value: number;
 }
 
-/** Columns over time, the newest on the right. @param props.label what they show, for those who do not see it */
-export function Columns({ points, label }: { readonly points: readonly Point[]; readonly label: string }) {
-  const most = Math.max(1, ...points.map(({ value }) => value));
+interface ColumnsProps {
+  readonly points: readonly Point[];
+  /** Below the columns, evenly spread from the first to the last. */
+  readonly ticks: readonly string[];
+  /** What they show, for those who do not see it. */
+  readonly label: string;
+}
+
+/** Columns over time, the newest on the right, with both axes. */
+export function Columns({ points, ticks, label }: ColumnsProps) {
+  const top = roundUp(Math.max(1, ...points.map(({ value }) => value)));
   return (
-    <div class="columns" role="img" aria-label={label}>
-      {points.map(({ title, value }) => (
-        <span key={title} title={`${title}: ${amount(value)}`}>
-          <i style={{ height: `${(value / most) * 100}%` }} class={value > 0 ? '' : 'none'} />
-        </span>
-      ))}
+    <div class="column-chart">
+      <div class="axis upright">
+        <span>{amount(top)}</span>
+        <span>0</span>
+      </div>
+      <div class="columns" role="img" aria-label={label}>
+        {points.map(({ title, value }) => (
+          <span key={title} title={`${title}: ${amount(value)}`}>
+            <i style={{ height: `${(value / top) * 100}%` }} class={value > 0 ? '' : 'none'} />
+          </span>
+        ))}
+      </div>
+      <div class="axis">
+        {ticks.map((tick) => (
+          <span>{tick}</span>
+        ))}
+      </div>
     </div>
   );
+}
+
+/** The next number that has only zeros after its first digit. */
+function roundUp(value: number): number {
+  const unit = 10 ** Math.floor(Math.log10(value));
+  return Math.ceil(value / unit) * unit;
 }
 
 export interface Slice {
@@ -75,11 +100,11 @@ export function Donut({ slices, label }: { readonly slices: readonly Slice[]; re
           <li key={name}>
             <i class={look} />
             {onClick ? (
-              <button type="button" class="plain" title={name} onClick={onClick}>
+              <button type="button" class="plain" onClick={onClick}>
                 {name}
               </button>
             ) : (
-              <span title={name}>{name}</span>
+              <span>{name}</span>
             )}
             <b>{percent(share)}</b>
           </li>

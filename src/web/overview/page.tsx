@@ -1,19 +1,22 @@
 import type { ComponentChildren } from 'preact';
 import type { Summary } from '../../client/client.ts';
+import { FirstSteps } from '../first-steps/first-steps.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
 import { Columns } from './charts.tsx';
 import { Facets, type FacetSelection, selectionIn } from './facets.tsx';
-import { Accounts, Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
+import { Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
+import { Shares } from './shares.tsx';
 import { useSummary } from './summary.ts';
 import { amount, Command, counted, percent, Problem } from '../parts.tsx';
 import { linkTo, setQuery } from '../route.ts';
 import { useDrawn } from '../use-drawn.ts';
 
 /** Whether all is well, at a glance. It waits for the summary only; the panels about past and future follow. */
-export function OverviewPage({ client, live, route, can }: PageProps) {
+export function OverviewPage(props: PageProps) {
+  const { client, live, route, can } = props;
   const selection = selectionIn(route.query);
   const key = JSON.stringify(selection);
   const { value: summary, error } = useSummary({ client, live }, selection);
@@ -23,58 +26,47 @@ export function OverviewPage({ client, live, route, can }: PageProps) {
   // The latest changes come a frame later: to format its first date, a slow browser needs 100 ms.
   const isDrawn = useDrawn(summary);
   if (!summary) return <Problem error={error} />;
-  if (summary.networks === 0 && key === '{}') return <FirstSteps />;
+  const isEmpty = summary.networks === 0 && key === '{}';
   const { cluster } = summary;
   return (
     <div class="overview">
       <h1 class="hidden">Overview</h1>
       <Problem error={error} />
-      <div class="top">
-        <Attention summary={summary} selection={selection} {...(cluster && { cluster })} />
-        <span class="hint store">
-          {summary.cluster_mode ? 'Cluster' : 'Single node'}, store {summary.status}
-        </span>
-        {can('operate') && (
-          <a class="button" href={linkTo('networks', undefined, { reserve: '1' })}>
-            Reserve a range
-          </a>
-        )}
-        <Facets groups={summary.groups} selection={selection} />
-      </div>
-      <Tiles summary={summary} selection={selection} perMinute={recent?.perMinute} />
-      <div class="panels">
-        <div>
-          <FillingFirst {...forecast} fullest={summary.fullest} />
-          <Fullest fullest={summary.fullest} />
-        </div>
-        <div>
-          <Created days={forecast.value?.days ?? []} />
-          <Containers containers={summary.containers} />
-        </div>
-        <div>
-          <Accounts groups={summary.groups} onSelect={(account) => setQuery({ ...selection, account })} />
-          {cluster && <Nodes cluster={cluster} />}
-          {recent && isDrawn && <Changes changes={recent.changes} />}
-        </div>
-      </div>
-      <Command path={`/api/v1/summary${key === '{}' ? '' : `?${new URLSearchParams(route.query).toString()}`}`} />
+      {key === '{}' && <FirstSteps {...props} summary={summary} />}
+      {!isEmpty && (
+        <>
+          <div class="top">
+            <Attention summary={summary} selection={selection} {...(cluster && { cluster })} />
+            <span class="hint store">
+              {summary.cluster_mode ? 'Cluster' : 'Single node'}, store {summary.status}
+            </span>
+            {can('operate') && (
+              <a class="button" href={linkTo('networks', undefined, { reserve: '1' })}>
+                Reserve a range
+              </a>
+            )}
+            <Facets groups={summary.groups} selection={selection} />
+          </div>
+          <Tiles summary={summary} selection={selection} perMinute={recent?.perMinute} />
+          <div class="panels">
+            <div>
+              <FillingFirst {...forecast} fullest={summary.fullest} />
+              <Fullest fullest={summary.fullest} isCalm={forecast.value?.networks.length === 0} />
+            </div>
+            <div>
+              <Created days={forecast.value?.days ?? []} />
+              <Shares summary={summary} onSelect={(by, name) => setQuery({ ...selection, [by]: name })} />
+              <Containers containers={summary.containers} />
+            </div>
+            <div>
+              {cluster && <Nodes cluster={cluster} />}
+              {recent && isDrawn && <Changes changes={recent.changes} />}
+            </div>
+          </div>
+          <Command path={`/api/v1/summary${key === '{}' ? '' : `?${new URLSearchParams(route.query).toString()}`}`} />
+        </>
+      )}
     </div>
-  );
-}
-
-/** A site without a network. */
-function FirstSteps() {
-  return (
-    <section class="first">
-      <h1>Welcome to ippool</h1>
-      <p>Add the network whose addresses your VMs get. Everything else follows from it.</p>
-      <p>
-        <a class="button primary" href={linkTo('networks', undefined, { add: '1' })}>
-          Add the first network
-        </a>
-      </p>
-      <Command method="POST" path="/api/v1/networks" body={{ cidr: '10.1.0.0/24', name: 'vms' }} />
-    </section>
   );
 }
 
@@ -94,7 +86,13 @@ function Tiles({ summary: { addresses, networks, levels, expiring, missing }, se
       {addresses.map((family) => (
         <Space key={family.family} {...family} />
       ))}
-      <Tile name="Nearly full" value={amount(nearly)} note={`of ${counted(networks, 'network')}`} isBad={nearly > 0} />
+      <Tile
+        name="Nearly full"
+        value={amount(nearly)}
+        note={`of ${counted(networks, 'network')}`}
+        isBad={nearly > 0}
+        href={linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent', vrf, account })}
+      />
       <Tile
         name="Expire today"
         value={`${amount(expiring)}${expiring === 1000 ? '+' : ''}`}
@@ -109,9 +107,10 @@ function Tiles({ summary: { addresses, networks, levels, expiring, missing }, se
         href={listOf({ missing: 'true' })}
       />
       {perMinute && (
-        <Tile name="Changes" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
+        <Tile name="Changes" look="rate" value={amount(perMinute.at(-1) ?? 0)} note="this minute">
           <Columns
             points={perMinute.map((value, index) => ({ title: `${perMinute.length - 1 - index} minutes ago`, value }))}
+            ticks={['15 min ago', 'now']}
             label="Changes in each of the last 15 minutes"
           />
         </Tile>
@@ -159,13 +158,14 @@ interface TileProps {
   readonly note: string;
   /** The list of what it counts. */
   readonly href?: string;
+  readonly look?: string;
   readonly isBad?: boolean;
   readonly children?: ComponentChildren;
 }
 
-function Tile({ name, value, note, href, isBad = false, children }: TileProps) {
+function Tile({ name, value, note, href, look = '', isBad = false, children }: TileProps) {
   return (
-    <div class={isBad ? 'bad' : ''}>
+    <div class={isBad ? 'bad' : look}>
       <dt>{href === undefined ? name : <a href={href}>{name}</a>}</dt>
       <dd>
         {value} <small>{note}</small>

@@ -1,14 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import type { ClusterStatus, Summary, SummaryForecast } from '../../client/client.ts';
 import { formatDay, formatDayOfYear } from '../dates.ts';
+import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
 import { amount, counted, percent, Problem, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Columns, Donut } from './charts.tsx';
+import { Columns } from './charts.tsx';
 import type { Change } from './recent.ts';
-
-const FULL = 90;
-const SLICES = 5;
 
 interface PanelProps {
   readonly title: string;
@@ -32,7 +30,8 @@ export function Panel({ title, note, look = '', children }: PanelProps) {
 /** The networks that run out of addresses first, which need not be the fullest. */
 export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<SummaryForecast> & Pick<Summary, 'fullest'>) {
   const soonest = value?.networks.slice(0, 3) ?? [];
-  const isSlow = fullest && soonest.length > 0 && !soonest.some(({ id }) => id === fullest.id);
+  if (soonest.length === 0) return <Problem error={error} />;
+  const isSlow = fullest && !soonest.some(({ id }) => id === fullest.id);
   const note = isSlow ? `${fullest.name || fullest.stats.cidr} is fuller, but grows too slowly` : 'forecast';
   const daysUntil = (day: string) => Math.ceil((Date.parse(day) - new Date().getTime()) / DAY_MS);
   return (
@@ -42,25 +41,22 @@ export function FillingFirst({ value, error, fullest: [fullest] }: Loaded<Summar
         {soonest.map(({ id, cidr, name, full_on, growth_per_day }) => (
           <li key={id} title={`${name} grows by ${growth_per_day} addresses a day`}>
             <span>
-              <a class="address" href={linkTo('networks', id)}>
+              <a class="address" href={linkTo('networks', id, { tab: 'usage' })}>
                 {cidr}
               </a>{' '}
               <small>{name}</small>
             </span>
-            <small class="wide">{formatDay(full_on)}</small>
+            <small class="wide day">{formatDay(full_on)}</small>
             <b>{daysUntil(full_on) > 0 ? `full in ${counted(daysUntil(full_on), 'day')}` : 'full now'}</b>
           </li>
         ))}
       </ul>
-      {value?.networks.length === 0 && (
-        <p class="empty">No network is expected to fill up. A forecast needs two weeks of history.</p>
-      )}
     </Panel>
   );
 }
 
-/** The ten fullest networks. */
-export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
+/** The ten fullest networks. @param props.isCalm whether the forecast expects none to fill up */
+export function Fullest({ fullest, isCalm }: Pick<Summary, 'fullest'> & { readonly isCalm: boolean }) {
   return (
     <Panel title="Fullest networks" note="now" look="fullest">
       <table>
@@ -74,7 +70,7 @@ export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
         </thead>
         <tbody>
           {fullest.map(({ id, name, stats }) => (
-            <tr key={id} class={stats.utilization_percent >= FULL ? 'bad' : ''}>
+            <tr key={id} class={fillLook(stats.utilization_percent)}>
               <td class="named">
                 <a class="address" href={linkTo('networks', id)}>
                   {stats.cidr}
@@ -85,11 +81,12 @@ export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
                 <UseBar stats={stats} />
               </td>
               <td class="number free">{amount(stats.available_ips)}</td>
-              <td class="number">{percent(stats.utilization_percent)}</td>
+              <td class="number share">{percent(stats.utilization_percent)}</td>
             </tr>
           ))}
         </tbody>
       </table>
+      {isCalm && <p class="hint calm">No network is expected to fill up. A forecast needs two weeks of history.</p>}
     </Panel>
   );
 }
@@ -98,44 +95,20 @@ export function Fullest({ fullest }: Pick<Summary, 'fullest'>) {
 export function Created({ days }: Pick<SummaryForecast, 'days'>) {
   const points = days.map(({ day, added }) => ({ title: formatDayOfYear(day), value: added }));
   const total = points.reduce((sum, { value }) => sum + value, 0);
-  const [first, last] = [points[0]?.title ?? '', points.at(-1)?.title ?? ''];
+  if (total === 0) return null;
+  const ticks = [0, Math.floor(points.length / 2), -1].map((index) => points.at(index)?.title ?? '');
   return (
-    <Panel
-      title="Allocations per day"
-      note={points.length > 0 ? `${amount(total)} in ${points.length} days` : undefined}
-      look="created"
-    >
-      <Columns points={points} label={`${amount(total)} allocations from ${first} to ${last}`} />
-      <p class="axis">
-        <span>{first}</span>
-        {points.length > 1 && <span>{last}</span>}
-      </p>
+    <Panel title="Allocations per day" note={`${amount(total)} in ${points.length} days`} look="created">
+      <Columns
+        points={points}
+        ticks={ticks}
+        label={`${amount(total)} allocations from ${ticks[0] ?? ''} to ${ticks[2] ?? ''}`}
+      />
     </Panel>
   );
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-
-/** Who has the allocated addresses. */
-export function Accounts({
-  groups,
-  onSelect,
-}: Pick<Summary, 'groups'> & { readonly onSelect: (account: string) => void }) {
-  const { account } = groups;
-  const sum = (all: typeof account) => all.reduce((total, { allocated }) => total + allocated, 0);
-  const slices = account.slice(0, SLICES).map(({ name, allocated }) => ({
-    name: name ?? 'no account',
-    value: allocated,
-    ...(name !== null && { onClick: () => onSelect(name) }),
-  }));
-  const rest = account.slice(SLICES);
-  const all = rest.length === 0 ? slices : [...slices, { name: counted(rest.length, 'other'), value: sum(rest) }];
-  return (
-    <Panel title="By account" look="accounts">
-      <Donut slices={all} label={`Allocated addresses of ${account.length} accounts`} />
-    </Panel>
-  );
-}
 
 /** How much of each container its networks take, and how much of that is allocated. */
 export function Containers({ containers }: Pick<Summary, 'containers'>) {
@@ -186,7 +159,10 @@ export function Changes({ changes }: { readonly changes: readonly Change[] }) {
       <ol class="changes">
         {changes.map(({ id, at, text, user }) => (
           <li key={id}>
-            <Time at={at} /> <span title={`${text}, by ${user}`}>{text}</span>
+            <Time at={at} />{' '}
+            <span class="text" title={`by ${user}`}>
+              {text}
+            </span>
           </li>
         ))}
       </ol>

@@ -1,6 +1,7 @@
 import type { UseOfGroup } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
-import { Accounts, Containers } from '../overview/panels.tsx';
+import { Containers } from '../overview/panels.tsx';
+import { Shares } from '../overview/shares.tsx';
 import type { PageProps } from '../page.ts';
 import { Command, counted, Pending, Select } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -63,7 +64,7 @@ export function Usage({ client, route }: PageProps) {
         {summary ? (
           <>
             <Containers containers={summary.containers} />
-            <Accounts groups={summary.groups} onSelect={(name) => (location.hash = linkOf('account', name))} />
+            <Shares summary={summary} onSelect={(group, name) => (location.hash = linkOf(group, name))} />
           </>
         ) : (
           <Pending error={error} />
@@ -79,7 +80,7 @@ export function Usage({ client, route }: PageProps) {
 
 function groupsOf(all: readonly UseOfGroup[], by: string): Group[] {
   const first = all.slice(0, LINES).map(({ name, steps }) => ({
-    name: name ?? `no ${by.replace('label:', '')}`,
+    name: name ?? (all.length === 1 ? 'all networks' : `no ${by.replace('label:', '')}`),
     href: name === null ? undefined : linkOf(by, name),
     steps,
   }));

@@ -1,4 +1,5 @@
 import type { UseOfNetwork } from '../../client/client.ts';
+import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { ForecastLink } from '../overview/forecast-link.tsx';
@@ -36,7 +37,18 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
       </a>
     ),
   },
-  { name: 'name', title: 'Name', look: 'text', canSort: true, value: ({ name }) => name },
+  {
+    name: 'name',
+    title: 'Name',
+    look: 'text',
+    canSort: true,
+    value: ({ name }) => name,
+    cell: (row) => (
+      <>
+        {row.name} <FillTag percent={row.utilization_percent} />
+      </>
+    ),
+  },
   { name: 'vrf', title: 'VRF', look: 'wide', canSort: true, value: ({ vrf }) => vrf },
   { name: 'tenant', title: 'Tenant', look: 'wide', canSort: true, value: ({ tenant }) => tenant },
   { name: 'total', value: ({ total }) => total },
@@ -48,7 +60,7 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
   count('expiring_soon', 'Expire in 7 d'),
   {
     ...count('utilization_percent', 'Full'),
-    look: 'number',
+    look: 'number share',
     cell: (row) => percent(row.utilization_percent || (Number(row.allocated) > 0 ? ROUNDED_AWAY : 0)),
   },
 ];
@@ -79,6 +91,7 @@ export function Utilization({ client, route }: PageProps) {
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ network_id }) => network_id}
+      lookOf={(row) => fillLook(row.utilization_percent)}
       path="/api/v1/report"
       empty="There is no network yet."
     >

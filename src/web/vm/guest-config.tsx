@@ -1,10 +1,11 @@
-import { useRef, useState } from 'preact/hooks';
 import { CONFIG_FORMATS, type ConfigFormat } from '../../api/config-formats.ts';
-import { Client, type Vm } from '../../client/client.ts';
+import type { Vm } from '../../client/client.ts';
+import { apiErrorOf, warningsOf } from '../../client/response.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
-import { Command, Pending, Select } from '../parts.tsx';
+import { Command, CopyButton, Pending, Select } from '../parts.tsx';
+import { urlOf } from '../root.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
 
 const FORMATS = {
@@ -19,27 +20,13 @@ const FORMATS = {
 } as const satisfies Record<ConfigFormat, string>;
 
 /** The network configuration of a VM's guest, in the format that the URL selects. */
-export function GuestConfig({ client, route, vm }: PageProps & { readonly vm: Vm }) {
+export function GuestConfig({ route, vm }: Pick<PageProps, 'route'> & { readonly vm: Vm }) {
   // cloud-init finds a NIC by its MAC or its name.
   const usual = vm.nics.every(({ name, mac }) => name !== '' || mac !== null) ? 'cloud-init' : 'env';
   const format = CONFIG_FORMATS.find((each) => each === route.query.get('format')) ?? usual;
-  const load = async () => {
-    const warnings: string[] = [];
-    // Only a client of its own can tell which response a warning belongs to.
-    const { vms } = new Client({ server: client.server, onWarning: (text) => warnings.push(text) });
-    return { format, warnings, text: await vms.config(vm.vm_id, format) };
-  };
-  const { value, error } = useLoaded(undefined, load, [format, JSON.stringify(vm)]);
-  const config = error === undefined && value?.format === format ? value : undefined;
-  const code = useRef<HTMLPreElement>(null);
-  const [copied, setCopied] = useState<string>();
-  const copy = async (text: string) => {
-    if (code.current) getSelection()?.selectAllChildren(code.current);
-    // Over plain HTTP there is no clipboard, and the text stays selected for Ctrl-C.
-    if (!isSecureContext) return;
-    await navigator.clipboard.writeText(text);
-    setCopied(text);
-  };
+  const path = `/api/v1/vms/${encodeURIComponent(vm.vm_id)}/config?format=${format}`;
+  const { value, error } = useLoaded(undefined, () => loadConfig(path), [path, JSON.stringify(vm)]);
+  const config = error === undefined && value?.path === path ? value : undefined;
   return (
     <Panel title="Guest configuration" look="guest-config">
       <div class="tools">
@@ -49,23 +36,23 @@ export function GuestConfig({ client, route, vm }: PageProps & { readonly vm: Vm
           options={FORMATS}
           onChange={(next) => changeQuery(route.query, { format: next })}
         />
-        <button type="button" disabled={!config} onClick={() => config && void copy(config.text)}>
-          {config && copied === config.text ? 'Copied' : 'Copy'}
-        </button>
+        {config && <CopyButton key={config.text} text={config.text} />}
       </div>
       {config?.warnings.map((text) => (
         <p key={text} class="outcome text">
           {text}
         </p>
       ))}
-      {config ? (
-        <pre class="address" ref={code}>
-          {config.text}
-        </pre>
-      ) : (
-        <Pending error={error} />
-      )}
-      <Command path={`/api/v1/vms/${encodeURIComponent(vm.vm_id)}/config?format=${format}`} />
+      {config ? <pre class="address">{config.text}</pre> : <Pending error={error} />}
+      <Command path={path} />
     </Panel>
   );
+}
+
+/** Without the client, which does not tell which response a warning belongs to. A warning says what the format leaves out. */
+async function loadConfig(path: string) {
+  const response = await fetch(urlOf(path));
+  const text = await response.text();
+  if (!response.ok) throw apiErrorOf(response, text);
+  return { path, text, warnings: warningsOf(response) };
 }

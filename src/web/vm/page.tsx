@@ -11,8 +11,7 @@ import { GuestConfig } from './guest-config.tsx';
 import { DnsNames, Nics } from './nics.tsx';
 
 /** One VM: its NICs, its DNS names, the configuration of its guest, and which addresses it had. */
-export function VmPage(props: PageProps & { readonly id: string }) {
-  const { client, live, can, id } = props;
+export function VmPage({ client, live, route, can, id }: PageProps & { readonly id: string }) {
   const { value: vm, error } = useLoaded(
     live,
     () => client.vms.get(id).catch(nullIfGone),
@@ -52,7 +51,7 @@ export function VmPage(props: PageProps & { readonly id: string }) {
               <DnsNames vm={vm} />
               {history}
             </div>
-            <GuestConfig {...props} vm={vm} />
+            <GuestConfig route={route} vm={vm} />
           </div>
           {isReleasing && <ReleaseVm client={client} vm={vm} onClose={() => setReleasing(false)} />}
         </>

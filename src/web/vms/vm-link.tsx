@@ -29,7 +29,7 @@ export function HostLink(props: {
       <a class="text" href={linkTo('vms', undefined, { host })}>
         {host}
       </a>{' '}
-      {typeof target === 'string' && <small class="pill caution text">migrating to {target}</small>}
+      {typeof target === 'string' && <small class="pill warn text">migrating to {target}</small>}
     </>
   );
 }

@@ -6,6 +6,8 @@ export function healthPage(page: Page) {
   const base = tablePage(page);
   return {
     ...base,
+    /** The findings of a rule, by its title. */
+    group: (title: string) => page.locator('.rule', { hasText: title }),
     checkAgain: () => base.press('Check again'),
     dismiss: (recommendation: string, reason: string) =>
       base.actOn(recommendation, 'Dismiss', 'Dismiss', { Reason: reason }),

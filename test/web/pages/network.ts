@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core';
-import { consolePage } from './console.ts';
+import { tablePage } from './table.ts';
 
 /** The page of one network. */
 export function networkPage(page: Page) {
@@ -10,7 +10,17 @@ export function networkPage(page: Page) {
     return { x: ((index % 32) + 0.5) * side, y: (Math.floor(index / 32) + 0.5) * side };
   };
   return {
-    ...consolePage(page),
+    ...tablePage(page),
+    tab: (name: string) => page.getByRole('navigation', { name: 'Network' }).getByRole('link', { name }).click(),
+    /** The addresses in the list. */
+    addresses: page.locator('.addresses .range'),
+    /** Types a value into a cell by keyboard, such as the `MAC of 10.1.0.7`. */
+    type: async (cell: string, text: string) => {
+      await page.getByRole('button', { name: `Edit the ${cell}:` }).press('Enter');
+      await page.getByLabel(`New ${cell}`).and(page.locator(':focus')).waitFor();
+      await page.keyboard.type(text);
+    },
+    axes: page.locator('.map-axis span'),
     map,
     /** What it says about its subnet. */
     realization: page.locator('.realization'),
@@ -41,6 +51,6 @@ export function networkPage(page: Page) {
       await page.getByLabel('Color by').selectOption(option);
       await page.locator('.legend', { hasText: entry }).waitFor();
     },
-    reservation: (text: string) => page.locator('.reservations li', { hasText: text }),
+    reservation: (text: string) => page.locator('.reservations li, .addresses tr.reserved', { hasText: text }),
   };
 }

@@ -97,7 +97,11 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
   const text = allocation?.prefix ?? (
     <>
       {ip}
-      {end_ip !== undefined && <span>-{end_ip}</span>}
+      {end_ip !== undefined && (
+        <>
+          -<span>{end_ip}</span>
+        </>
+      )}
     </>
   );
   if (!allocation) return <span class="address range">{text}</span>;

@@ -1,0 +1,52 @@
+import { useState } from 'preact/hooks';
+import type { Finding } from '../../client/client.ts';
+import { amount, counted } from '../parts.tsx';
+import { titleOfRule } from './rules.ts';
+import { Subjects } from './subjects.tsx';
+
+/** Findings that a group shows at first, and adds with each click. */
+const STEP = 25;
+/** The title and the look of each severity. */
+export const SEVERITIES = { error: ['Error', 'alarm'], warning: ['Warning', 'warn'], info: ['Note', ''] } as const;
+
+interface GroupProps {
+  /** Of one rule. */
+  readonly findings: readonly [Finding, ...Finding[]];
+  readonly isOpen: boolean;
+}
+
+/** What one rule has found, below a heading that opens and closes it. */
+export function RuleGroup({ findings, isOpen }: GroupProps) {
+  const [count, setCount] = useState(STEP);
+  const [{ rule, severity }] = findings;
+  const [name, look] = SEVERITIES[severity];
+  return (
+    <details class="rule" open={isOpen}>
+      <summary>
+        <small class={`pill ${look}`}>{name}</small> <strong>{titleOfRule(rule)}</strong>{' '}
+        <span class="hint">{counted(findings.length, 'finding')}</span>
+      </summary>
+      <table>
+        <tbody>
+          {findings.slice(0, count).map(({ id, objects, problem, remedy, command }) => (
+            <tr key={id}>
+              <td class="text">
+                <Subjects objects={objects} />
+                {problem}
+              </td>
+              <td class="text">
+                <div class="hint">{remedy}</div>
+                <code class="remedy">{command}</code>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {findings.length > count && (
+        <button type="button" class="more" onClick={() => setCount(count + STEP)}>
+          More ({amount(findings.length - count)})
+        </button>
+      )}
+    </details>
+  );
+}

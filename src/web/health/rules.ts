@@ -1,0 +1,25 @@
+import { labelOf } from '../words.ts';
+
+/** What each health rule finds. */
+const TITLES: ReadonlyMap<string, string> = new Map([
+  ['duplicate_mac', 'VMs that share a MAC'],
+  ['duplicate_name', 'VMs that share a DNS name'],
+  ['special_use', 'Networks in a special-purpose range'],
+  ['undersized', 'Networks that are nearly full'],
+  ['long_drain', 'Networks that have been draining for long'],
+  ['overlap', 'Networks that overlap across VRFs'],
+  ['fragmentation', 'Containers with scattered free space'],
+  ['address_space', 'Networks outside the usual private ranges'],
+  ['oversized', 'Networks that could be smaller'],
+  ['empty_container', 'Empty containers'],
+  ['naming', 'Missing or unusual names'],
+  ['no_owner', 'Allocations without an owner'],
+  ['no_lease', 'Allocations without a lease'],
+  ['old_reservation', 'Unused reservations'],
+]);
+
+export const RULES: readonly string[] = [...TITLES.keys()];
+
+export function titleOfRule(rule: string): string {
+  return TITLES.get(rule) ?? labelOf(rule);
+}

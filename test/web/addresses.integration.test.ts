@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
+import { startServer } from '../support/server.ts';
+import { networkPage } from './pages/network.ts';
+import { consoleSite, MARKUP } from './site.ts';
+
+const UUID = '3c9e4d52-71aa-4b08-b6f3-0d15e8a7c294';
+
+describe("the list of a network's addresses", () => {
+  it('has who uses each address and the free ranges, from which one allocates', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({
+      cidr: '10.180.0.0/28',
+      gateway: 'first',
+      cooldown_seconds: 600,
+    });
+    const mac = '52:54:00:18:00:05';
+    await client.allocations.create({ network, ip: '10.180.0.5', vm_id: UUID, hostname: 'listed', mac, host: 'hv-9' });
+    const { page, problems } = await open(`#/networks/${network}`);
+    const { form, row, addresses, pressIn, actOn, select, selection, countImages } = networkPage(page);
+    assert.match(
+      await row('listed').innerText(),
+      /10\.180\.0\.5\s+listed\s.*52:54:00:18:00:05\s+hv-9\s+In use\s+(just now|\d+ minute)/s,
+    );
+    assert.deepEqual(
+      (await addresses.allTextContents()).map((text) => text.replaceAll('10.180.0.', '')),
+      ['0', '1', '2-4', '5', '6-14', '15'],
+    );
+    await row('Gateway').getByText('10.180.0.1').waitFor();
+    await actOn('9 free addresses', 'Allocate', 'Allocate', { VM: 'from-row', 'Host name': MARKUP });
+    await row('from-row').getByText('10.180.0.6', { exact: true }).waitFor();
+    await actOn('3 free addresses', 'Reserve', 'Reserve', { Reason: MARKUP });
+    await row('10.180.0.2-10.180.0.4').getByText(MARKUP).waitFor();
+    await select('10.180.0.5');
+    await selection('Release').click();
+    await form.submit('Release');
+    await row('10.180.0.5').getByText('Cooling').waitFor();
+    await assertAccessible(page);
+    assert.equal(await countImages(), 0);
+    await pressIn('10.180.0.2-10.180.0.4', 'End');
+    await form.submit('End');
+    await row('3 free addresses').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('is edited in place by keyboard, and keeps a refused value in its field', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.1.0/28' });
+    const { id } = await client.allocations.create({ network, ip: '10.180.1.5', vm_id: 'edited', hostname: 'old' });
+    const { page } = await open(`#/networks/${network}`);
+    const { type, row } = networkPage(page);
+    await type('host name of 10.180.1.5', 'new-name');
+    await page.keyboard.press('Enter');
+    await page.locator('button:focus', { hasText: 'new-name' }).waitFor();
+    await type('MAC of 10.180.1.5', 'no MAC');
+    await page.keyboard.press('Enter');
+    await row('edited').getByRole('alert').getByText('mac is invalid').waitFor();
+    await client.allocations.create({ network, vm_id: 'meanwhile' });
+    await row('meanwhile').waitFor();
+    assert.equal(await page.locator('input:focus').inputValue(), 'no MAC');
+    await assertAccessible(page);
+    await page.keyboard.press('Escape');
+    await page.locator('button:focus', { hasText: 'MAC of 10.180.1.5' }).waitFor();
+    const { hostname, mac } = await client.allocations.get(id);
+    assert.deepEqual([hostname, mac], ['new-name', null]);
+  });
+
+  it('is searched, sorted, and paged by the service, in a /64', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const client = new Client({ server: server.url });
+    const { id: network } = await client.networks.add({ cidr: 'fd00:180::/64', strategy: 'lowest' });
+    const requests = Array.from({ length: 1000 }, (_, index) => ({ network, vm_id: `many-${index + 1}` }));
+    await client.allocations.bulk({ requests });
+    const { page, problems } = await openPage((await consoleSite()).browser, `${server.url}/#/networks/${network}`);
+    const { rows, row, press, act } = networkPage(page);
+    const first = (text: string) => rows.first().getByText(text, { exact: true }).waitFor();
+    await first('Network address');
+    assert.equal(await rows.count(), 200);
+    await press('More');
+    await first('many-100');
+    await press('VM');
+    await first('many-1');
+    await press('VM');
+    await first('many-1000');
+    await page.getByRole('searchbox').fill('many-77');
+    await first('many-779');
+    await page.getByRole('searchbox').fill('fd00:180::abcd');
+    await first('1 free address');
+    await page.getByRole('searchbox').clear();
+    await first('many-1000');
+    await press('Free');
+    await row('fd00:180::3e9-fd00:180::ffff:ffff:ffff:ffff').getByText('2^64 free addresses').waitFor();
+    await act('Allocate an address', 'Allocate', { VM: 'the-next' });
+    await first('the-next');
+    assert.deepEqual(problems, []);
+  });
+});

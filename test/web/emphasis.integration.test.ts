@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
+import { startServer } from '../support/server.ts';
+import { tablePage } from './pages/table.ts';
+import { consoleSite, sampleSite } from './site.ts';
+
+/** The texts of the elements that hide a part of their content. */
+const CUT_OFF = `[...document.querySelectorAll('main *:not(.hidden)')]
+  .filter((each) => getComputedStyle(each).overflowX === 'hidden' && each.scrollWidth > each.clientWidth + 1)
+  .map((each) => each.textContent)`;
+
+describe('what the console shows first', () => {
+  it('is that a network is full, in every list, and its VLAN, site, and description in the tree', async () => {
+    const { client, open } = await consoleSite();
+    const details = { vlan: 182, site: 'fra2', description: 'the last rack' };
+    const { id: network } = await client.networks.add({ cidr: '10.182.0.0/29', name: 'brim-full', ...details });
+    await client.networks.add({ cidr: '10.182.1.0/28', name: 'brim-nearly' });
+    await client.networks.add({ cidr: '10.182.2.0/28', name: 'brim-roomy' });
+    for (const [name, count] of [
+      [network, 6],
+      ['brim-nearly', 13],
+      ['brim-roomy', 2],
+    ] as const)
+      await client.allocations.create({ network: name, vm_id: 'filler', count });
+    const { page, problems } = await open('#/networks?text=brim');
+    const { row, visit, heading } = tablePage(page);
+    assert.match(await row('brim-full').innerText(), /182\s+fra2\s+the last rack/);
+    for (const [hash, loaded] of [
+      ['#/networks?text=brim', '.tree'],
+      ['#/networks?text=brim&view=table', '.list tbody'],
+      ['#/reports/utilization?text=brim', 'th:has-text("Tenant")'],
+    ] as const) {
+      await visit(hash);
+      await page.locator(loaded).waitFor();
+      assert.match(await row('brim-full').innerText(), /Full.*100\.0 %/s, hash);
+      assert.match(await row('brim-nearly').innerText(), /Nearly full.*92\.9 %/s, hash);
+      assert.equal(await row('brim-roomy').locator('.pill').count(), 0, hash);
+    }
+    await assertAccessible(page);
+    await visit(`#/networks/${network}`);
+    await heading('brim-full Full').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('has only panels with data, and a chart with both axes', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const client = new Client({ server: server.url });
+    await client.allocations.create({ network: 'default', vm_id: 'only', count: 17 });
+    const { page } = await openPage((await consoleSite()).browser, server.url);
+    const { heading, shows } = tablePage(page);
+    await shows('No network is expected to fill up');
+    await heading('Latest changes').waitFor();
+    const titles = await page.locator('.panel h2').allTextContents();
+    assert.deepEqual(
+      titles.map((title) => title.split(' ')[0]),
+      ['Fullest', 'Allocations', 'Latest'],
+    );
+    assert.match((await page.locator('.created .axis span').allTextContents()).join(), /^20,0(,\w{3} \d+){3}$/);
+    await client.networks.add({ cidr: '10.182.3.0/24', name: 'second' });
+    await client.allocations.create({ network: 'second', vm_id: 'other' });
+    await heading('By network').waitFor();
+  });
+
+  it('is not cut off', async () => {
+    const { page } = await (await sampleSite()).open('#/');
+    for (const [hash, loaded] of [
+      ['#/', '.latest li'],
+      ['#/audit', 'tbody'],
+    ] as const) {
+      await tablePage(page).visit(hash);
+      await page.locator(loaded).first().waitFor();
+      for (const width of [1366, 360]) {
+        await page.setViewportSize({ width, height: 768 });
+        assert.deepEqual(await page.evaluate(CUT_OFF), [], `${hash} at ${width}`);
+      }
+    }
+  });
+});

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { palette } from './pages/palette.ts';
+import { tablePage } from './pages/table.ts';
+import { vmPage } from './pages/vm.ts';
+import { MAIL } from './sample-vms.ts';
+import { consoleSite, MARKUP, sampleSite } from './site.ts';
+
+describe('the pages of VMs', () => {
+  it('list them by name, with their hypervisor and their addresses', async () => {
+    const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
+    const { row, rows, link, heading } = tablePage(page);
+    assert.match(await row(MAIL.name).innerText(), /^mail\s+hv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
+    const names = ['ci-runner-1', 'ci-runner-2', 'git', 'mail', 'monitoring', 'wiki'];
+    assert.deepEqual(await rows.locator('.lead').allTextContents(), names);
+    await page.getByRole('searchbox').fill('WIK');
+    await row(MAIL.name).waitFor({ state: 'detached' });
+    await link('wiki').click();
+    await heading('wiki').waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('show what a VM has, which the palette finds by its name', async () => {
+    const { client, open } = await sampleSite();
+    const { page, problems } = await open('#/vms?network=servers');
+    const { heading, nic, dnsNames, history, config, chooseFormat, press, shows } = vmPage(page);
+    await heading('VMs').waitFor();
+    await palette(page).type(MAIL.name);
+    await palette(page).selected('on hv-1').waitFor();
+    assert.equal(await palette(page).option('on hv-1').count(), 1);
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { level: 1, name: MAIL.name }).waitFor();
+    assert.match(await nic('eth0').innerText(), /52:54:00:7a:00:10.*10\.70\.0\.3\/24.*Gateway\s+10\.70\.0\.1/s);
+    assert.deepEqual(await dnsNames.allTextContents(), ['mail.ams1.example.net 10.70.0.3', 'mail 10.70.1.1']);
+    await history.nth(1).waitFor();
+    assert.equal(await config.textContent(), await client.vms.config(MAIL.id, 'cloud-init'));
+    await chooseFormat('Shell variables');
+    await config.getByText('VM_NIC1_MTU').waitFor();
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    await press('Copy');
+    await shows('Copied');
+    assert.equal(await page.evaluate('navigator.clipboard.readText()'), await client.vms.config(MAIL.id, 'env'));
+    assert.deepEqual(problems, []);
+  });
+
+  it('show markup as text, say what a format leaves out, and keep the history of a VM that is gone', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.181.0.0/28' });
+    await client.allocations.create({ network, vm_id: 'marked-vm', nic: 'eth0', hostname: MARKUP });
+    const { page } = await open('#/vms?text=marked-vm');
+    const { link, heading, shows, countImages, chooseFormat, act, history } = vmPage(page);
+    await link(MARKUP).click();
+    await heading(MARKUP).waitFor();
+    await chooseFormat('cloud-init meta-data');
+    await shows('The host name is left out');
+    assert.equal(await countImages(), 0);
+    await act('Release all addresses', 'Release');
+    await shows('No VM with this ID has an address');
+    await history.getByText('released by').waitFor();
+    await assertAccessible(page);
+  });
+});
+
+describe('the page of hypervisors', () => {
+  it('shows each agent and whether it is in step, and lets an operator give up on a silent one', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.181.1.0/28', unique_mac: true });
+    const bindings = [{ networks: [id] }];
+    await client.vms.set('hosted', { host: 'hv-well', nics: [{ name: 'eth0', networks: [id] }] });
+    const { page, problems } = await open('#/hypervisors');
+    const { form, row, link, heading, actOn, pressIn, countImages } = tablePage(page);
+    await heading('Hypervisors').waitFor();
+    await client.hosts.report('hv-well', { bindings });
+    await client.hosts.report('hv-ill', { bindings, problems: [MARKUP] });
+    assert.match(await row('hv-ill').innerText(), /Online.*Out of step.*<img/s);
+    assert.match(await row('hv-well').innerText(), /Online\s+(just now|1 minute ago)\s+In step\s+10\.181\.1\.0\/28/);
+    assert.equal(await countImages(), 0);
+    await assertAccessible(page);
+    assert.deepEqual(problems, []);
+
+    // An agent is offline after 90 seconds of silence.
+    const silent = (await client.hosts.list()).map((host) => ({ ...host, status: 'offline', in_step: false }));
+    await page.route('**/hosts', (route) => route.fulfill({ json: silent }));
+    await page.reload();
+    await pressIn('hv-ill', 'Declare dead');
+    await page.unroute('**/hosts');
+    await client.hosts.declareDead('hv-ill', { force: true });
+    await form.dialog.getByRole('checkbox').check();
+    await form.submit('Declare dead');
+    await actOn('hv-ill', 'Remove');
+    await row('hv-ill').waitFor({ state: 'detached' });
+    await link('hv-well').click();
+    await row('hosted').waitFor();
+  });
+});

@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { labelOf } from '../../src/web/words.ts';
+
+describe('labelOf', () => {
+  it('turns a key into words', () => {
+    assert.deepEqual(['dns_servers', 'cooldown_seconds', 'vm_id', 'other macs', 'constructor'].map(labelOf), [
+      'DNS servers',
+      'Cool-down seconds',
+      'VM ID',
+      'Other MACs',
+      'Constructor',
+    ]);
+  });
+});
