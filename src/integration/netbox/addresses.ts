@@ -25,7 +25,7 @@ const SLICE = 250;
 export type Source = Pick<IpRange, 'network'> & Partial<IpRange>;
 
 /** A requested address in its network. */
-export interface Placed extends Source {
+interface Placed extends Source {
   readonly body: AddressBody;
   /** Undefined: any free one. */
   readonly host?: Host;
@@ -80,10 +80,15 @@ export class Addresses {
     }
   }
 
-  /** Finds the network of the address in a body. */
-  async place(scope: Scope, body: AddressBody): Promise<Placed & { readonly host: Host }> {
-    const host = hostField('address', body.address);
-    return { body, host, network: await this.#prefixes.around(scope, 'address', host, vrfIdOf(body)) };
+  /** Finds the network of each address. */
+  async place(scope: Scope, bodies: readonly AddressBody[]): Promise<(Placed & { readonly host: Host })[]> {
+    const placed = [];
+    for (const body of bodies) {
+      if (placed.length > 0) await nextTurn();
+      const host = hostField('address', body.address);
+      placed.push({ body, host, network: await this.#prefixes.around(scope, 'address', host, vrfIdOf(body)) });
+    }
+    return placed;
   }
 
   /** Allocates all or nothing. A MAC that has an address in the network already gets the same one. */

@@ -162,8 +162,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   });
   route('POST', '/ipam/ip-addresses', AS.allocate, async (call) => {
     const { items, isList } = await server.readBody(call.ctx, checkAddresses);
-    const wanted = [];
-    for (const body of items) wanted.push(await addresses.place(call.scope, body));
+    const wanted = await addresses.place(call.scope, items);
     const [first] = wanted;
     if (isList || first?.body.description !== GATEWAY || !isPosted(first.network))
       return addedView(call, await addresses.add(call.scope, wanted), isList);

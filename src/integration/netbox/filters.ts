@@ -31,7 +31,11 @@ const BY_NETWORK = {
   },
   vrf_id: (text) => {
     const id = text === 'null' ? vrfId(DEFAULT_VRF) : wholeField('vrf_id', text);
-    return ({ vrf }) => vrfId(vrf) === id;
+    let last = { vrf: '', isMatch: false }; // networks come in the order of their VRFs, and an ID costs a hash
+    return ({ vrf }) => {
+      if (vrf !== last.vrf) last = { vrf, isMatch: vrfId(vrf) === id };
+      return last.isMatch;
+    };
   },
 } as const satisfies Filters<Test<Network>>;
 

@@ -273,7 +273,7 @@ describe('the NetBox API', () => {
     assert.equal(vrf.name, 'blue');
     await acme.create(`/prefixes/${id}/available-ips/`);
     assert.match((await acme.expect(409, 'POST', `/prefixes/${id}/available-ips/`, {})).detail, /quota/i);
-    const audit = (await admin('get', '/audit?actor=acme-pve')).body;
+    const audit = (await admin('get', '/audit?user=acme-pve')).body;
     assert.deepEqual(audit.map(({ action }) => action).sort(), ['ip_allocated', 'network_added']);
 
     const allocator = await tokenFor({ name: 'ci', role: 'allocator', tenant: 'acme' });
