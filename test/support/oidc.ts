@@ -44,7 +44,7 @@ export async function startProvider(
         client_id: clientId,
         client_secret: clientSecret,
         redirect_uris: [callback],
-        post_logout_redirect_uris: [new URL('/', callback).href],
+        post_logout_redirect_uris: [new URL('..', callback).href],
         grant_types: ['authorization_code', 'client_credentials'],
       },
     ],

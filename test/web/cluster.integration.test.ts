@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { OwnMembers, until } from '../support/programs/own-members.ts';
 import { callsOf } from './calls.ts';
@@ -18,6 +19,8 @@ describe('the overview of a cluster', () => {
         return has_leader && members.filter(({ healthy }) => healthy).length === count;
       });
     await untilHealthy(3);
+    // A site without a VM also asks for its hypervisors.
+    await new Client({ server: cluster.node(1).url }).ip.allocate({ vm_id: 'first' });
     const { page } = await openPage(browser, 'about:blank');
     const calls = callsOf(page);
     await page.goto(cluster.node(1).url);

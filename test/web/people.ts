@@ -4,15 +4,24 @@ import { freePorts } from '../support/programs/etcd.ts';
 import { startProvider } from '../support/oidc.ts';
 import { startServer } from '../support/server.ts';
 
-/** Starts a server at which people sign in. It stops after the test. @param roles of each person */
-export async function startWithPeople(t: TestContext, roles: Readonly<Record<string, readonly string[]>>) {
+/**
+ * Starts a server at which people sign in. It stops after the test.
+ *
+ * @param roles of each person
+ * @param proxy the URL of a proxy through which they come
+ */
+export async function startWithPeople(
+  t: TestContext,
+  roles: Readonly<Record<string, readonly string[]>>,
+  proxy?: string,
+) {
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const claimsOf = (name: string) => ({ preferred_username: name, groups: roles[name]?.map((role) => `${role}s`) });
-  const provider = await startProvider(`${url}/login/callback`, claimsOf);
+  const provider = await startProvider(`${proxy ?? url}/login/callback`, claimsOf);
   t.after(provider.stop);
   const settings = {
-    'public-url': url,
+    'public-url': proxy ?? url,
     'oidc-issuer': provider.issuer,
     'oidc-audience': provider.audience,
     'oidc-client-id': provider.clientId,

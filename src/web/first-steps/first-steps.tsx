@@ -29,7 +29,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   const builtIn = networks.find(({ id }) => id === 'default');
   const own = networks.filter((network) => network !== builtIn);
   const [network] = own;
-  const setup = `ippool setup libvirt --server ${urlOf('')}`;
+  const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${urlOf('')}`;
   const current = [network !== undefined, host !== undefined, hasAllocations].indexOf(false);
   return (
     <section class="first-steps" aria-labelledby="first-steps">
@@ -51,7 +51,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
             </p>
           )}
           {can('operate') && (
-            <p class="actions">
+            <p class="choices">
               <button type="button" class={network ? '' : 'primary'} onClick={() => setAdding(true)}>
                 {network ? 'Add another' : 'Add the first network'}
               </button>
@@ -66,14 +66,19 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
             <p class="text">The agent on {host.name} has registered. Its VMs get their addresses when they start.</p>
           ) : (
             <>
-              <p>Run this as root on a libvirt host. It creates a NAT network whose VMs boot with their addresses.</p>
+              <p>
+                Run this as root on a libvirt host
+                {network
+                  ? `, with its bridge in ${network.cidr} in place of br0.`
+                  : '. It creates a NAT network whose VMs boot with their addresses.'}
+              </p>
               <code class="block">{setup}</code>
-              <p class="actions">
+              <p class="choices">
                 <CopyButton text={setup} />
                 {can('admin') && <a href={linkTo('discovery', undefined, { add: '1' })}>Proxmox or a cloud instead</a>}
               </p>
               <p class="hint">
-                To serve your own subnet, add <code>--bridge br0</code>. Skip this step if your scripts call the API.
+                <code>--dry-run</code> only prints what it would do. Skip this step if your scripts call the API.
               </p>
             </>
           )}

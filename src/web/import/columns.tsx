@@ -50,7 +50,7 @@ export function Columns({ understood, choices, onChange }: ColumnsProps) {
           return (
             <tr key={index} class={field === IGNORE ? 'ignored' : ''}>
               <td class="text">{name}</td>
-              <td class="wide text hint">{values.join(', ')}</td>
+              <td class="wide text hint">{[...new Set(values)].join(', ')}</td>
               <td>
                 <select
                   aria-label={`Meaning of ${name}`}

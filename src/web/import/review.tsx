@@ -66,6 +66,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
   const isChecking = preview.choices !== choices;
   const error = run?.error ?? preview.error;
   const totals = run?.totals ?? checked?.totals;
+  const remarks = [...new Set([...(run?.warnings ?? []), ...preview.warnings])];
   const isRunning = run !== undefined && !run.totals && run.error === undefined;
   const isDone = run?.totals?.refused.length === 0;
   const isImportable =
@@ -87,11 +88,13 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
           </p>
         )}
         {totals && error === undefined && <Verdict totals={totals} checked={checked} isDry={!run?.totals} />}
-        {[...new Set([...(run?.warnings ?? []), ...preview.warnings])].map((text) => (
-          <p key={text} class="caution">
-            {reworded(text)}
-          </p>
-        ))}
+        {remarks.length > 0 && (
+          <ul class="caution">
+            {remarks.map((text) => (
+              <li key={text}>{reworded(text)}</li>
+            ))}
+          </ul>
+        )}
         <p class="tools">
           {isDone ? (
             <>

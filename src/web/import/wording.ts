@@ -1,5 +1,6 @@
 import { IGNORE } from '../../input/columns.ts';
 import { SETTINGS } from '../settings/network-settings.ts';
+import { labelOf } from '../words.ts';
 
 // The importer names fields as the API does, and choices by their flags. The page has words and controls for them.
 
@@ -25,7 +26,7 @@ const TITLES: Readonly<Record<string, string>> = {
 
 export function titleOf(field: string): string {
   const title = Object.hasOwn(TITLES, field) ? TITLES[field] : undefined;
-  return title ?? field.charAt(0).toUpperCase() + field.slice(1).replaceAll('_', ' ');
+  return title ?? labelOf(field);
 }
 
 const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] = [

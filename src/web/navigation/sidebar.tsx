@@ -59,7 +59,7 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
         {!session.has_clouds && can('admin') && (
           <a class="connect" href={linkTo('discovery', undefined, { add: '1' })} onClick={close}>
             <Icon name="plus" />
-            Connect a provider
+            Add a provider
           </a>
         )}
       </nav>

@@ -7,12 +7,13 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { labelOf } from '../words.ts';
 import { ProposalPage } from './proposal.tsx';
 import { concernsProposals, Status } from './status.tsx';
 
 const FILTERS: readonly Filter[] = [
-  { name: 'status', title: 'Status', options: PROPOSAL_STATUSES },
-  { name: 'kind', title: 'Kind', options: ACTION_KINDS },
+  { name: 'status', title: 'Status', options: PROPOSAL_STATUSES, titleOf: labelOf },
+  { name: 'kind', title: 'Kind', options: ACTION_KINDS, titleOf: labelOf },
   PROVIDER_FILTER,
   ...NETWORK_FILTERS,
   { name: 'plan', title: 'Plan', example: 'new-region' },

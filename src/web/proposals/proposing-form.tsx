@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Realization } from '../../client/client.ts';
 import { Command, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { type Confirmation, Confirmations } from './confirmation.tsx';
@@ -35,6 +35,11 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   const [reason, setReason] = useState('');
   const key = JSON.stringify(body);
   const confirmations = dryRun?.key === key ? dryRun.confirmations : undefined;
+  const shown = useRef<HTMLDivElement>(null);
+  // In a long form, the button is in view without the dry run above it.
+  useEffect(() => {
+    shown.current?.scrollIntoView({ block: 'nearest' });
+  }, [dryRun]);
   const isRealizing = 'realize' in body && body.realize === true;
   const terms = confirmations ? { dry_run: false, ...reasonOf(reason) } : isRealizing && { dry_run: true };
   const request = { ...body, ...terms };
@@ -50,7 +55,11 @@ export function ProposingForm<Body extends object>(props: ProposingProps<Body>) 
   return (
     <Dialog title={title} action={confirmations ? second : first} onClose={onClose} onSubmit={submit}>
       {children}
-      {confirmations && <Confirmations of={confirmations} />}
+      {confirmations && (
+        <div ref={shown}>
+          <Confirmations of={confirmations} />
+        </div>
+      )}
       {confirmations && <ReasonField value={reason} onInput={setReason} />}
       <Command method={method} path={path} body={request} />
     </Dialog>

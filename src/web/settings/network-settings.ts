@@ -93,7 +93,7 @@ export const SECTIONS: readonly Section[] = [
         label: 'Sticky period',
         kind: 'duration',
         empty: 0,
-        example: '7 days',
+        example: 'such as 7 days',
         hint: 'How long a returning VM gets its old address.',
       },
       {
@@ -101,7 +101,7 @@ export const SECTIONS: readonly Section[] = [
         label: 'Cool-down',
         kind: 'duration',
         empty: 0,
-        example: '10 minutes',
+        example: 'such as 10 minutes',
         hint: 'How long no other VM gets a released address.',
       },
       {
@@ -168,7 +168,7 @@ export const POOL_SETTINGS: readonly Setting[] = [
   { name: 'share', label: 'Share in percent', kind: 'number', example: 'instead of a range' },
   { name: 'purpose', label: 'Pool purpose', kind: 'text', example: 'dhcp, static, vip, or nat' },
   { name: 'strategy', label: 'Pool strategy', kind: 'text', choices: STRATEGIES },
-  { name: 'ttl', label: 'Default lease', kind: 'duration', example: '12 hours' },
+  { name: 'ttl', label: 'Default lease', kind: 'duration', example: 'such as 12 hours' },
   { name: 'min_ttl', label: 'Shortest lease', kind: 'duration' },
   { name: 'max_ttl', label: 'Longest lease', kind: 'duration' },
   { name: 'cooldown_seconds', label: 'Pool cool-down', kind: 'duration', example: "the network's" },

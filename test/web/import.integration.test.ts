@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { Client } from '../../src/client/client.ts';
+import { take } from '../../src/web/lists.ts';
+import { startSite } from '../cli/exchange/site.ts';
+import { workbookOf } from '../input/workbook.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
+import { importPage } from './pages/import.ts';
+import { MARKUP } from './site.ts';
+
+/** A console on the same kind of site as that of the command line. */
+async function start(t: TestContext) {
+  const site = await openNewSite(t, '#/import', ['--network', '10.6.0.0/24']);
+  return { ...site, ...importPage(site.page) };
+}
+
+async function contentsOf(client: Client) {
+  const networks = (await client.networks.list()).map(({ cidr, gateway, name, vlan }) => [cidr, gateway, name, vlan]);
+  const allocations = (await take(client.allocations.list({}))).map(
+    ({ ip, vm_id, hostname, mac, description, expires_at }) => [ip, vm_id, hostname, mac, description, expires_at],
+  );
+  return { networks: networks.sort(), allocations: allocations.sort() };
+}
+
+describe('the import page', () => {
+  it('shows how a CSV file is understood, changes nothing until asked, and then does what the command does', async (t) => {
+    const { client, page, problems, choose, meaningOf, press, shows, countImages } = await start(t);
+    const csv = Buffer.from(
+      [
+        'Servers of the Zürich office',
+        `IP Address;Subnet Mask;Default Gateway;Server;MAC Address;Notes;${MARKUP}`,
+        '10.7.0.1;255.255.255.0;10.7.0.1;;;router;',
+        `10.7.0.10;255.255.255.0;10.7.0.1;web1;52-54-00-12-34-56;café;${MARKUP}`,
+        '10.007.000.011;255.255.255.0;10.7.0.1;web2;;;',
+      ].join('\r\n'),
+      'latin1',
+    );
+    const before = await contentsOf(client);
+    const loaded = () =>
+      page.evaluate(`performance.getEntriesByType('resource').some(({ name }) => name.includes('console.review.'))`);
+    await shows('Choose a file');
+    assert.equal(await loaded(), false);
+    await choose('servers.csv', csv);
+    await shows('Would import 1 network and 2 allocations (1 left out)');
+    assert.equal(await loaded(), true);
+    await shows('line 3: 10.7.0.1 is the gateway');
+    await shows('set "Server" to "VM"');
+    const meanings = await Promise.all(['IP Address', 'Notes', 'Server'].map((each) => meaningOf(each).inputValue()));
+    assert.deepEqual(meanings, ['ip', 'description', 'ignore']);
+    await assertAccessible(page);
+    await meaningOf('Server').selectOption('vm_id');
+    await page.getByRole('group', { name: 'Addresses in the file' }).getByText('web1').waitFor();
+    assert.deepEqual(await contentsOf(client), before);
+
+    await press('Import');
+    await shows('Imported 1 network and 2 allocations');
+    const command = await startSite(t);
+    await command.import(csv, '--map=Server=vm_id');
+    assert.deepEqual(await contentsOf(client), await contentsOf(command.client));
+    assert.equal((await client.vms.get('web2')).vm_id, 'web2');
+    assert.equal(await countImages(), 0);
+    assert.deepEqual(problems, []);
+  });
+
+  it('does what the command does with a large workbook of several sheets', async (t) => {
+    const { client, problems, choose, press, shows } = await start(t);
+    // The library would unpack a sheet above 512 KiB in a worker.
+    const hosts = Array.from({ length: 1000 }, (_, n) => [
+      ...[`10.8.${1 + (n >> 8)}.${n & 255}`, `vm-${n}`, 'spare '.repeat(80).trim(), new Date('2099-01-31')],
+    ]);
+    const workbook = workbookOf({
+      Subnets: [
+        ['Subnet', 'Name', 'Gateway', 'VLAN'],
+        ['10.8.0.0/21', 'lab', '10.8.0.1', 108],
+      ],
+      Hosts: [['IP address', 'VM', 'Comment', 'Expires'], ...hosts],
+    });
+    await choose('site.xlsx', workbook);
+    await shows('Sheet "Subnets": the header is line 1, and each row is a network');
+    await press('Import');
+    await shows('Imported 1 network and 1000 allocations');
+    const command = await startSite(t);
+    await command.import(workbook);
+    assert.deepEqual(await contentsOf(client), await contentsOf(command.client));
+    assert.deepEqual(problems, []);
+  });
+
+  it('says what is wrong with a file, and offers the remedy', async (t) => {
+    const { client, page, choose, meaningOf, importButton, shows } = await start(t);
+    await choose('old.xls', Buffer.from([0xd0, 0xcf, 0x11, 0xe0]));
+    await shows('old.xls is an .xls workbook');
+    assert.equal(await importButton.isDisabled(), true);
+
+    await choose('list.csv', 'Wo,Wer,Bis\n10.6.0.5,a,03/04/2099\n');
+    await shows('set the column of addresses to "Address"');
+    await meaningOf('Wo').selectOption('ip');
+    await meaningOf('Bis').selectOption('expires_at');
+    await shows('choose the "Order of dates" in the options');
+    assert.equal(await importButton.isDisabled(), true);
+    await page.getByText('dates, VRF names').click();
+    await page.getByLabel('Order of dates').selectOption('dmy');
+    await shows('Would import 0 networks and 1 allocation');
+
+    await client.allocations.create({ network: 'default', ip: '10.6.0.5', vm_id: 'faster' });
+    await importButton.click();
+    await shows('Nothing is imported: 1 row refused');
+  });
+
+  it('imports the static hosts of a DHCP server, and an export of ippool', async (t) => {
+    const { client, page, choose, press, shows } = await start(t);
+    await choose('dnsmasq.conf', 'dhcp-host=52:54:00:00:00:01,10.6.0.9,db1\n');
+    await page.getByLabel('Host names are VM names').check();
+    await press('Import');
+    await shows('Imported 0 networks and 1 allocation');
+    assert.equal((await client.vms.get('db1')).vm_id, 'db1');
+
+    const other = await startSite(t);
+    await other.client.networks.add({ cidr: '10.9.0.0/24', name: 'exported' });
+    await choose('ippool.json', (await other.run('export')).stdout);
+    await shows('It is JSON');
+    await press('Import');
+    await shows(/^Imported/);
+    assert.equal((await client.networks.get('exported')).cidr, '10.9.0.0/24');
+  });
+});

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
+import { consolePage } from './pages/console.ts';
+import { push } from './sample-discovery.ts';
+import { consoleSite } from './site.ts';
+
+describe('the sidebar', () => {
+  it('has the daily pages first, and those for clouds only while a provider exists', async (t) => {
+    const { client, page, problems } = await openNewSite(t, '#/networks');
+    const pages = page.getByRole('navigation', { name: 'Pages' });
+    const linksIn = (name: string) => pages.getByRole('group', { name }).getByRole('link');
+    await pages.waitFor();
+    const first = (await pages.getByRole('link').allInnerTexts()).slice(0, 5);
+    assert.deepEqual(first, ['Overview', 'Networks', 'VMs', 'Allocations', 'Hypervisors']);
+    assert.equal(await linksIn('Clouds').count(), 0);
+
+    await pages.getByRole('link', { name: 'Add a provider' }).click();
+    await page.getByRole('dialog', { name: /provider/ }).waitFor();
+    await consolePage(page).visit('#/drift');
+    await pages.locator('[aria-current]', { hasText: 'Drift' }).waitFor();
+
+    await consolePage(page).visit('#/networks');
+    await push(client, 'hv-1', []);
+    await linksIn('Clouds').nth(2).waitFor();
+    assert.deepEqual(await linksIn('Clouds').allInnerTexts(), ['Discovery', 'Drift', 'Proposals']);
+    await client.providers.remove('hv-1');
+    await linksIn('Clouds').first().waitFor({ state: 'detached' });
+    assert.deepEqual(problems, []);
+  });
+
+  it('can be skipped with the keyboard, and is a menu in a narrow window', async () => {
+    const { page } = await (await consoleSite()).open('#/access/roles');
+    const { link, press, heading } = consolePage(page);
+    await page.locator('.roles').waitFor();
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await page.locator('main:focus').waitFor();
+    await page.setViewportSize({ width: 360, height: 740 });
+    await link('Audit').waitFor({ state: 'hidden' });
+    await press('Menu');
+    await assertAccessible(page);
+    await link('Audit').press('Enter');
+    await heading('Audit').waitFor();
+    await page.locator('.menu[aria-expanded=false]:focus').waitFor();
+  });
+});
+
+describe('a malformed link', () => {
+  it('shows a message, whether it opens the console or is followed in it', async () => {
+    const { page, problems } = await (await consoleSite()).open('#/networks/100%');
+    const { heading, link, shows, visit } = consolePage(page);
+    await heading('This link is malformed').waitFor();
+    await link('Go to Networks').click();
+    await shows('Add a network');
+    await visit('#/vms/%E0%A4%A');
+    await shows('#/vms/%E0%A4%A');
+    await assertAccessible(page);
+    assert.deepEqual(problems, []);
+  });
+});

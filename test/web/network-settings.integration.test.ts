@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { Page } from 'playwright-core';
+import { NetworkChange, NetworkRequest } from '../../src/api/schemas/networks.ts';
+import { PoolRequests } from '../../src/api/schemas/pools.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { startWithCloud } from './cloud.ts';
+import { openNewSite } from './new-site.ts';
+import { unfold } from './pages/form.ts';
+import { networksPage } from './pages/networks.ts';
+import { consoleSite } from './site.ts';
+
+/** Other ways to set the status or a tag. The remaining aliases say so in their descriptions. */
+const SHORTHANDS = ['drain', 'is_active', 'network_type', 'source', 'dhcp_enabled', 'tenant_id'];
+
+function settingsIn({ properties }: { properties: object }, ...except: string[]): string[] {
+  return Object.entries(properties)
+    .filter(([, { description = '' }]) => !description.startsWith('an alias of'))
+    .map(([name]) => name)
+    .filter((name) => ![...SHORTHANDS, ...except].includes(name))
+    .sort();
+}
+
+async function namesIn(page: Page): Promise<string[]> {
+  const names = await page.evaluate<string[]>(
+    `[...document.querySelectorAll('dialog [name]')].map(({ name }) => name)`,
+  );
+  return names.sort();
+}
+
+describe('the form of a network', () => {
+  it("has a field for everything in the API's schema, and warns if nobody can approve its subnet", async (t) => {
+    const { client, page } = await startWithCloud(t, 'one');
+    const { form, press, visit, askForSubnet } = networksPage(page);
+    const preview = async (fields = {}) => {
+      await askForSubnet('cloud');
+      await form.send('Preview', fields); // that is dry_run
+      await form.says('Nobody can approve this');
+    };
+    await visit('#/networks?add=1');
+    await preview({ CIDR: '10.1.1.0/24' });
+    assert.deepEqual(await namesIn(page), settingsIn(NetworkRequest, 'dry_run'));
+    await form.dialog.getByText('named ranges').click();
+    await press('Add a pool');
+    const ofPool = (await namesIn(page)).flatMap((name) => /^pools\[0\]\.(.*)/.exec(name)?.[1] ?? []);
+    assert.deepEqual(ofPool, settingsIn(PoolRequests.items));
+    await page.evaluate(`document.querySelectorAll('dialog details').forEach((each) => (each.open = true))`);
+    await assertAccessible(page);
+
+    const { id } = await client.networks.add({ cidr: '10.1.2.0/24' });
+    await visit(`#/networks/${id}`);
+    await press('Edit');
+    await preview();
+    // A change accepts only the current kind and VRF.
+    assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf'));
+  });
+
+  it('begins with the first address as gateway and sticky addresses, and folds rare settings away', async () => {
+    const { client, open } = await consoleSite();
+    const { page } = await open('#/networks?add=1');
+    const { form, act } = networksPage(page);
+    const added = async (cidr: string) => {
+      const { gateway, sticky_seconds } = await client.networks.get(cidr);
+      return [gateway, sticky_seconds];
+    };
+    await form.fill({ CIDR: '10.150.0.0/24' });
+    assert.equal(await page.getByLabel('Gateway address').inputValue(), '10.150.0.1');
+    assert.equal(await page.getByLabel('MTU').isVisible(), false);
+    await form.submit('Add');
+    assert.deepEqual(await added('10.150.0.0/24'), ['10.150.0.1', 86_400]);
+    await act('Add a network', 'Add', { CIDR: '10.150.1.7/32' });
+    assert.deepEqual(await added('10.150.1.7/32'), [null, 86_400]);
+  });
+
+  it('sends each kind of setting, changes it, and opens the field that is refused', async () => {
+    const { client, open } = await consoleSite();
+    const { page } = await open('#/networks?add=1');
+    const { form, press, visit } = networksPage(page);
+    const field = (name: string) => page.locator(`dialog [name=${name}]`);
+    const has = async (expected: object) => {
+      const network = await client.networks.get('complete');
+      assert.deepEqual(network, { ...network, ...expected });
+      return network;
+    };
+    await form.fill({ CIDR: '10.151.0.0/24', Name: 'complete', 'Gateway address': '10.151.0.254', MTU: 'jumbo' });
+    await form.dialog.getByText('Guest configuration').click();
+    assert.match(await form.refusal('Add'), /mtu .*68 to 65535/);
+    await page.locator('details[open] [name=mtu]:focus').waitFor();
+    await form.fill({
+      MTU: '9000',
+      Routes: '10.0.0.0/8 via 10.151.0.253',
+      'Cool-down': '90m',
+      'Exclude the first': '9',
+    });
+    await field('strategy').selectOption('lowest');
+    await field('unique_mac').check();
+    await page.getByLabel('Sticky addresses').uncheck();
+    await form.submit('Add', { 'Maximum addresses': '0' });
+    const { id } = await has({
+      ...{ gateway: '10.151.0.254', mtu: 9000, routes: [{ to: '10.0.0.0/8', via: '10.151.0.253' }] },
+      ...{ cooldown_seconds: 5400, sticky_seconds: 0, strategy: 'lowest', unique_mac: true, max_addresses: 0 },
+      excluded: ['10.151.0.1-10.151.0.9'],
+    });
+
+    await visit(`#/networks/${id}`);
+    await press('Edit');
+    assert.equal(await field('cooldown_seconds').inputValue(), '90 minutes');
+    await form.dialog.getByRole('combobox', { name: 'Gateway' }).selectOption('none');
+    await unfold(field('unique_mac'));
+    await field('unique_mac').uncheck();
+    await form.submit('Save', { CIDR: '10.151.0.0/23', 'Cool-down': '', 'Maximum addresses': '', Excluded: '' });
+    await has({
+      ...{ cidr: '10.151.0.0/23', gateway: null, cooldown_seconds: 0, unique_mac: false, max_addresses: null },
+      ...{ excluded: [], mtu: 9000 },
+    });
+  });
+
+  it("lets a template override its defaults, adds a container, and shows the API's warnings", async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-templates-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'templates.json'), '{"edge":{"gateway":"last","sticky_seconds":60}}');
+    const { client, page } = await openNewSite(t, '#/networks', ['--templates', join(folder, 'templates.json')]);
+    const { act, form, press } = networksPage(page);
+    await act('Add a network', 'Add', { CIDR: '10.1.0.0/24', Template: 'edge' });
+    const { gateway, sticky_seconds } = await client.networks.get('10.1.0.0/24');
+    assert.deepEqual([gateway, sticky_seconds], ['10.1.0.254', 60]);
+    await press('Add a network');
+    await form.dialog.getByLabel('Container').check();
+    await form.submit('Add', { CIDR: '10.0.0.0/8' });
+    assert.equal((await client.networks.get('10.0.0.0/8')).kind, 'container');
+    await act('Add a network', 'Add', { CIDR: '169.254.1.0/24' });
+    const warning = page.getByRole('alert').filter({ hasText: 'link-local' });
+    await warning.getByRole('button', { name: 'Dismiss' }).click();
+    await warning.waitFor({ state: 'detached' });
+  });
+});
