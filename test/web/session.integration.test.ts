@@ -68,7 +68,9 @@ describe('a session with a token', () => {
     await shows('Fullest networks');
     for (const [hash, selector] of [
       ['#/networks', '.tree'],
-      ['#/networks/default', '.legend'],
+      ['#/networks/default', '.addresses tr.free'],
+      ['#/networks/default?tab=map', '.legend'],
+      ['#/vms/seen', '.nic'],
       ['#/drift', '.drift'],
       ['#/allocations', '.list .address'],
       ['#/discovery', '.links'],
@@ -94,9 +96,9 @@ describe('a session with a token', () => {
     const { page, problems } = await openPage((await consoleSite()).browser, `${local}/#/networks/${id}`);
     await page.getByLabel('Token').fill(secret);
     await page.getByRole('button', { name: 'Sign in with the token' }).click();
-    await page.getByText('0 used, 0 cooling').waitFor();
+    await page.getByText('0 in use').waitFor();
     await admin.allocations.create({ network: id, vm_id: 'watched' });
-    await page.getByText('1 used, 0 cooling').waitFor();
+    await page.getByText('1 in use').waitFor();
     assert.deepEqual(problems, []);
   });
 
