@@ -14,6 +14,32 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
+/**
+ * Limits how long the caller waits for some work, which continues after that time.
+ *
+ * @param work may use `isLate` to begin nothing new once nobody waits for it
+ * @param onLate returns the result, or throws the error, for work that takes too long
+ */
+export async function within<T, L>(
+  ms: number,
+  work: (isLate: () => boolean) => Promise<T>,
+  onLate: () => L,
+): Promise<T | L> {
+  let isLate = false;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const late = new Promise<void>((resolve) => {
+    timer = setTimeout(() => {
+      isLate = true;
+      resolve();
+    }, ms);
+  });
+  try {
+    return await Promise.race([work(() => isLate), late.then(onLate)]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
 /** Exponential backoff: the delay after a failed attempt, in milliseconds. The first attempt is 1. */
 export function backoffMs(attempt: number, firstMs: number, maxMs: number): number {
   return Math.min(maxMs, firstMs * 2 ** (attempt - 1));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { backoffMs, retry, sleep } from '../src/retry.ts';
+import { backoffMs, retry, sleep, within } from '../src/retry.ts';
 
 describe('retry', () => {
   it('repeats a call until it succeeds', async () => {
@@ -37,6 +37,24 @@ describe('backoffMs', () => {
     assert.deepEqual(
       [1, 2, 3, 4, 5000].map((attempt) => backoffMs(attempt, 100, 500)),
       [100, 200, 400, 500, 500],
+    );
+  });
+});
+
+describe('within', () => {
+  it('returns the result of work that ends in time', async () => {
+    const work = () => Promise.resolve('done');
+    assert.equal(await within(60_000, work, () => 'late'), 'done');
+  });
+
+  it('stops waiting for work that takes too long, and tells the work', async () => {
+    let isLate = () => false;
+    const work = (given: () => boolean) => new Promise(() => (isLate = given));
+    assert.equal(await within(0, work, () => 'late'), 'late');
+    assert.equal(isLate(), true);
+    await assert.rejects(
+      within(0, work, () => assert.fail('too late')),
+      { message: 'too late' },
     );
   });
 });
