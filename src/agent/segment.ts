@@ -6,12 +6,16 @@ import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
+import { within } from '../retry.ts';
 import type { Place } from './record.ts';
 import type { Binding } from './settings.ts';
 
-/** How long a VM's start waits for dnsmasq; milliseconds. */
+/** How long the agent waits for dnsmasq; milliseconds. */
 const WAIT_MS = 20_000;
-const SLOW = `dnsmasq has not confirmed a change within ${WAIT_MS / 1000} s. Check the load of this host`;
+/** How long a VM's start waits for a dnsmasq that is busy; milliseconds. The hook gives up after 60 s. */
+const START_WAIT_MS = 45_000;
+const SLOW =
+  'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
 
 /** What is served at an address. */
 export type Content = Omit<Entry, 'ip' | 'subnet'>;
@@ -61,7 +65,11 @@ export class Segment {
 
   /** Waits until dnsmasq serves the entries. @param cidrs the networks of a NIC @returns why DHCP will not answer it */
   async confirm(cidrs: readonly string[]): Promise<string | undefined> {
-    const problem = await this.keeper.start();
+    const problem = await within(
+      START_WAIT_MS,
+      (isLate) => this.#answered(isLate),
+      () => SLOW,
+    );
     if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
     const { unreached } = this.#dnsmasq;
     return cidrs.every((cidr) => unreached.includes(cidr)) ? cidrs.map(unreachedText)[0] : undefined;
@@ -110,6 +118,14 @@ export class Segment {
     });
     this.#dnsmasq.files.replace(this.#subnets, entries);
     this.keeper.schedule();
+  }
+
+  /** Waits until dnsmasq has caught up, or has a problem that waiting does not solve. @returns the problem */
+  async #answered(isLate: () => boolean): Promise<string | undefined> {
+    let problem = await this.keeper.start();
+    while ((problem === SLOW || this.#dnsmasq.isSilent) && this.keeper.isRunning && !isLate())
+      problem = await this.keeper.wait();
+    return problem;
   }
 
   #subnetOf({ vrf, ip }: Place): Subnet | undefined {

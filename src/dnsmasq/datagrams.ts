@@ -12,6 +12,12 @@ const ANSWER_MS = 10_000;
 /** `version.bind CH TXT`, which dnsmasq answers itself; RFC 1035, section 4.1. */
 const QUERY = Buffer.from('\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x10\0\x03', 'latin1');
 
+/** More than the DHCP sockets of dnsmasq hold with the kernel's default buffers. */
+const MAX_QUEUED = 512;
+
+/** dnsmasq has not answered in time. It may only be busy. */
+export class NoAnswer extends Error {}
+
 /** The address of this host in a subnet; undefined if it has none. Sends nothing. */
 export async function localAddressIn(cidr: Cidr): Promise<string | undefined> {
   const ip = formatAddress(cidr.family, firstHost(cidr));
@@ -46,7 +52,7 @@ export function isIn(cidr: Cidr, ip: string): boolean {
  * handled those that came before. dnsmasq does not promise this order; the integration test checks it.
  *
  * @returns false if nothing listens on that address
- * @throws Error if there is no answer in time
+ * @throws NoAnswer
  */
 export async function roundTrip(serverIp: string): Promise<boolean> {
   try {
@@ -58,8 +64,24 @@ export async function roundTrip(serverIp: string): Promise<boolean> {
   } catch (cause) {
     if ((cause as Error).name !== 'AbortError') return false;
     const remedy = 'Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
-    throw new Error(`dnsmasq did not answer a DNS query on ${serverIp}. ${remedy}`, { cause });
+    throw new NoAnswer(`dnsmasq did not answer a DNS query on ${serverIp}. ${remedy}`, { cause });
   }
+}
+
+/**
+ * Waits until dnsmasq has read the DHCP requests that are queued. It reads only one for each turn of its loop, and all changed files
+ * first, so a steady flow of changes would make its socket overflow. The wait is limited, because the queue may be another server's.
+ *
+ * @throws NoAnswer
+ */
+export async function drainDhcp(serverIp: string): Promise<void> {
+  for (let turn = 0; turn < MAX_QUEUED && isDhcpQueued(); turn++) await roundTrip(serverIp);
+}
+
+function isDhcpQueued(): boolean {
+  // NUMBER: LOCAL:PORT REMOTE:PORT STATE SEND-QUEUE:RECEIVE-QUEUE, with hexadecimal numbers. The ports are 67 and 547.
+  const queued = /^ *\d+: \w+:(?:0043|0223) \S+ \w+ \w+:0*[1-9A-F]/m;
+  return ['udp', 'udp6'].some((name) => queued.test(readIfExists(`/proc/net/${name}`) ?? ''));
 }
 
 /** Releases a lease in the name of its client. @param serverIp the address of dnsmasq in the lease's subnet */

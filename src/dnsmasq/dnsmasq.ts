@@ -4,7 +4,7 @@ import { PoolError } from '../errors.ts';
 import { flock } from '../host/flock.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { type Configuration, configurationOf, isDynamicIn } from './configuration.ts';
-import { hasTentativeAddress, isIn, localAddressIn, release, roundTrip } from './datagrams.ts';
+import { drainDhcp, hasTentativeAddress, isIn, localAddressIn, NoAnswer, release, roundTrip } from './datagrams.ts';
 import type { OwnFiles } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
@@ -39,6 +39,7 @@ export class Dnsmasq {
   #configuration: Configuration | undefined;
   #isBehind = true;
   #isServing = false;
+  #isSilent = false;
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<string | undefined> | undefined;
 
@@ -78,9 +79,11 @@ export class Dnsmasq {
       try {
         const problem = await this.#pass();
         this.#isBehind = false;
+        this.#isSilent = false;
         return problem;
       } catch (error) {
         this.#isBehind = true;
+        this.#isSilent = error instanceof NoAnswer;
         this.#isServing = false;
         return (error as Error).message;
       }
@@ -104,6 +107,11 @@ export class Dnsmasq {
     return this.#isServing;
   }
 
+  /** Whether the last {@link sync} has failed only because dnsmasq did not answer in time. */
+  get isSilent(): boolean {
+    return this.#isSilent;
+  }
+
   /** Makes the next {@link sync} repair the files, and check all leases. */
   repair(): void {
     this.#files.distrust();
@@ -118,7 +126,7 @@ export class Dnsmasq {
 
   /** @returns why dnsmasq does not serve all entries, although it has forgotten the removed ones */
   async #pass(): Promise<string | undefined> {
-    await this.#files.write(this.#note);
+    await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
@@ -155,7 +163,7 @@ export class Dnsmasq {
     return isOutdated ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 
-  readonly #note = ({ ip, formerMac, needsReload }: Change): void => {
+  readonly #note = ({ ip, formerMac, needsReload = false }: Change): void => {
     this.#isSettled = false;
     this.#needsReload ||= needsReload;
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);
@@ -169,6 +177,7 @@ export class Dnsmasq {
     this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
+      await drainDhcp(first.ip);
       const stale = await this.#staleLeases(first.ip);
       for (const lease of stale) {
         const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
@@ -188,18 +197,21 @@ export class Dnsmasq {
   /** The leases of addresses that have changed, and those that another client holds on one of our addresses. */
   async #staleLeases(server: string): Promise<Lease[]> {
     // dnsmasq rewrites the file in place, so one read may miss leases.
-    const read = () => readIfExists(this.#leasesFile) ?? '';
-    const first = read();
+    const first = this.#readLeases();
     await roundTrip(server);
     const stale = new Map<string, Lease>();
     for (const [ip, mac] of this.#changed) if (mac !== undefined && !ip.includes(':')) stale.set(ip, { ip, mac });
-    for (const lease of [...new Set([first, read()])].flatMap(parseLeases)) {
+    for (const lease of [...new Set([first, this.#readLeases()])].flatMap(parseLeases)) {
       const mac = this.#files.get(lease.ip)?.mac;
       // An IPv6 lease does not name the MAC of its client.
       const isStale = 'mac' in lease ? mac !== undefined && mac !== lease.mac : this.#changed.has(lease.ip);
       if (isStale) stale.set(lease.ip, lease);
     }
     return [...stale.values()];
+  }
+
+  #readLeases(): string {
+    return readIfExists(this.#leasesFile) ?? '';
   }
 }
 

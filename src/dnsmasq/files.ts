@@ -2,12 +2,10 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
+import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
-import { createFolder, createUnnoticed, FILES_PER_TURN, Folder, readIfExists, writeAtomically } from './folder.ts';
+import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
 import { configText, dhcpLine, domainsOf, hostsLine, macIn, optionLines } from './format.ts';
-
-/** dnsmasq goes through all its hosts for each file that it notices. For more addresses than this, one reload is cheaper. */
-const MAX_NOTICED_CHANGES = 50;
 
 /** A change of the files that dnsmasq must follow. */
 export interface Change {
@@ -16,7 +14,14 @@ export interface Change {
   /** The MAC that was served the address until now. */
   readonly formerMac?: string | undefined;
   /** dnsmasq reads a new file by itself, but forgets DHCP lines and options only when it reloads. */
-  readonly needsReload: boolean;
+  readonly needsReload?: boolean;
+}
+
+/** The new text of a file; undefined: it is removed. */
+interface Edit {
+  readonly folder: Folder;
+  readonly key: string;
+  readonly text: string | undefined;
 }
 
 /**
@@ -80,27 +85,29 @@ export class Files {
     this.#needsScan = true;
   }
 
-  /** Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time. */
-  async write(onChange: (change: Change) => void): Promise<void> {
+  /**
+   * Writes the files that are out of date. After an error, the next call continues. Only one call may run at a time.
+   *
+   * @param countLeases how many leases dnsmasq has
+   */
+  async write(onChange: (change: Change) => void, countLeases: () => number): Promise<void> {
     try {
       if (this.#needsScan) await this.#scan();
-      const blocks = new Map<string, string[]>();
-      if (this.#isAllDirty) {
-        this.#writeSubnets(onChange);
-        for (const block of this.#hosts.keys) blocks.set(block, []);
-      }
-      let changes = 0;
-      for (const [index, ip] of [...this.#dirty].entries()) {
-        this.#dirty.delete(ip);
-        if (this.#writeDhcp(ip, changes < MAX_NOTICED_CHANGES ? writeAtomically : createUnnoticed, onChange)) changes++;
-        const block = blockOf(ip);
-        if (blocks.has(block)) blocks.get(block)?.push(ip);
-        else blocks.set(block, [ip]);
+      const edits = await this.#findEdits(onChange);
+      if (edits.length === 0) return;
+      const files = edits.length;
+      const needsReload =
+        edits.some(({ folder, key }) => folder === this.#dhcp && folder.get(key) !== undefined) ||
+        isReloadCheaper({
+          files,
+          names: this.#entries.size + files,
+          leases: countLeases(),
+          dhcpLines: this.#dhcp.size,
+        });
+      onChange({ needsReload });
+      for (const [index, { folder, key, text }] of edits.entries()) {
+        folder.set(key, text, needsReload ? writeUnnoticed : writeNoticed);
         if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
-      }
-      for (const [block, ips] of blocks) {
-        this.#writeHosts(block, ips, onChange);
-        await nextTurn();
       }
     } catch (cause) {
       this.#needsScan = true; // a folder may have been removed, and a scan makes everything dirty again
@@ -108,11 +115,33 @@ export class Files {
     }
   }
 
+  async #findEdits(onChange: (change: Change) => void): Promise<Edit[]> {
+    const edits: Edit[] = [];
+    const blocks = new Map<string, string[]>();
+    if (this.#isAllDirty) {
+      this.#writeSubnets(onChange);
+      for (const block of this.#hosts.keys) blocks.set(block, []);
+    }
+    for (const [index, ip] of [...this.#dirty].entries()) {
+      this.#dirty.delete(ip);
+      edits.push(...this.#dhcpEdit(ip, onChange));
+      const block = blockOf(ip);
+      if (blocks.has(block)) blocks.get(block)?.push(ip);
+      else blocks.set(block, [ip]);
+      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+    }
+    for (const [index, [block, ips]] of [...blocks].entries()) {
+      edits.push(...this.#hostsEdit(block, ips, onChange));
+      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+    }
+    return edits;
+  }
+
   async #scan(): Promise<void> {
     createFolder(this.#dir);
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
       // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
-      if (folder.create()) writeAtomically(this.configPath, configText(this.#dir, this.#subnets, this.#own));
+      if (folder.create()) writeNoticed(this.configPath, configText(this.#dir, this.#subnets, this.#own));
       await folder.scan();
     }
     this.#needsScan = false;
@@ -121,7 +150,7 @@ export class Files {
 
   #writeSubnets(onChange: (change: Change) => void): void {
     const config = configText(this.#dir, this.#subnets, this.#own);
-    if (readIfExists(this.configPath) !== config) writeAtomically(this.configPath, config);
+    if (readIfExists(this.configPath) !== config) writeNoticed(this.configPath, config);
     const options = new Map(this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]));
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
       if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
@@ -130,17 +159,16 @@ export class Files {
     this.#isAllDirty = false;
   }
 
-  /** @returns whether the file has changed */
-  #writeDhcp(ip: string, create: typeof writeAtomically, onChange: (change: Change) => void): boolean {
+  #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {
     const entry = this.#entries.get(ip);
-    const former = this.#dhcp.get(ip);
-    if (!this.#dhcp.set(ip, entry && dhcpLine(entry), create)) return false;
-    onChange({ ip, formerMac: macIn(former), needsReload: former !== undefined || create === createUnnoticed });
-    return true;
+    const [former, text] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
+    if (text === former) return [];
+    onChange({ ip, formerMac: macIn(former) });
+    return [{ folder: this.#dhcp, key: ip, text }];
   }
 
   /** @param ips the addresses of the block that may be missing from its file */
-  #writeHosts(block: string, ips: readonly string[], onChange: (change: Change) => void): void {
+  #hostsEdit(block: string, ips: readonly string[], onChange: (change: Change) => void): Edit[] {
     const formerLines = this.#hosts.get(block)?.match(/.*\n/g) ?? [];
     const former = new Map(formerLines.map((line) => [line.split(' ', 1).join(), line]));
     const all = [...new Set([...former.keys(), ...ips])].sort();
@@ -148,13 +176,14 @@ export class Files {
       const entry = this.#entries.get(ip);
       return entry && blockOf(ip) === block ? hostsLine(entry, this.#domains) : undefined;
     });
-    if (!this.#hosts.set(block, lines.join('') || undefined)) return;
-    onChange({ needsReload: false });
+    const text = lines.join('') || undefined;
+    if (text === this.#hosts.get(block)) return [];
     for (const [index, ip] of all.entries()) {
       // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
       const isLeaseStale = parseAddress(ip)?.family === 4 && former.has(ip) && former.get(ip) !== lines[index];
-      if (isLeaseStale) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)), needsReload: false });
+      if (isLeaseStale) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)) });
     }
+    return [{ folder: this.#hosts, key: block, text }];
   }
 }
 

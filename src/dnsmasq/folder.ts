@@ -1,4 +1,14 @@
-import { chmodSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseAddress } from '../net/address.ts';
@@ -24,6 +34,10 @@ export class Folder {
     return this.#texts.keys();
   }
 
+  get size(): number {
+    return this.#texts.size;
+  }
+
   /** The text of a file when it was last read or written. */
   get(key: string): string | undefined {
     return this.#texts.get(key);
@@ -47,21 +61,12 @@ export class Folder {
     this.#texts = texts;
   }
 
-  /**
-   * @param text undefined: remove the file
-   * @param create how to write a file that does not exist yet
-   * @returns whether the file has changed
-   */
-  set(key: string, text: string | undefined, create = writeAtomically): boolean {
+  /** @param text undefined: remove the file @returns whether the file has changed */
+  set(key: string, text: string | undefined, write = writeNoticed): boolean {
     if (text === this.#texts.get(key)) return false;
-    const path = join(this.#path, PREFIX + key.replace('/', '_'));
-    if (text === undefined) {
-      rmSync(path, { force: true });
-      this.#texts.delete(key);
-    } else {
-      (this.#texts.has(key) ? writeAtomically : create)(path, text);
-      this.#texts.set(key, text);
-    }
+    write(join(this.#path, PREFIX + key.replace('/', '_')), text);
+    if (text === undefined) this.#texts.delete(key);
+    else this.#texts.set(key, text);
     return true;
   }
 }
@@ -73,27 +78,47 @@ export function createFolder(path: string): boolean {
   return isNew;
 }
 
+/** Replaces a file atomically, and dnsmasq reads it at once. @param text undefined: remove the file */
+export function writeNoticed(path: string, text: string | undefined): void {
+  if (text === undefined) rmSync(path, { force: true });
+  else withTemporary(path, text, (temporary) => renameSync(temporary, path));
+}
+
+/**
+ * The same, but dnsmasq reads the file only at its next reload, which must follow: the file is missing for a moment. dnsmasq watches
+ * for writes, removals, and new names from a rename, but not for links.
+ */
+export function writeUnnoticed(path: string, text: string | undefined): void {
+  const former = hidden(path, 'old');
+  const moveAside = () => {
+    if (existsSync(path)) renameSync(path, former);
+  };
+  if (text === undefined) moveAside();
+  else {
+    withTemporary(path, text, (temporary) => {
+      moveAside();
+      linkSync(temporary, path);
+    });
+  }
+  rmSync(former, { force: true });
+}
+
 /** Writes a file that dnsmasq can read. It is not synced, because every start repairs the files. */
-export function writeAtomically(path: string, text: string): void {
-  writeAndPlace(path, text, renameSync);
-}
-
-/** Creates a file that dnsmasq reads only at its next reload: it watches for writes and renames, but not for links. */
-export function createUnnoticed(path: string, text: string): void {
-  writeAndPlace(path, text, linkSync);
-}
-
-function writeAndPlace(path: string, text: string, place: (from: string, to: string) => void): void {
-  // dnsmasq ignores names that begin with a dot.
-  const temporary = join(dirname(path), `.${basename(path)}.tmp`);
+function withTemporary(path: string, text: string, place: (temporary: string) => void): void {
+  const temporary = hidden(path, 'tmp');
   rmSync(temporary, { force: true }); // a crash may have left it linked to the file
   try {
     writeFileSync(temporary, text);
     chmodSync(temporary, 0o644);
-    place(temporary, path);
+    place(temporary);
   } finally {
     rmSync(temporary, { force: true });
   }
+}
+
+/** dnsmasq ignores names that begin with a dot. */
+function hidden(path: string, extension: string): string {
+  return join(dirname(path), `.${basename(path)}.${extension}`);
 }
 
 export function readIfExists(path: string): string | undefined {

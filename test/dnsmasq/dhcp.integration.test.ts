@@ -139,7 +139,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());
   });
 
-  it('serves a large batch, which dnsmasq reads in one reload instead of file by file', async () => {
+  it('serves a large batch', async () => {
     const requests = Array.from({ length: 100 }, (_, index) => {
       const mac = index === 99 ? macOf(29) : 'auto';
       return {
@@ -153,10 +153,6 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     assert.equal((await send('POST', 'allocations/bulk', { atomic: true, requests })).warning, '');
     assert.equal((await discover(29)).ip, '10.88.0.200');
     assert.deepEqual(await host.resolve('A', 'batch-99.vm.test'), ['10.88.0.200']);
-    assert.deepEqual(
-      (await host.run('cat dnsmasq.log')).match(/(?<=inotify: .*dhcp\/ippool-)10\.88\.0\.(?:101|200)/g),
-      ['10.88.0.101'],
-    );
   });
 
   it('moves a floating address, with the shortest lease', async () => {

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isReloadCheaper } from '../../src/dnsmasq/cost.ts';
+
+describe('isReloadCheaper', () => {
+  const crowded = { names: 20_000, leases: 500, dhcpLines: 500 };
+  const cases = [
+    ['one start on a crowded host', { ...crowded, files: 2 }, false],
+    ['three starts on a crowded host', { ...crowded, files: 6 }, true],
+    ['three starts before any guest has a lease', { ...crowded, leases: 0, files: 6 }, false],
+    ['a hundred starts in a small network', { names: 250, leases: 100, dhcpLines: 200, files: 110 }, false],
+    ['a hundred addresses among 20,000 DHCP lines', { names: 20_000, leases: 0, dhcpLines: 20_000, files: 110 }, false],
+  ] as const;
+  for (const [name, load, expected] of cases)
+    it(`is ${String(expected)} for ${name}`, () => assert.equal(isReloadCheaper(load), expected));
+});
