@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,6 +9,8 @@ import { flock } from '../host/flock.ts';
 import type { VmRecord } from './record.ts';
 
 const VERSION = 1;
+/** A file name has at most 255 bytes. */
+const MAX_STEM = 255 - '.json.tmp'.length;
 
 /** What dnsmasq serves besides the VMs of this host. */
 export interface SavedNetworks {
@@ -59,7 +62,7 @@ export class StateFolder {
 
   /** Only one call for a VM may run at a time. @param record undefined: forget the VM @throws Error with the remedy */
   writeVm(id: string, record: VmRecord | undefined): Promise<void> {
-    return this.#write(join('vms', `${encodeURIComponent(id)}.json`), record);
+    return this.#write(join('vms', `${stemOf(id)}.json`), record);
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
@@ -97,6 +100,13 @@ export class StateFolder {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
     }
   }
+}
+
+/** The name of a VM's file, without the extension. No encoded ID contains a plus sign. */
+function stemOf(id: string): string {
+  const encoded = encodeURIComponent(id);
+  if (encoded.length <= MAX_STEM) return encoded;
+  return `${encoded.slice(0, 100)}+${createHash('sha256').update(id).digest('hex')}`;
 }
 
 /** Syncs a folder, or writes and syncs a file. */
