@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { parseRecord, recordOf, unitText, type Unit } from '../../../src/store/replicated/record.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { RECORD } from '../../../src/store/replicated/names.ts';
+import { isHostEvent } from '../../../src/system/hosts/reducer.ts';
 import { RandomLog } from './random-log.ts';
 import { Reader } from './reader.ts';
 
@@ -59,15 +60,24 @@ for (let format = 1; format <= FORMAT; format++) {
       }
     });
 
+    const unitsOf = (isAdmitted: boolean) =>
+      lines.flatMap(({ units = [], admitted = [] }) => units.filter((_, i) => admitted.includes(i) === isAdmitted));
+
     it('has every claim that a change can make, held and refused', () => {
-      const kinds = (isAdmitted: boolean) => {
-        const units = lines.flatMap(({ units = [], admitted = [] }) =>
-          units.filter((_, i) => admitted.includes(i) === isAdmitted),
-        );
-        return [...new Set(units.flatMap(({ claims }) => claims.map(([kind]) => kind)))].sort();
-      };
+      const kinds = (isAdmitted: boolean) =>
+        [...new Set(unitsOf(isAdmitted).flatMap(({ claims }) => claims.map(([kind]) => kind)))].sort();
       const all = ['clear', 'hold', 'own', 'same', 'take'];
       assert.deepEqual([kinds(true), kinds(false)], [all, all]);
+    });
+
+    if (format < 6) return;
+    it('has every event of hosts, admitted and refused', () => {
+      const types = (isAdmitted: boolean) =>
+        [
+          ...new Set(unitsOf(isAdmitted).flatMap(({ events }) => events.filter(isHostEvent).map(({ type }) => type))),
+        ].sort();
+      const all = ['host_declared_dead', 'host_removed', 'host_reported'];
+      assert.deepEqual([types(true), types(false)], [all, all]);
     });
   });
 }

@@ -4,6 +4,7 @@ import type { TokenTable } from '../../../src/access/token-table.ts';
 import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/system/decide.ts';
+import type { HostEvent } from '../../../src/system/hosts/events.ts';
 import type { SystemState } from '../../../src/system/state.ts';
 import type { DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
@@ -57,6 +58,7 @@ export class RandomLog {
       if (this.#format > 1 && this.#random.below(4) === 0) return this.#decideAccess(node.access.tokens, at);
       if (this.#format > 2 && this.#random.below(6) === 0) return this.#decideSite(node.site.system, at);
       if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
+      if (this.#format > 5 && this.#random.below(4) === 0) return this.#decideHost(at);
       node.reducer.pool.advance(at);
       return decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
     } catch (error) {
@@ -104,6 +106,19 @@ export class RandomLog {
         { type: 'resources_observed', ...listing, resources: [{ kind: 'vm', id }] },
         { type: 'resources_missed', ...listing, ids: [id] },
         { type: 'provider_removed', ...origin },
+      ]),
+    ];
+  }
+
+  #decideHost(at: number): HostEvent[] {
+    const origin = { name: this.#random.pick(['hv1', 'hv2']), at, actor: 'test', request_id: `q${this.#steps}` };
+    const report = { type: 'host_reported', networks: ['n0'], problems: [], ...origin } as const;
+    return [
+      this.#random.pick<HostEvent>([
+        report,
+        { ...report, named_by_cidr: ['n0'], problems: ['dnsmasq is not running'], restored_at: EPOCH },
+        { type: 'host_declared_dead', ...origin },
+        { type: 'host_removed', ...origin },
       ]),
     ];
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { AccessReducer } from '../../../src/access/reducer.ts';
 import { ProviderReducer } from '../../../src/drift/observed/reducer.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
+import { HostReducer } from '../../../src/system/hosts/reducer.ts';
 import { SystemReducer } from '../../../src/system/reducer.ts';
 import { Reducers, type DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
@@ -24,7 +25,7 @@ export class Reader {
   readonly reducer = new PoolReducer();
   readonly access = new AccessReducer();
   readonly site = new SystemReducer();
-  readonly reducers = new Reducers([this.reducer, this.access, this.site, new ProviderReducer()]);
+  readonly reducers = new Reducers([this.reducer, this.access, this.site, new ProviderReducer(), new HostReducer()]);
   readonly replica: Replica;
   /** Positions of the units that took effect. */
   readonly admitted: number[] = [];
