@@ -45,6 +45,10 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await assertRefused(host, '--name lab --cidr 10.31.0.0/24', 2, /--cidr differs/);
   });
 
+  it('keeps dnsmasq from searching all names for the short name of each lease', async () => {
+    await host.run('grep -x dhcp-fqdn /var/lib/libvirt/dnsmasq/lab.conf');
+  });
+
   it('serves IPv4 and IPv6', async () => {
     await host.define({ name: 'web1', nics: nicXml('network', 'lab', mac(1)) });
     await host.run('virsh start web1; virsh autostart web1');

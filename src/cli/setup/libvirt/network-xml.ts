@@ -64,6 +64,11 @@ export function newXml(segment: Segment): string {
       return new XmlElement('ip', { family: `ipv${cidr.family}`, address, prefix: String(cidr.prefixLength) });
     }),
   ]);
+  if (domain) {
+    // With a domain, dnsmasq would also serve the short name of each lease, and search all names for each one at every new lease.
+    const option = new XmlElement('dnsmasq:option', { value: 'dhcp-fqdn' });
+    root.children.push(new XmlElement('dnsmasq:options', {}, [option]));
+  }
   return boundXml(format(root), segment);
 }
 
