@@ -17,6 +17,13 @@ interface Comparison {
   readonly ratio: Spread;
 }
 
+interface Case {
+  readonly name: string;
+  /** Lines of shell, in which $1 is the number of a VM. */
+  readonly hook: string;
+  readonly isKnown: boolean;
+}
+
 interface Boot {
   readonly pool: number;
   readonly comparisons: readonly Comparison[];
@@ -29,8 +36,7 @@ const DNSMASQ = '/var/lib/dnsmasq';
 const EXPORT_SETTINGS = 'export IPPOOL_HOOK_SETTINGS=$PWD/hook.conf';
 const PREPARE = `${quoted(HOOK)} vm prepare begin - < $1.domain`;
 
-/** Lines of shell, in which $1 is the number of a VM. */
-const CASES = [
+const CASES: readonly Case[] = [
   { name: 'first start of a VM', hook: PREPARE, isKnown: false },
   { name: 'later start', hook: PREPARE, isKnown: true },
   {
@@ -50,24 +56,28 @@ export const boot: Suite<Boot> = {
     const host = await Host.make();
     try {
       await setUp(host, pool, progress);
-      progress(`a storm of ${starts} starts`);
-      const storm = await host.run(`${EXPORT_SETTINGS}; cd ${quoted(ROOT)}
-        nsenter --net=/run/netns/guests ${quoted(process.execPath)} --import tsx test/bench/boot/storm.ts 1 ${starts}`);
-      const comparisons: Comparison[] = [];
       let next = starts + 1;
-      for (const each of CASES) {
+      const comparisonOf = async (each: Case, pairs: number): Promise<Comparison> => {
         const medians = [];
         for (let round = 1; round <= rounds; round++, next += 2 * pairs) {
           progress(`${each.name}, round ${round}`);
           medians.push(await compare(host, each, next, pairs));
         }
-        comparisons.push({
+        return {
           name: each.name,
           curlMs: spreadOf(medians.map(({ curl }) => curl)),
           hookMs: spreadOf(medians.map(({ hook }) => hook)),
           ratio: spreadOf(medians.map(({ curl, hook }) => hook / curl)),
-        });
-      }
+        };
+      };
+      // Before the storm: with its leases, the time of dnsmasq would hide that of the hook.
+      const comparisons: Comparison[] = [];
+      for (const each of CASES) comparisons.push(await comparisonOf(each, pairs));
+      progress(`a storm of ${starts} starts`);
+      const storm = await host.run(`${EXPORT_SETTINGS}; cd ${quoted(ROOT)}
+        nsenter --net=/run/netns/guests ${quoted(process.execPath)} --import tsx test/bench/boot/storm.ts 1 ${starts}`);
+      const crowded = { name: `first start, with ${starts} leases`, hook: PREPARE, isKnown: false };
+      comparisons.push(await comparisonOf(crowded, 2));
       return { pool, comparisons, storm: JSON.parse(storm) as Storm };
     } finally {
       await host.machine.stop();
@@ -98,7 +108,10 @@ export const boot: Suite<Boot> = {
           ...[formatNumber(storm.seconds, 1), formatSpread(storm.hookMs, 0), formatSpread(storm.leaseMs, 0)],
         ],
       ],
-      notes: ['Each guest sends one DISCOVER as soon as its hook has returned.', ...new Set(storm.refusals)],
+      notes: [
+        'Each guest sends one DISCOVER as soon as its hook has returned, and waits up to 30 s for the answer.',
+        ...new Set(storm.refusals),
+      ],
     },
   ],
   plots: () => [],
@@ -139,7 +152,7 @@ async function setUp(host: Host, pool: number, progress: Progress): Promise<void
 }
 
 /** One round, timed by the shell: spawning from Node would add the same large cost to both sides. @returns the medians, in ms */
-async function compare(host: Host, { hook, isKnown }: (typeof CASES)[number], first: number, pairs: number) {
+async function compare(host: Host, { hook, isKnown }: Case, first: number, pairs: number) {
   const last = first + 2 * pairs - 1;
   for (let number = first; number <= last; number++)
     for (const [kind, xml] of Object.entries(inputOf(number)))
