@@ -1,7 +1,7 @@
 import {
   chmodSync,
-  existsSync,
   linkSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -91,7 +91,8 @@ export function writeNoticed(path: string, text: string | undefined): void {
 export function writeUnnoticed(path: string, text: string | undefined): void {
   const former = hidden(path, 'old');
   const moveAside = () => {
-    if (existsSync(path)) renameSync(path, former);
+    if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) renameSync(path, former);
+    else rmSync(path, { force: true });
   };
   if (text === undefined) moveAside();
   else {
