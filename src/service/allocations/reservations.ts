@@ -8,6 +8,7 @@ import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 import { reservationOf } from '../../pool/event-records.ts';
 import type { Reservation } from '../../pool/reservation.ts';
+import { refuseReasonOfHold } from '../core/held-addresses.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -60,10 +61,11 @@ export class Reservations {
     return this.#resolve(scope, text, id, vrf);
   }
 
-  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link refuseReasonOfHold} */
   add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
     const id = newId('res', this.#random);
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+      refuseReasonOfHold(spec.reason);
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
         throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {
@@ -76,7 +78,7 @@ export class Reservations {
     });
   }
 
-  /** Ends a reservation. @throws PoolError `reservation_not_found`, and as the precondition */
+  /** Ends a reservation. @throws PoolError `reservation_not_found`, `address_reserved` for a hold, and as the precondition */
   remove(
     scope: Scope,
     text: string,

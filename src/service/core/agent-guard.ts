@@ -13,7 +13,7 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Assurances } from './decision.ts';
-import { decideHold, type HeldAddress, heldIn, isReservedByUser } from './held-addresses.ts';
+import { decideHold, type HeldAddress, heldIn, holdOf, reservationAt } from './held-addresses.ts';
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
@@ -44,6 +44,8 @@ export class AgentGuard {
         if (!held.has(network)) held.set(network, heldIn(network));
         refuseHeld(event, held.get(network) ?? []);
       }
+      if (event.type === 'reservation_removed' && assurances.withdrawnOn === undefined)
+        this.#refuseRemoval(holdOf(network, network.reservations.get(event.reservation)));
       this.#checkNetwork(network, event);
       const isTaken = event.type === 'ip_updated' || event.type === 'ip_adopted' || event.type === 'ip_released';
       return isTaken ? this.#holdFor(network, event, origin, assurances) : [];
@@ -62,15 +64,17 @@ export class AgentGuard {
     if (!before || before.size > 1n || before.vm_id === '') return [];
     if (event.type === 'ip_released' && event.reason === 'network_removed') return [];
     const serving = this.#serving(network, before.attributes);
-    const findHeld = () => heldIn(network).find((held) => held.offset === before.offset);
-    if (!isSameVm(before.vm_id, event.vm_id)) refuseHandOver(event, [...serving, ...(findHeld()?.hosts ?? [])]);
     // An agent that is offline serves an address until the end that it has heard of.
     const isCutShort = event.type === 'ip_released' || endOf(event) < endOf(before.attributes);
     const staying = isCutShort ? [] : this.#serving(network, event);
     const leaving = serving.filter((host) => !staying.includes(host) && host !== withdrawnOn);
-    // Reservations cannot overlap, and the other one already keeps the address from other VMs.
-    if (leaving.length === 0 || isReservedByUser(network, before.offset)) return [];
-    const held = findHeld();
+    const isHandedOver = !isSameVm(before.vm_id, event.vm_id);
+    if (leaving.length === 0 && !isHandedOver) return [];
+    const reservation = reservationAt(network, before.offset);
+    const held = holdOf(network, reservation);
+    if (isHandedOver) refuseHandOver(event, [...serving, ...(held?.hosts ?? [])]);
+    // Reservations cannot overlap, and that of a user already keeps the address from other VMs.
+    if (leaving.length === 0 || (reservation && !held)) return [];
     const hosts = [...new Set([...(held?.hosts ?? []), ...leaving])];
     return decideHold({ network, offset: before.offset, owner: event, id: held?.id }, hosts, origin);
   }
@@ -81,6 +85,17 @@ export class AgentGuard {
     return [host, migrating_to].filter(
       (name): name is string => name !== undefined && this.#hosts.serves(name, network.id),
     );
+  }
+
+  /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */
+  #refuseRemoval(held: HeldAddress | undefined): void {
+    const host = held?.hosts.find((name) => this.#hosts.serves(name, held.network.id));
+    if (!held || host === undefined) return;
+    const ip = held.network.ipAt(held.offset);
+    const text =
+      `${ip} is held because the agent on ${host} may still be serving it. ` +
+      `Stop the VM and wait for that agent, or declare ${host} dead if it is off`;
+    throw new PoolError('address_reserved', text, { ip, network: held.network.id, host });
   }
 
   #refuseAwaited({ id, cidrText }: Network): void {

@@ -1,6 +1,8 @@
+import { invalid } from '../../errors.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
+import type { Reservation } from '../../pool/reservation.ts';
 import { newId, numbersFrom } from './id.ts';
 
 /** Followed by the names of the hosts, which contain no spaces. */
@@ -19,19 +21,35 @@ export interface HeldAddress {
   readonly id: string;
 }
 
+/** Undefined for the reservation of a user. */
+export function holdOf(network: Network, reservation: Reservation | undefined): HeldAddress | undefined {
+  if (!reservation?.reason.startsWith(REASON)) return undefined;
+  const { id, first, last, owner, reason, expires_at } = reservation;
+  // An import, or an earlier release, accepts any reason.
+  if (!owner || first !== last || expires_at !== undefined) return undefined;
+  return { network, offset: first, owner, hosts: reason.slice(REASON.length).split(' '), id };
+}
+
 export function heldIn(network: Network): HeldAddress[] {
-  return [...network.reservations.values()].flatMap(({ id, first, last, owner, reason }) =>
-    owner && first === last && reason.startsWith(REASON)
-      ? [{ network, offset: first, owner, hosts: reason.slice(REASON.length).split(' '), id }]
-      : [],
-  );
+  return [...network.reservations.values()].flatMap((reservation) => holdOf(network, reservation) ?? []);
+}
+
+/** The reservation or hold that includes an address. They cannot overlap. */
+export function reservationAt(network: Network, offset: bigint): Reservation | undefined {
+  for (const each of network.reservations.values()) if (each.first <= offset && offset <= each.last) return each;
+  return undefined;
 }
 
 /** Whether a reservation other than a hold includes an address. */
 export function isReservedByUser(network: Network, offset: bigint): boolean {
-  for (const { first, last, reason } of network.reservations.values())
-    if (first <= offset && offset <= last && !reason.startsWith(REASON)) return true;
-  return false;
+  const reservation = reservationAt(network, offset);
+  return reservation !== undefined && !holdOf(network, reservation);
+}
+
+/** For the reservation of a user. @throws PoolError `invalid_request` if it would pass for a hold */
+export function refuseReasonOfHold(reason: string): void {
+  if (!reason.startsWith(REASON)) return;
+  throw invalid('reason', `"${REASON.trim()}" marks the addresses that ippool holds for agents. Use other words`);
 }
 
 /** Holds an address for exactly these hosts; for none, the hold ends. @param held with an `id` if it is held already */

@@ -92,7 +92,8 @@ export class Hosts {
         () => network.id,
         (origin) => {
           const held = confirmed(this.#options.pool.network(network.id));
-          return { events: held.flatMap((each) => decideLetGo(each, name, origin)), result: undefined };
+          const events = held.flatMap((each) => decideLetGo(each, name, origin));
+          return { events, assurances: { withdrawnOn: name }, result: undefined };
         },
       );
     }

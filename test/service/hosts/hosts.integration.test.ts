@@ -48,6 +48,25 @@ describe('hosts', () => {
     assert.deepEqual(await admin.networks.reservations('lan'), []);
   });
 
+  it('keep a user from removing a hold, unless its host has stopped serving the network', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await admin.vms.delete('vm1');
+    const [id = ''] = await hv1.held('vm1');
+    await assert.rejects(admin.networks.unreserve('lan', id), { code: 'address_reserved', message: /hv1/ });
+    assert.equal(await hv1.declare(2), '10.9.0.3');
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    await hv1.hosts.report('hv1', { bindings: [{ networks: ['other'] }] });
+    await admin.networks.unreserve('lan', id);
+  });
+
+  it('refuse a reservation that would pass for a hold', async (t) => {
+    const { admin } = await start(t);
+    await admin.vms.delete('vm1');
+    const [hold] = await admin.networks.reservations('lan');
+    const forged = { range: '10.9.0.5', vm_id: 'vm5', reason: hold?.reason ?? '' };
+    await assert.rejects(admin.networks.reserve('lan', forged), { code: 'invalid_request', message: /reason/ });
+  });
+
   it('release only as the holder, and never during a migration (rule 2)', async (t) => {
     const { admin, hv1, hv2, placeOf } = await start(t);
     await hv2.hosts.releaseVm('hv2', 'vm1');
