@@ -26,6 +26,8 @@ export interface Decision<T> {
   readonly also?: readonly DomainEvent[];
   /** With exclusive access: the IDs of networks that it concerns even if it has no events in them. */
   readonly concerns?: readonly string[] | undefined;
+  /** With exclusive access: the events of a dry run, which the guard of the agents checks as it would in a commit. */
+  readonly uncommitted?: readonly PoolEvent[] | undefined;
   readonly assurances?: Assurances | undefined;
   readonly result: T;
 }

@@ -177,8 +177,9 @@ export class Transactions {
   /** Decides as {@link commit} does, after the same changes and with the same errors, and commits nothing. */
   dryRun<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
     return this.commit(scope, affected, (origin, hold, own) => {
-      const { events, result } = decide(origin, hold, own);
-      this.#quotas.charge(scope, this.#mirror.withMirroredEvents(scope, events, origin));
+      const { events, assurances, result } = decide(origin, hold, own);
+      const mirrored = this.#mirror.withMirroredEvents(scope, events, origin);
+      this.#quotas.charge(scope, this.#agents?.protect(mirrored, origin, assurances) ?? mirrored);
       return { events: [], result };
     });
   }
@@ -208,6 +209,7 @@ export class Transactions {
         this.#pool.advance(origin.at);
         const decided = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
         const decision = this.#guard.permit(scope, decided);
+        if (decided.uncommitted) this.#agents?.protect(decided.uncommitted, origin, decided.assurances);
         const guarded = this.#agents?.protect(decision.events, origin, decided.assurances) ?? decision.events;
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, guarded));
         if (this.#heapShare) refuseGrowth(events, this.#heapShare);

@@ -101,8 +101,9 @@ export class Imports {
       }
       if (draft.subjects) access.open(draft.subjects);
       const { summary, removed } = draft;
-      const isCommitted = !dryRun && isWhole && summary.refused.length === 0;
-      return { events: isCommitted ? [...removed, ...draft.events] : [], result: { summary, removed } };
+      const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
+      if (dryRun) return { events: [], uncommitted: events, result: { summary, removed } };
+      return { events: isWhole ? events : [], result: { summary, removed } };
     });
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
     for (const event of removed) await this.#commit(run, () => ({ events: [event], result: undefined }));

@@ -10,7 +10,6 @@ import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Assurances, Decide, Decision, Hold } from '../core/decision.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
@@ -47,7 +46,6 @@ interface VmChangesOptions {
   readonly matcher: SlotMatcher;
   readonly realms: Realms;
   readonly transactions: Transactions;
-  readonly quotas: Quotas;
   readonly counters: AllocationCounters;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -158,15 +156,10 @@ export class VmChanges {
     decide: Decide<T, A>,
     { dryRun }: ChangeOptions,
   ): Promise<T> {
-    const { transactions, quotas } = this.#options;
+    const { transactions } = this.#options;
     // No claim covers an address that a hook has just allocated through another node.
     await transactions.latest();
-    if (!dryRun) return transactions.commit(scope, affected, decide);
-    return transactions.commit(scope, affected, (...all) => {
-      const { events, result } = decide(...all);
-      quotas.charge(scope, events);
-      return { events: [], result };
-    });
+    return dryRun ? transactions.dryRun(scope, affected, decide) : transactions.commit(scope, affected, decide);
   }
 
   #adding(scope: Scope, declaration: Declaration): Subject {

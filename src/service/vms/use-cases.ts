@@ -3,7 +3,6 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Listing } from '../allocations/listing.ts';
-import type { Quotas } from '../core/quotas.ts';
 import { Attachments } from './attachments.ts';
 import { VmChanges } from './changes.ts';
 import { VmDirectory } from './directory.ts';
@@ -21,7 +20,6 @@ interface VmOptions extends AllocationsOptions {
   readonly renumberings: RenumberingTable;
   readonly tenants: TenantTable;
   readonly listing: Listing;
-  readonly quotas: Quotas;
   readonly counters: AllocationCounters;
 }
 

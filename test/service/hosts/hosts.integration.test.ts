@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import type { HostVmRequest } from '../../../src/api/schemas/hosts.ts';
 import { startLan } from '../../agent/service.ts';
@@ -65,6 +66,22 @@ describe('hosts', () => {
     const [hold] = await admin.networks.reservations('lan');
     const forged = { range: '10.9.0.5', vm_id: 'vm5', reason: hold?.reason ?? '' };
     await assert.rejects(admin.networks.reserve('lan', forged), { code: 'invalid_request', message: /reason/ });
+  });
+
+  it('refuse a dry run as they refuse the request', async (t) => {
+    const { app, admin } = await start(t);
+    const id = (await admin.vms.get('vm1')).nics[0]?.addresses[0]?.allocation_id ?? '';
+    const handOver = { vm_id: 'other', mac: macOf(7), force: true };
+    await assert.rejects(admin.allocations.previewUpdate(id, handOver), { code: 'address_taken' });
+    const exported = JSON.parse(await text(admin.export()));
+    await admin.vms.delete('vm1');
+
+    const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
+    const restored = { networks: ['default'], problems: [], restored_at: app.clock.now };
+    app.reducers.apply({ type: 'host_reported', name: 'hv2', ...restored, ...origin });
+    const nics = [{ name: 'eth0', networks: ['lan'] }];
+    await assert.rejects(admin.vms.set('vm2', { nics }, { dry_run: true }), { code: 'agents_pending' });
+    await assert.rejects(admin.import(exported, { dryRun: true }), { code: 'agents_pending' });
   });
 
   it('release only as the holder, and never during a migration (rule 2)', async (t) => {

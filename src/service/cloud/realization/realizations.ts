@@ -217,7 +217,7 @@ export class Realizations {
         );
         const networks = new Map([...stateOf([...before, ...changed]).networks].map((each) => [each.id, each]));
         const decision = { events, also: [...own, ...also], result: { result, isDryRun, networks, proposing } };
-        return isDryRun ? { events: [], result: guard.permit(scope, decision).result } : decision;
+        return isDryRun ? { events: [], uncommitted: events, result: guard.permit(scope, decision).result } : decision;
       }),
     );
   }
