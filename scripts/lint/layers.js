@@ -32,7 +32,7 @@ export const LAYERS = {
   // layer 2
   'api/': { imports: ['net/', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
   'store/': {
-    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'retry.ts', 'host/flock.ts'],
+    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'retry.ts', 'host/flock.ts', 'host/folder.ts'],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
@@ -50,7 +50,7 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'dnsmasq/': { imports: ['net/', 'errors.ts', 'host/flock.ts'], node: true },
+  'dnsmasq/': { imports: ['net/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
   // layer 3
   'service/': {
     imports: [
@@ -60,7 +60,7 @@ export const LAYERS = {
     ],
     packages: ['async-mutex'],
   },
-  'oidc/': { imports: ['access/', 'errors.ts'], packages: ['jose', 'openid-client'], node: true },
+  'oidc/': { imports: ['access/', 'errors.ts', 'retry.ts'], packages: ['jose', 'openid-client'], node: true },
   // layer 4
   'http/': {
     imports: [

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { closeSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
-import { flock } from '../host/flock.ts';
+import { lockFolder, syncFolder, unwritableText } from '../host/folder.ts';
 import type { VmRecord } from './record.ts';
 
 const VERSION = 1;
@@ -39,16 +39,12 @@ export class StateFolder {
 
   /** Creates the folder and locks it. @throws PoolError `usage`, `data_locked` */
   static async open(dir: string, log: Log): Promise<StateFolder> {
-    let lock: number;
-    try {
-      mkdirSync(join(dir, 'vms'), { recursive: true, mode: 0o700 });
-      lock = openSync(dir, 'r');
-    } catch (error) {
-      throw new PoolError('usage', unwritable(dir, error), { field: 'state_dir' }, error);
-    }
-    if (await flock(lock, 0)) return new StateFolder(dir, lock, log);
-    closeSync(lock);
-    throw new PoolError('data_locked', `Another agent uses ${dir}. Stop it, or use another state folder`);
+    const lock = await lockFolder(dir, {
+      create: () => mkdirSync(join(dir, 'vms'), { recursive: true, mode: 0o700 }),
+      unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: 'state_dir' }, cause),
+      locked: () => new PoolError('data_locked', `Another agent uses ${dir}. Stop it, or use another state folder`),
+    });
+    return new StateFolder(dir, lock, log);
   }
 
   readVms(): VmRecord[] {
@@ -92,10 +88,10 @@ export class StateFolder {
     const path = join(this.#dir, name);
     try {
       if (content) {
-        await sync(`${path}.tmp`, JSON.stringify({ version: VERSION, content }));
+        await writeDurably(`${path}.tmp`, JSON.stringify({ version: VERSION, content }));
         await rename(`${path}.tmp`, path);
       } else await rm(path, { force: true });
-      await sync(dirname(path));
+      await syncFolder(dirname(path));
     } catch (cause) {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
     }
@@ -109,11 +105,10 @@ function stemOf(id: string): string {
   return `${encoded.slice(0, 100)}+${createHash('sha256').update(id).digest('hex')}`;
 }
 
-/** Syncs a folder, or writes and syncs a file. */
-async function sync(path: string, text?: string): Promise<void> {
-  const file = await open(path, text === undefined ? 'r' : 'w');
+async function writeDurably(path: string, text: string): Promise<void> {
+  const file = await open(path, 'w');
   try {
-    if (text !== undefined) await file.writeFile(text);
+    await file.writeFile(text);
     await file.sync();
   } finally {
     await file.close();
@@ -121,6 +116,5 @@ async function sync(path: string, text?: string): Promise<void> {
 }
 
 function unwritable(dir: string, cause: unknown): string {
-  const remedy = 'Make sure that the agent can write to this folder and that its disk is not full, or use another one';
-  return `Cannot write the state of the agent in ${dir} (${(cause as Error).message}). ${remedy}`;
+  return unwritableText('the state of the agent', dir, cause);
 }

@@ -1,7 +1,7 @@
-import { accessSync, closeSync, constants, openSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
-import { flock } from '../host/flock.ts';
+import { lockFolder } from '../host/folder.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { type Configuration, configurationOf, isDynamicIn } from './configuration.ts';
 import { drainDhcp, hasTentativeAddress, isIn, localAddressIn, NoAnswer, release, roundTrip } from './datagrams.ts';
@@ -54,17 +54,16 @@ export class Dnsmasq {
   /** Creates the folder and locks it, but changes none of its files. @throws PoolError `usage`, `data_locked` */
   static async open(path: string, own: OwnFiles = {}): Promise<Dnsmasq> {
     const dir = resolve(path);
-    let lock: number;
-    try {
-      createFolder(dir);
-      accessSync(dir, constants.W_OK);
-      lock = openSync(dir, 'r');
-    } catch (error) {
-      throw new PoolError('usage', unwritable(dir, error), { field: '--dnsmasq' }, error);
-    }
-    if (await flock(lock, 0)) return new Dnsmasq(dir, own, lock);
-    closeSync(lock);
-    throw new PoolError('data_locked', `Another ippool process uses ${dir}. Stop it, or use another --dnsmasq folder`);
+    const lock = await lockFolder(dir, {
+      create: () => {
+        createFolder(dir);
+        accessSync(dir, constants.W_OK);
+      },
+      unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: '--dnsmasq' }, cause),
+      locked: () =>
+        new PoolError('data_locked', `Another ippool process uses ${dir}. Stop it, or use another --dnsmasq folder`),
+    });
+    return new Dnsmasq(dir, own, lock);
   }
 
   /**

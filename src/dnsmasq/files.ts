@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { unwritableText } from '../host/folder.ts';
 import { parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
 import { isReloadCheaper } from './cost.ts';
@@ -202,6 +203,5 @@ function blockOf(ip: string): string {
 
 /** The message for an error of the file system. */
 export function unwritable(dir: string, cause: unknown): string {
-  const remedy = 'Make sure that the user who runs ippool can write to this folder, and that its disk is not full';
-  return `Cannot write the files for dnsmasq in ${dir} (${(cause as Error).message}). ${remedy}`;
+  return unwritableText('the files for dnsmasq', dir, cause);
 }

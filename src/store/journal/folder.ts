@@ -2,6 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { syncFolder as sync } from '../../host/folder.ts';
 
 /*
  *   ippool-data/
@@ -75,8 +76,7 @@ export async function makeFolder(dir: string): Promise<void> {
 /** Makes renames and new names in a folder durable. @throws PoolError `data_io` */
 export async function syncFolder(dir: string): Promise<void> {
   try {
-    const handle = await open(dir, constants.O_RDONLY | constants.O_DIRECTORY);
-    await handle.sync().finally(() => handle.close());
+    await sync(dir);
   } catch (cause) {
     throw ioError(`sync folder ${dir}`, cause);
   }
