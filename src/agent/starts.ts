@@ -3,7 +3,7 @@ import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, type Client, Unreachable, type Vm } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
-import { backoffMs, retry, sleep } from '../retry.ts';
+import { backoffMs, retry, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Follower } from './follower.ts';
 import type { Reconciler } from './reconciler.ts';
@@ -120,8 +120,8 @@ export class Starts {
     };
     const cached = intent.reason === 'migrate' || intent.force ? undefined : this.#fromCache(before, started, vm);
     const request = { ...intent, ...(hostname !== undefined && { hostname }), nics: this.#nicsOf(vm) };
-    const ask = (abandoned?: AbortSignal) =>
-      this.#slots.runExclusive(() => (abandoned?.aborted ? undefined : this.#ask(before, request)));
+    const ask = (isLate?: () => boolean) =>
+      this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request)));
     const view = cached ? await this.#unlessAway(ask) : await retry(ask, pauseAfter).catch(refuseUnknown);
     if (!view) return { record: cached ?? started, isCached: true };
     // A guest that boots has no use for an address that it had before.
@@ -162,16 +162,12 @@ export class Starts {
   }
 
   /** Undefined if the service does not respond in time, or cannot decide now. */
-  async #unlessAway(ask: (abandoned: AbortSignal) => Promise<HostVm | undefined>): Promise<HostVm | undefined> {
-    const answered = new AbortController();
-    const patience = sleep(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, answered.signal);
+  async #unlessAway(ask: (isLate: () => boolean) => Promise<HostVm | undefined>): Promise<HostVm | undefined> {
     try {
-      return await Promise.race([ask(answered.signal), patience.then(() => undefined)]);
+      return await within(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, ask, () => undefined);
     } catch (error) {
       if (isAway(error)) return undefined;
       throw error;
-    } finally {
-      answered.abort();
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Metric, Sample } from '../http/metrics/sample.ts';
+import { within } from '../retry.ts';
 import type { Cluster, ClusterState } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
@@ -91,12 +92,7 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
 }
 
 /** Undefined: it failed, or takes too long. */
-async function inTime<T>(response: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), WAIT_MS)));
-  try {
-    return await Promise.race([response.catch(() => undefined), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function inTime<T>(response: Promise<T>): Promise<T | undefined> {
+  const nothing = () => undefined;
+  return within(WAIT_MS, () => response.catch(nothing), nothing);
 }

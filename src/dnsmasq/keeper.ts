@@ -1,3 +1,4 @@
+import { within } from '../retry.ts';
 import type { Dnsmasq } from './dnsmasq.ts';
 
 /** How often failed work is retried, and a restart of dnsmasq is looked for; milliseconds. */
@@ -61,10 +62,11 @@ export class Keeper {
   /** Waits a limited time until dnsmasq serves the entries. @returns what has prevented that */
   async wait(): Promise<string | undefined> {
     const { waitMs, slowText } = this.#options;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<string>((resolve) => (timer = setTimeout(resolve, waitMs, slowText)));
-    const problem = await Promise.race([this.#sync(), late]);
-    clearTimeout(timer);
+    const problem = await within(
+      waitMs,
+      () => this.#sync(),
+      () => slowText,
+    );
     if (problem === slowText) this.#note(problem);
     return problem;
   }

@@ -9,6 +9,7 @@ import {
   None,
 } from 'openid-client';
 import { PoolError } from '../errors.ts';
+import { within } from '../retry.ts';
 import { boundedFetch } from './bounded-fetch.ts';
 
 /** Signatures with a public key. A shared secret, or none, would let the holder of a public key sign. */
@@ -147,12 +148,11 @@ export class Provider {
   }
 
   async #wait(): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, WAIT_MS);
-    });
-    await Promise.race([this.#lookup, late]);
-    clearTimeout(timer);
+    await within(
+      WAIT_MS,
+      async () => this.#lookup,
+      () => undefined,
+    );
   }
 
   async #lookUp(): Promise<void> {

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { within } from '../../retry.ts';
 
 /** The commit that is under way may still take effect. */
 const UNKNOWN = 'The store did not respond in time, so the outcome is unknown: repeat the request';
@@ -11,23 +12,11 @@ const UNKNOWN = 'The store did not respond in time, so the outcome is unknown: r
  * @throws PoolError `store_unavailable`
  */
 export function withTimeout<T>(ms: number | undefined, work: (isLate: () => boolean) => Promise<T>): Promise<T> {
-  return ms === undefined ? work(() => false) : within(ms, work);
+  return ms === undefined ? work(() => false) : within(ms, work, refuseLate);
 }
 
-async function within<T>(ms: number, work: (isLate: () => boolean) => Promise<T>): Promise<T> {
-  let isLate = false;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      isLate = true;
-      reject(new PoolError('store_unavailable', UNKNOWN, { retry_after: 1 }));
-    }, ms);
-  });
-  try {
-    return await Promise.race([work(() => isLate), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function refuseLate(): never {
+  throw new PoolError('store_unavailable', UNKNOWN, { retry_after: 1 });
 }
 
 export function unavailable(reason: string): PoolError {
