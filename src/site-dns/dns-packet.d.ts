@@ -1,7 +1,8 @@
 // The codecs of dns-packet for parts of a message, which @types/dns-packet leaves out.
 declare module 'dns-packet' {
   interface Codec {
-    encode(text: string): Buffer;
+    encode(text: string, into?: Buffer): Buffer;
+    encodingLength(text: string): number;
     /** `bytes` is the number of bytes that the last call has read. */
     readonly decode: { (message: Buffer, offset: number): string; readonly bytes: number };
   }

@@ -6,6 +6,9 @@ import { formatAddress, parseAddress } from '../net/address.ts';
 // neither the class NONE nor records without data, which updates need, and because a zone may have types that it cannot decode.
 
 const TYPES = { A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, TXT: 16, AAAA: 28, DNAME: 39, TSIG: 250 } as const;
+const TYPE_NAMES: ReadonlyMap<number, RecordType> = new Map(
+  (Object.keys(TYPES) as RecordType[]).map((type) => [TYPES[type], type]),
+);
 const CLASSES = { IN: 1, NONE: 254, ANY: 255 } as const;
 const CODES = 'NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE';
 const OPCODE_UPDATE = 5 << 11;
@@ -59,7 +62,8 @@ export function updateMessage(zone: string, updates: readonly Update[]): Buffer 
 
 export function encodeRecord({ name, type, class: kind = 'IN', ttl, data }: DnsRecord): Buffer {
   const body = isText(type) && data !== '' ? packet.record(type).encode(data) : sized(Buffer.from(data, 'latin1'));
-  return Buffer.concat([packet.name.encode(name), uint(TYPES[type], 2), uint(CLASSES[kind], 2), uint(ttl, 4), body]);
+  const owner = packet.name.encode(name, Buffer.allocUnsafe(packet.name.encodingLength(name)));
+  return Buffer.concat([owner, uint(TYPES[type], 2), uint(CLASSES[kind], 2), uint(ttl, 4), body]);
 }
 
 /** @throws Error for a malformed message */
@@ -79,7 +83,7 @@ export function decodeResponse(message: Buffer): Response {
   for (let index = 0; index < count; index++) {
     const offset = at;
     const name = readName();
-    const type = typeOf(message.readUInt16BE(at));
+    const type = TYPE_NAMES.get(message.readUInt16BE(at));
     const bytes = message.subarray(at + 10, at + 10 + message.readUInt16BE(at + 8));
     if (type === 'TSIG' && index === count - 1) return { code, records, signature: { data: bytes, offset } };
     if (type !== undefined && index < answers) {
@@ -97,7 +101,7 @@ export function txtData(...strings: readonly string[]): string {
 }
 
 export function uint(value: number, length: number): Buffer {
-  const bytes = Buffer.alloc(length);
+  const bytes = Buffer.allocUnsafe(length);
   bytes.writeUIntBE(value, 0, length);
   return bytes;
 }
@@ -110,10 +114,6 @@ export function sized(bytes: Buffer): Buffer {
 /** Whether the data of a type is an address or a name. These are the types that ippool publishes. */
 export function isText(type: RecordType): type is 'A' | 'AAAA' | 'PTR' {
   return type === 'A' || type === 'AAAA' || type === 'PTR';
-}
-
-function typeOf(number: number): RecordType | undefined {
-  return (Object.keys(TYPES) as RecordType[]).find((type) => TYPES[type] === number);
 }
 
 function canonical(text: string): string {

@@ -17,7 +17,7 @@ type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
 /** For the time slicer: the cost of one address. */
-const STEPS = 32;
+const STEPS = 100;
 
 export interface NamesOptions {
   readonly pool: AddressSpace;

@@ -57,14 +57,18 @@ export class SiteDns {
 
   /** Does what is due in each zone, independently of the others. Never rejects. */
   async sync(): Promise<void> {
-    if (!this.#options.isLeader()) return this.#resign();
+    if (!this.#options.isLeader()) {
+      this.#resign();
+      return;
+    }
     const { names, zones, end } = (this.#term ??= this.#begin());
     try {
       await names.settle();
     } catch (error) {
       if (end.signal.aborted) return;
       this.#options.log.warn(`could not read the names for DNS; will retry: ${(error as Error).message}`);
-      return this.#resign();
+      this.#resign();
+      return;
     }
     await Promise.all(zones.map((zone) => zone.run()));
   }

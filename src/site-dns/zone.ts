@@ -11,7 +11,7 @@ const NAMES_PER_UPDATE = 50;
 /** How many problems of a zone are listed and logged. */
 const MAX_LISTED = 20;
 /** For the time slicer: the cost of decoding a record or planning a name. */
-const STEPS = 16;
+const STEPS = 50;
 
 export interface ZoneOptions {
   readonly server: Pick<DnsServer, 'transfer' | 'probe' | 'update'>;
