@@ -47,14 +47,35 @@ resource "restapi_object" "vm" {
   }
 }
 
+# Only reads the VM, once for each NIC. The response of restapi_object.vm is unknown in the plan of any change, even of a new host name.
+# Outputs that came from it would make the plan replace every resource that cannot change its address or MAC in place.
+resource "restapi_object" "nic" {
+  for_each = { for nic in var.nics : nic.name => nic }
+
+  path           = "/api/v1/vms"
+  object_id      = var.vm_id
+  query_string   = restapi_object.vm.query_string
+  create_method  = "GET"
+  create_path    = "/api/v1/vms/{id}"
+  update_method  = "GET"
+  destroy_method = "GET"
+  destroy_path   = "/livez"
+  data           = jsonencode(each.value)
+
+  ignore_server_additions = true
+
+  lifecycle {
+    replace_triggered_by = [restapi_object.vm.create_response]
+  }
+}
+
 locals {
-  nics = try(jsondecode(restapi_object.vm.api_response).nics, [])
+  nics = {
+    for name, read in restapi_object.nic : name => try([for nic in jsondecode(read.api_response).nics : nic if nic.name == name][0], null)
+  }
 
   # Without floating addresses, and without those that a renumbering replaces.
   addresses = {
-    for wanted in var.nics : wanted.name => flatten([
-      for nic in local.nics : [for address in nic.addresses : address if address.declared && !can(address.replaced_by)]
-      if nic.name == wanted.name
-    ])
+    for name, nic in local.nics : name => [for address in try(nic.addresses, []) : address if address.declared && !can(address.replaced_by)]
   }
 }

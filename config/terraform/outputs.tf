@@ -7,7 +7,7 @@ output "nics" {
   description = "The NICs by name, each with its mac and its addresses: ip, cidr, gateway, and dns_servers."
   value = {
     for name, addresses in local.addresses : name => {
-      mac = try([for nic in local.nics : nic.mac if nic.name == name][0], null)
+      mac = try(local.nics[name].mac, null)
       addresses = [
         for address in addresses : {
           ip          = address.ip
