@@ -106,9 +106,10 @@ function textOf({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefi
 /** In a URL, behind the name of the user. */
 const PASSWORD = /(:\/\/[^:/@]*:)[^@]*(?=@)/;
 
-function usage({ value, source }: Found, rule: string): PoolError {
-  if (Array.isArray(value)) return new PoolError('usage', `${source} is set more than once`, { field: source });
+function usage({ value, source, kind }: Found, rule: string): PoolError {
+  if (Array.isArray(value) && kind !== 'list')
+    return new PoolError('usage', `${source} is set more than once`, { field: source });
   if (value === '') return new PoolError('usage', `${source} needs a value: it ${rule}`, { field: source });
-  const shown = JSON.stringify(value).replace(PASSWORD, '$1…');
+  const shown = JSON.stringify(value).replaceAll(new RegExp(PASSWORD, 'g'), '$1…');
   return new PoolError('usage', `${source} ${shown} ${rule}`, { field: source });
 }

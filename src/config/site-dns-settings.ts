@@ -47,6 +47,7 @@ function parseServer(text: string): Pick<SiteDnsSettings, 'host' | 'port'> | und
 }
 
 function parseZones(text: string): string[] | undefined {
+  if (text === 'none') return undefined; // an empty array
   const zones = text.split(',').map((part) => dnsName(part.trim()));
   return zones.every((zone) => zone !== undefined) ? [...new Set(zones)] : undefined;
 }

@@ -21,7 +21,7 @@ export const open: typeof types.open = async (options = {}) => {
 };
 
 function requireObject(options: unknown): void {
-  if (typeof options === 'object' && options !== null) return;
+  if (typeof options === 'object' && options !== null && !Array.isArray(options)) return;
   throw new PoolError('usage', "The options must be an object, such as { data: 'ippool-data' }");
 }
 

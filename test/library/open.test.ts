@@ -43,6 +43,8 @@ describe('open', () => {
     await assert.rejects(open({ memory: true, port: 80 }), { code: 'usage' });
     await assert.rejects(open({ memory: true, network: '10.5.0.0/33' }), { code: 'usage' });
     await assert.rejects(open('folder'), { code: 'usage', message: /must be an object/ });
+    await assert.rejects(open([]), { code: 'usage', message: /must be an object/ });
+    await assert.rejects(open({ memory: true, exclude: ['x'] }), { code: 'usage', message: /--exclude \["x"\] must/ });
   });
 
   it('needs no token, and throws the errors of the client', async (t) => {
