@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { hookSettings } from '../../src/agent/libvirt/hook-settings.ts';
+import { hookSettings } from '../../src/agent/hooks/hook-settings.ts';
 import { domainXml, interfaceXml, macOf, uuidOf } from '../agent/libvirt/xml.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { Host, missingHost } from './host.ts';
