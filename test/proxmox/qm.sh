@@ -57,6 +57,7 @@ case $verb in
     PVE_MIGRATED_FROM=${2:-} hook pre-start
     mkdir -p "${pidfile%/*}"
     # Like QEMU, the process writes its own pid file.
+    # shellcheck disable=SC2016
     setsid perl -e 'open F, ">", $ARGV[3]; print F "$$\n"; close F; sleep' -- \
       -id "$vmid" -pidfile "$pidfile" -smbios "type=1,$(get smbios1)" </dev/null &>/dev/null &
     until [ -s "$pidfile" ]; do sleep 0.05; done

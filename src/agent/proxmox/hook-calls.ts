@@ -74,7 +74,11 @@ export class HookCalls {
 
   /** Allocates without a start. @returns the arguments of `qm set` */
   async ipconfig(guest: Guest, cluster: Cluster): Promise<string> {
-    const { vm } = await this.#asStart(guest, () => this.start(guest, cluster));
+    // A start would give up the addresses that are held for a running guest.
+    const isRunning = this.#agent.get(guest.id)?.state === 'running';
+    const { vm } = await this.#asStart(guest, () =>
+      isRunning ? this.#agent.addNic(guest) : this.start(guest, cluster),
+    );
     await this.settle(guest);
     return ipconfigArguments(vm, guest.nics);
   }
