@@ -137,4 +137,13 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     await pve2.machine.until('qm start 103');
     assert.equal(await pve2.lease('vmbr0', macOf(103)), SECOND);
   });
+
+  it('passes the address of a new template to a running VM that gets the hookscript', async () => {
+    await pve2.run(`qm stop 103; qm set 103 --template 1; ${create(104)} --delete hookscript; qm start 104`);
+    await reconciled(pve2);
+    assert.equal(await pve2.run('cat /var/lib/ippool-dnsmasq/*/dhcp/* 2>/dev/null || true'), '');
+    await pve2.run('qm set 104 --hookscript local:snippets/ippool');
+    await reconciled(pve2);
+    assert.equal(await pve2.lease('vmbr0', macOf(104)), SECOND);
+  });
 });
