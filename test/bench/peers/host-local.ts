@@ -21,8 +21,12 @@ done
 echo $i
 times`;
 
+export function hostLocalProgram(): string {
+  return existsSync(INSTALLED) ? INSTALLED : join(cached('cni'), 'usr/lib/cni/host-local');
+}
+
 export async function startHostLocal(place: Place, { seconds, quick }: PeerOptions): Promise<Peer> {
-  const program = existsSync(INSTALLED) ? INSTALLED : join(cached('cni'), 'usr/lib/cni/host-local');
+  const program = hostLocalProgram();
   const root = join(place.folder, 'host-local');
   const env = {
     CNI_COMMAND: 'ADD',
@@ -74,7 +78,7 @@ export async function startHostLocal(place: Place, { seconds, quick }: PeerOptio
 }
 
 /** A data folder in the format of host-local: a file per address, and one with the last address. */
-function fill(root: string, subnet: string, allocation: number): void {
+export function fill(root: string, subnet: string, allocation: number): void {
   rmSync(root, { recursive: true, force: true });
   const folder = join(root, 'data', NETWORK);
   mkdirSync(folder, { recursive: true });
