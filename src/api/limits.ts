@@ -14,6 +14,12 @@ export const WAIT_LIMIT = 25;
 export const BODY_LIMIT = 64 * 1024;
 /** Maximum size of a request body that lists thousands of items, in bytes. */
 export const BULK_BODY_LIMIT = 8 * 1024 * 1024;
+/** Maximum nesting of the JSON in a body, far more than any request has. */
+export const MAX_LEVELS = 1000;
+/** Maximum number of objects and lists in a body. The members that the API knows are too long for more to fit in 8 MiB. */
+export const MAX_CONTAINERS = 1_000_000;
+/** Maximum number of names in one object of a body. No more fit into a body of {@link BODY_LIMIT}. */
+export const MAX_NAMES = 10_000;
 
 /** Of a container whose free space is listed in the tree. With more, it is left out. */
 export const MAX_FREE_BLOCKS = 2500;

@@ -20,6 +20,16 @@ interface Members {
 
 const NONE: readonly string[] = [];
 
+/** Work that its caller can interrupt. Each step yields about how much it has done, in quarters of a microsecond. */
+type Steps<T> = Generator<number, T, void>;
+/** The costs of visiting an entry of a list, and of comparing an unknown name with the known ones. */
+const [VISIT, COMPARISON] = [2, 30] as const;
+
+type Declared = Pick<
+  Operation,
+  'body' | 'parameters' | 'responses' | 'isFrozen' | 'isTolerant' | 'addedMembers' | 'refusedMembers'
+>;
+
 /** Characters of an unknown name that an error repeats. */
 const MAX_SHOWN = 64;
 
@@ -29,7 +39,18 @@ const MAX_SHOWN = 64;
  *
  * @returns a function that throws PoolError `invalid_request`, with the known name that was probably intended
  */
-export function memberRule({
+export function memberRule(operation: Declared): (value: unknown) => readonly string[] {
+  const rule = stepwiseMemberRule(operation);
+  return (value) => {
+    for (const steps = rule(value); ;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  };
+}
+
+/** As {@link memberRule}, for a body that may be large. */
+export function stepwiseMemberRule({
   body,
   parameters = [],
   responses,
@@ -37,19 +58,17 @@ export function memberRule({
   isTolerant = false,
   addedMembers: added,
   refusedMembers = [],
-}: Pick<
-  Operation,
-  'body' | 'parameters' | 'responses' | 'isFrozen' | 'isTolerant' | 'addedMembers' | 'refusedMembers'
->): (value: unknown) => readonly string[] {
+}: Declared): (value: unknown) => Steps<readonly string[]> {
   const all = body ? membersOf(body) : undefined;
   const original = all && membersFrom([...all.byName].filter(([name]) => !added?.names.includes(name)));
   // What the API returns may be sent back, for example after a change of one member.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   const declared = { parameters, ...(body && { body }) };
-  return (value) => {
+  return function* (value) {
     const members = added && Reflect.get(Object(value) as object, added.onlyWith) === true ? all : original;
     if (!members) return NONE;
-    const unknown = [...unknownMembers(value, members, '')];
+    const unknown: UnknownMember[] = [];
+    yield* findUnknown(value, members, '', unknown);
     if (unknown.length === 0) return NONE;
     // Only a response has members such as `id` and `created_at`. Without them, a setting is a request for that setting.
     const isSentBack = isFrozen || unknown.some(({ name }) => returned.has(name) && !isSetting(name));
@@ -63,6 +82,7 @@ export function memberRule({
         refuseUnless(isFrozen || (isTolerant && isHarmless(name, member, 'change')), path, name, known, object);
       if (!isReturned || !isEmpty(member)) ignored.push(path);
       Reflect.deleteProperty(object, name);
+      yield COMPARISON;
     }
     return ignored;
   };
@@ -77,11 +97,11 @@ export function memberRule({
 export function rowChecker<S extends TSchema>(
   row: S,
   resource: TSchema,
-): (value: unknown, ignored: Set<string>) => Checked<Static<S>> {
+): (value: unknown, ignored: Set<string>) => Steps<Checked<Static<S>>> {
   const check = checker(row);
-  const ignoredIn = memberRule({ body: row, responses: { 200: resource }, isFrozen: true });
-  return (value, ignored) => {
-    for (const name of ignoredIn(value)) ignored.add(name);
+  const ignoredIn = stepwiseMemberRule({ body: row, responses: { 200: resource }, isFrozen: true });
+  return function* (value, ignored) {
+    for (const name of yield* ignoredIn(value)) ignored.add(name);
     return check(value);
   };
 }
@@ -155,12 +175,14 @@ interface UnknownMember {
   readonly known: KnownNames;
 }
 
-function* unknownMembers(value: unknown, members: Members, path: string): Generator<UnknownMember> {
+/** @param found receives them */
+function* findUnknown(value: unknown, members: Members, path: string, found: UnknownMember[]): Steps<void> {
   if (typeof value !== 'object' || value === null) return;
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
       // No schema has lists of lists, and a body may nest them thousands deep.
-      if (!Array.isArray(item)) yield* unknownMembers(item, members, `${path}[${index}]`);
+      if (!Array.isArray(item)) yield* findUnknown(item, members, `${path}[${index}]`, found);
+      yield VISIT;
     }
     return;
   }
@@ -168,9 +190,10 @@ function* unknownMembers(value: unknown, members: Members, path: string): Genera
   const { byName, known } = members;
   for (const name in object) {
     const inner = byName.get(name);
-    if (inner) yield* unknownMembers(object[name], inner, path === '' ? name : `${path}.${name}`);
+    if (inner) yield* findUnknown(object[name], inner, path === '' ? name : `${path}.${name}`, found);
     else if (!byName.has(name)) {
-      yield { name, path: path === '' ? name : `${path}.${name}`, object, known };
+      found.push({ name, path: path === '' ? name : `${path}.${name}`, object, known });
+      yield VISIT;
     }
   }
 }

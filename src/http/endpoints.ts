@@ -4,8 +4,9 @@ import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
-import { memberRule, strayMemberRule, parameterRule } from '../api/names.ts';
+import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
+import { TimeSlicer } from '../service/core/time-slicer.ts';
 import { type Identify, scopeOf } from './access.ts';
 import type { Published } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
@@ -118,15 +119,15 @@ function bodyOf(operation: Operation): ReadBody {
   }
   const read = bodyReader(bodyLimit);
   const check = checker(schema);
-  const ignoredIn = memberRule(operation);
+  const ignoredIn = stepwiseMemberRule(operation);
   const acceptsVrf = acceptsVrfInBody(operation);
   return async (ctx, query, ignored) => {
     if (isBodyOptional && !hasBody(ctx)) return { query, body: undefined };
     let vrf = query.vrf as string | undefined;
-    const body = await read(ctx, (value) => {
+    const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);
       // Before the schema: `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
-      for (const path of ignoredIn(value)) ignored.push(path);
+      for (const path of await new TimeSlicer().run(ignoredIn(value))) ignored.push(path);
       return check(value);
     });
     return { query: vrf === query.vrf ? query : { ...query, vrf }, body };

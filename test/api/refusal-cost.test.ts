@@ -5,6 +5,7 @@ import { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import { ObservationRequest } from '../../src/api/schemas/discovery.ts';
 import { AllocationRow } from '../../src/api/schemas/imports.ts';
 import { checker } from '../../src/api/validate.ts';
+import { finish } from '../../src/collections/steps.ts';
 import { parsedBody } from '../../src/http/requests/plain-body.ts';
 
 describe('the cost of odd bodies', () => {
@@ -14,10 +15,10 @@ describe('the cost of odd bodies', () => {
       vm_id: 'a',
       ...Object.fromEntries(Array.from({ length: count }, (_, n) => [`column${n}`, n])),
     });
-    check(row(1), new Set());
+    finish(check(row(1), new Set()));
     const [body, ignored] = [row(50), new Set<string>()];
     const lowered = t.mock.method(String.prototype, 'toLowerCase');
-    check(body, ignored);
+    finish(check(body, ignored));
     lowered.mock.restore();
     assert.equal(ignored.size, 50);
     assert.ok(lowered.mock.callCount() <= 5 * 50, `${lowered.mock.callCount()} names were normalized`);
@@ -50,9 +51,9 @@ describe('the cost of odd bodies', () => {
     assert.equal(refuse(1000, {}, 7).field, 'provider');
   });
 
-  it('refuses more than a million objects before parsing them', (t) => {
+  it('refuses more than a million objects before parsing them', async (t) => {
     const parse = t.mock.method(JSON, 'parse');
-    assert.throws(() => parsedBody(Buffer.from(`[${'{},'.repeat(999_999)}{}]`)), { code: 'invalid_json' });
+    await assert.rejects(async () => parsedBody(Buffer.from(`[${'{},'.repeat(999_999)}{}]`)), { code: 'invalid_json' });
     assert.equal(parse.mock.callCount(), 0);
   });
 });

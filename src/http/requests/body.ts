@@ -3,13 +3,13 @@ import type { Context, Middleware } from 'koa';
 import { BODY_LIMIT } from '../../api/limits.ts';
 import type { Checked } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
-import { type Body, bodyError, checkedBody, tooLarge } from './json.ts';
+import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
 import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
 
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
 
 /** Reads and validates the JSON body of a request. @throws PoolError that names the field */
-export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T>) => Promise<T>;
+export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T> | Promise<Checked<T>>) => Promise<T>;
 
 /**
  * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
@@ -18,15 +18,16 @@ export function bodyReader(limit = BODY_LIMIT): BodyReader {
   const readBytes = bytesReader(limit);
   const decoded = async (ctx: Context): Promise<Body> => {
     try {
-      return parsedBody(await readBytes(ctx));
+      return await parsedBody(await readBytes(ctx));
     } catch (error) {
       throw error instanceof PoolError ? error : bodyError(error as Error, limit);
     }
   };
   return async (ctx, check) => {
-    if (hasPlainBody(ctx.req.headers, limit)) return checkedBody(await readPlainBody(ctx.req, limit), check);
-    refuseHeaders(ctx.req.headers, limit);
-    return checkedBody(await decoded(ctx), check);
+    const isPlain = hasPlainBody(ctx.req.headers, limit);
+    if (!isPlain) refuseHeaders(ctx.req.headers, limit);
+    const body = await (isPlain ? readPlainBody(ctx.req, limit) : decoded(ctx));
+    return validOf(await check(valueOf(body)));
   };
 }
 
@@ -41,7 +42,7 @@ export function strayReader(): (ctx: Context) => Promise<object> {
     const text = isSmall ? await readBytes(ctx).then(String, () => '') : '';
     if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
     try {
-      return parsedBody(Buffer.from(text)).value as object;
+      return (await parsedBody(Buffer.from(text))).value as object;
     } catch {
       return {};
     }

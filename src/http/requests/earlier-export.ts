@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import { foldVm, isUuid } from '../../pool/uuid.ts';
 
 // The first exports have no format version, so they arrive as ordinary rows. They may hold what a new request cannot create.
@@ -18,7 +19,7 @@ export function acceptExported(network: unknown): unknown {
  * The indexes of the rows in which one UUID has several addresses under different spellings. Those were separate owners when they
  * were exported, and each address may be in use.
  */
-export function findSpellingTwins(allocations: readonly unknown[]): Set<number> {
+export function* findSpellingTwins(allocations: readonly unknown[]): Steps<Set<number>> {
   const owners = new Map<string, number[]>();
   for (const [index, row] of allocations.entries()) {
     const { vm_id, nic, network, vrf, ip } = fieldsOf(row);
@@ -27,6 +28,7 @@ export function findSpellingTwins(allocations: readonly unknown[]): Set<number> 
     const indexes = owners.get(key);
     if (indexes) indexes.push(index);
     else owners.set(key, [index]);
+    yield 8;
   }
   const differIn = (field: string, indexes: readonly number[]) =>
     new Set(indexes.map((index) => fieldsOf(allocations[index])[field])).size === indexes.length;

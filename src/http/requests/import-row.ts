@@ -1,17 +1,32 @@
 import type { Checked } from '../../api/validate.ts';
+import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type { Row } from '../../service/transfer/imports.ts';
+import { validOf } from './json.ts';
+
+/** The cost of reading a row; see {@link Steps}. */
+const ROW = 30;
 
 /** What a row of an import means, or why it cannot be read. */
 export function readRow<T, R>(check: (value: unknown) => Checked<T>, row: unknown, read: (row: T) => R): Row<R> {
   try {
-    const checked = check(row);
-    if ('problem' in checked) {
-      return new PoolError('invalid_request', checked.problem.message, { field: checked.problem.field });
-    }
-    return read(checked.value);
+    return read(validOf(check(row)));
   } catch (error) {
-    if (error instanceof PoolError) return error;
-    throw error;
+    return refusalOf(error);
   }
+}
+
+/** As {@link readRow}, for a check that may take long. */
+export function* readRowStepwise<T, R>(check: Steps<Checked<T>>, read: (row: T) => R): Steps<Row<R>> {
+  yield ROW;
+  try {
+    return read(validOf(yield* check));
+  } catch (error) {
+    return refusalOf(error);
+  }
+}
+
+function refusalOf(error: unknown): PoolError {
+  if (error instanceof PoolError) return error;
+  throw error;
 }

@@ -1,19 +1,36 @@
+import bourne from '@hapi/bourne';
 import type { Checked } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 
-/** The text of a body and its parsed value. */
+/** A parsed body. */
 export interface Body {
-  readonly raw: string;
   readonly value: unknown;
+  /** Whether an object has a name twice, which parsers interpret differently (RFC 8259, section 4): JSON.parse takes the last. */
+  readonly isAmbiguous: boolean;
 }
 
 /** Validates a body. @throws PoolError that names the field */
 export function checkedBody<T>(body: Body, check: (value: unknown) => Checked<T>): T {
-  refuseAmbiguous(body);
-  const checked = check(body.value);
+  return validOf(check(valueOf(body)));
+}
+
+/** @throws PoolError `invalid_json` */
+export function valueOf({ value, isAmbiguous }: Body): unknown {
+  if (isAmbiguous) throw new PoolError('invalid_json', 'The body has a duplicate key', { field: 'body' });
+  return value;
+}
+
+/** @throws PoolError `invalid_request` that names the field */
+export function validOf<T>(checked: Checked<T>): T {
   if ('value' in checked) return checked.value;
   const { field, message } = checked.problem;
   throw new PoolError('invalid_request', message, { field });
+}
+
+/** As JSON.parse, but refuses the name `__proto__`. @throws SyntaxError */
+export function parseJson(text: string): unknown {
+  const isSuspect = text.includes('__proto__') || text.includes('\\'); // escapes can spell it too
+  return isSuspect ? bourne.parse(text) : JSON.parse(text);
 }
 
 export function tooLarge(limit: number): PoolError {
@@ -33,11 +50,9 @@ export function bodyError(error: Error & { status?: number; type?: string }, lim
   return new PoolError('invalid_json', 'The body is not valid JSON', { field: 'body' }, error);
 }
 
-/** Refuses duplicate members, which parsers interpret differently (RFC 8259, section 4): JSON.parse takes the last. */
-function refuseAmbiguous({ raw, value }: Body): void {
-  if (countWrittenMembers(raw) !== countMembers(value)) {
-    throw new PoolError('invalid_json', 'The body has a duplicate key', { field: 'body' });
-  }
+/** @param value what the text was parsed to */
+export function hasDuplicateName(json: string, value: unknown): boolean {
+  return countWrittenMembers(json) !== countMembers(value);
 }
 
 /** Counts the members in valid JSON text: the strings that are followed by a colon. */
@@ -53,7 +68,7 @@ function countWrittenMembers(json: string): number {
 }
 
 /** The place of the quote that ends the string that begins at another one; -1 without one. */
-export function endOfString(json: string, open: number): number {
+function endOfString(json: string, open: number): number {
   let close = json.indexOf('"', open + 1);
   while (isEscaped(json, close)) close = json.indexOf('"', close + 1);
   return close;

@@ -1,5 +1,6 @@
 import type { ObservationRequest, Resource as ResourceBody } from '../../api/schemas/discovery.ts';
 import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
+import { mapStepwise, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
@@ -7,6 +8,8 @@ import type { PushedListing, Resource, ResourceKind } from '../../service/cloud/
 
 type Member = keyof ResourceBody;
 
+/** The cost of checking a resource; see {@link Steps}. */
+const RESOURCE = 10;
 const OF_ALL: readonly Member[] = ['kind', 'id', 'name', 'tags'];
 /** The members that each kind must have, and those that it may have. */
 const MEMBERS: Readonly<Record<ResourceKind, readonly [required: readonly Member[], optional: readonly Member[]]>> = {
@@ -23,23 +26,28 @@ const MEMBERS: Readonly<Record<ResourceKind, readonly [required: readonly Member
 };
 
 /** The listings of a push in canonical text. @throws PoolError `invalid_request` for what the schema cannot express */
-export function listingsOf({ provider, listings }: ObservationRequest): PushedListing[] {
+export function* listingsOf({ provider, listings }: ObservationRequest): Steps<PushedListing[]> {
   const known = new Set<string>();
-  return listings.map(({ account = `onprem:${provider}`, region = '', kind, complete, resources }, index) => {
+  const pushed: PushedListing[] = [];
+  for (const [
+    index,
+    { account = `onprem:${provider}`, region = '', kind, complete, resources },
+  ] of listings.entries()) {
     const field = `listings[${index}]`;
     if (!isNew(known, `${account} ${region} ${kind}`)) {
       throw invalid(field, 'an earlier listing has the same account, region, and kind; merge the two');
     }
     const ids = new Set<string>();
-    const checked = resources.map((resource, at) => {
+    const checked = yield* mapStepwise(resources, RESOURCE, (resource, at) => {
       const path = `${field}.resources[${at}]`;
       if (resource.kind !== kind) throw invalid(`${path}.kind`, `it must be ${kind}, the kind of its listing`);
       if (!isNew(ids, resource.id)) throw invalid(`${path}.id`, 'an earlier resource in the listing has the same id');
       checkMembers(path, resource);
       return canonical(path, resource);
     });
-    return { account, region, kind, isComplete: complete, resources: checked };
-  });
+    pushed.push({ account, region, kind, isComplete: complete, resources: checked });
+  }
+  return pushed;
 }
 
 function isNew(known: Set<string>, key: string): boolean {

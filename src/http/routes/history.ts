@@ -75,7 +75,7 @@ export function historyHandlers(
         vrf: vrf ?? undefined,
         vmIdPrefix: scope?.vm_id_prefix,
         tag: scope?.tag,
-        live: new Set(live),
+        live,
         graceSeconds: grace_seconds,
         dryRun: dry_run,
         force,

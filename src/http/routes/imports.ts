@@ -4,17 +4,19 @@ import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from 
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import { rowChecker } from '../../api/names.ts';
 import { Network } from '../../api/schemas/networks.ts';
+import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { type Cidr, parseCidr } from '../../net/cidr.ts';
 import type { ImportRow, ImportSummary, Imports } from '../../service/transfer/imports.ts';
 import type { Exports } from '../../service/transfer/exports.ts';
 import type { Accounts } from '../../service/access/accounts.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { Log } from '../error-handler.ts';
 import type { IgnoredNames } from '../ignored-names.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
-import { readRow } from '../requests/import-row.ts';
+import { readRowStepwise } from '../requests/import-row.ts';
 import { restoreRowsOf } from '../requests/restore-rows.ts';
 import { SameMacs } from '../same-macs.ts';
 import { scopeOf } from '../access.ts';
@@ -50,7 +52,7 @@ export function importHandlers(
       let accountCount = await accounts.restore(scopeOf(ctx), accountSpecs, true);
       const { withMac, ...summary } = isExport(body)
         ? await imports.restore(scopeOf(ctx), restoreRowsOf(body), dryRun)
-        : await imports.import(scopeOf(ctx), importRowsOf(body, ignored), dryRun);
+        : await imports.import(scopeOf(ctx), await new TimeSlicer().run(importRowsOf(body, ignored)), dryRun);
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
         const rows = refused.length === 1 ? '1 row is' : `${refused.length} rows are`;
@@ -88,22 +90,22 @@ function requireList({ networks, reservations, allocations, released, accounts }
 }
 
 /** @param ignored receives the unknown names in the rows, such as columns of another product */
-function* importRowsOf({ networks = [], allocations = [] }: ImportBody, ignored: Set<string>): Generator<ImportRow> {
-  for (const [index, row] of networks.entries()) {
-    yield {
-      list: 'networks',
-      index,
-      row: readRow((value) => checkNetwork(value, ignored), acceptExported(row), newNetworkOf),
-    };
+function* importRowsOf({ networks = [], allocations = [] }: ImportBody, ignored: Set<string>): Steps<ImportRow[]> {
+  const rows: ImportRow[] = [];
+  for (const [index, network] of networks.entries()) {
+    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored), newNetworkOf);
+    rows.push({ list: 'networks', index, row });
   }
-  const read = (index: number) => readRow((value) => checkAllocation(value, ignored), allocations[index], importRowOf);
+  const read = (index: number) => readRowStepwise(checkAllocation(allocations[index], ignored), importRowOf);
   // Twins come first, because a cluster accepts them only in the same commit.
-  const twins = findSpellingTwins(allocations);
+  const twins = yield* findSpellingTwins(allocations);
   for (const index of twins) {
-    const row = read(index);
-    yield { list: 'allocations', index, row: row instanceof PoolError ? row : { ...row, keepsSpelling: true } };
+    const row = yield* read(index);
+    rows.push({ list: 'allocations', index, row: row instanceof PoolError ? row : { ...row, keepsSpelling: true } });
   }
-  for (const index of allocations.keys()) if (!twins.has(index)) yield { list: 'allocations', index, row: read(index) };
+  for (const index of allocations.keys())
+    if (!twins.has(index)) rows.push({ list: 'allocations', index, row: yield* read(index) });
+  return rows;
 }
 
 /** The networks of an import in which all rows were valid. */

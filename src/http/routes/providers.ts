@@ -4,6 +4,7 @@ import type { ProviderRequest } from '../../api/schemas/providers.ts';
 import { type Discovered, positionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
 import { inOrder, type ProviderSpec, PUSH, type Providers } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { listingsOf } from '../requests/observation-body.ts';
@@ -82,7 +83,8 @@ export function providerHandlers({ providers, discovery }: Services): Handlers<t
     },
 
     'POST /api/v1/discovery/observations': async (ctx, { body }) => {
-      respondJson(ctx, 200, viewSync(await discovery.push(scopeOf(ctx), body.provider, listingsOf(body))));
+      const listings = await new TimeSlicer().run(listingsOf(body));
+      respondJson(ctx, 200, viewSync(await discovery.push(scopeOf(ctx), body.provider, listings)));
     },
   };
 }

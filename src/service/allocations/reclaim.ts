@@ -1,3 +1,4 @@
+import { mapStepwise } from '../../collections/steps.ts';
 import { digestOf } from '../../drift/digest.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
@@ -9,6 +10,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
+import { TimeSlicer } from '../core/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';
@@ -23,7 +25,7 @@ export interface ReclaimRequest {
   readonly tag: string | undefined;
   /** Only VMs that run on one of these hosts, and are not migrating. */
   readonly hosts?: ReadonlySet<string> | undefined;
-  readonly live: ReadonlySet<string>;
+  readonly live: Iterable<string>;
   /** Seconds that an allocation must have been missing, and that it must have existed. */
   readonly graceSeconds: number;
   /** When the list was made, at the earliest; the grace period must have ended by then. Milliseconds since 1970; undefined: now. */
@@ -51,8 +53,10 @@ export interface ReclaimResult {
 
 /** Unless a request or a provider says otherwise. */
 export const DEFAULT_GRACE_SECONDS = 600;
-/** Allocations that are decided between two turns of the event loop. */
+/** Allocations that one commit changes at most. */
 const SLICE = 500;
+/** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
+const READ = 8;
 
 /**
  * The use case that reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An
@@ -103,23 +107,21 @@ export class Reclaim {
   }
 
   async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
-    const { live, dryRun, force } = request;
-    const { checked, missing, back } = await this.#compare(scope, request);
-    const unsafe = force ? undefined : whyUnsafe(live.size, missing.length, checked);
+    const { dryRun, force } = request;
+    const { live, checked, missing, back } = await this.#compare(scope, request);
+    const unsafe = force ? undefined : whyUnsafe(live, missing.length, checked);
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, { field: 'live', checked, missing: missing.length });
     }
     if (!dryRun) {
       const now = this.#transactions.now();
-      const due = missing.filter((one) => judge(one, request, now).due);
-      const action = { ...releaseOf(request), size: due.length, digest: digestOfAll(due) };
-      permit(
-        action,
-        describeRelease(
-          'whose VMs no longer exist',
-          due.map(({ network, allocation }) => network.ipAt(allocation.offset)),
-        ),
+      const slicer = new TimeSlicer();
+      const due = await slicer.filter(missing, (one) => judge(one, request, now).due);
+      const action = { ...releaseOf(request), size: due.length, digest: await digestOfAll(due, slicer) };
+      const ips = await slicer.run(
+        mapStepwise(due, READ, ({ network, allocation }) => network.ipAt(allocation.offset)),
       );
+      permit(action, describeRelease('whose VMs no longer exist', ips));
     }
     const found: Missing[] = [];
     for (let i = 0; i < missing.length; i += this.#atOnce) {
@@ -141,14 +143,16 @@ export class Reclaim {
     const visibility = this.#visibility;
     const networks =
       text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
-    const known = new Set([...live].map(foldVm));
+    const slicer = new TimeSlicer();
+    const known = new Set<string>();
+    await slicer.each(live, (vm_id) => known.add(foldVm(vm_id)));
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
-    let visited = 0;
     let checked = 0;
     for (const network of networks) {
+      if (slicer.isDue(READ)) await slicer.pause();
       for (const allocation of network.allocations()) {
-        if (++visited % SLICE === 0) await new Promise(setImmediate);
+        if (slicer.isDue(READ)) await slicer.pause();
         const { vm_id, attributes } = allocation;
         if (vm_id === '' || !vm_id.startsWith(vmIdPrefix)) continue;
         if (tag !== undefined && !attributes.tags?.includes(tag)) continue;
@@ -158,7 +162,7 @@ export class Reclaim {
         else if (attributes.missing_since !== undefined) back.push({ network, allocation });
       }
     }
-    return { checked, missing, back };
+    return { live: known.size, checked, missing, back };
   }
 
   #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<Missing[]> {
@@ -210,9 +214,12 @@ function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: Recla
 }
 
 /** Otherwise, another list of live VMs would spend an approval on other addresses. */
-function digestOfAll(all: readonly LocatedAllocation[]): string {
-  const keys = all.map(({ network, allocation }) => `${network.id} ${allocation.offset} ${allocation.allocated_at}`);
-  return digestOf(keys.sort().join());
+async function digestOfAll(all: readonly LocatedAllocation[], slicer: TimeSlicer): Promise<string> {
+  const keyOf = ({ network, allocation }: LocatedAllocation) => ({
+    text: `${network.id} ${allocation.offset} ${allocation.allocated_at}`,
+  });
+  const keys = await slicer.sort(await slicer.run(mapStepwise(all, READ, keyOf)), (a, b) => (a.text < b.text ? -1 : 1));
+  return digestOf(keys.map(({ text }) => text).join());
 }
 
 function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: ReclaimRequest['hosts']): boolean {

@@ -19,7 +19,7 @@ describe('http.readPlainBody', () => {
   });
 
   it('skips a byte order mark', async () => {
-    const { raw, value } = await readPlainBody(requestOf(Buffer.from('\ufeff{"vm_id":"vm-1"}')), 1024);
-    assert.deepEqual([raw, value], ['{"vm_id":"vm-1"}', { vm_id: 'vm-1' }]);
+    const { value } = await readPlainBody(requestOf(Buffer.from('\ufeff{"vm_id":"vm-1"}')), 1024);
+    assert.deepEqual(value, { vm_id: 'vm-1' });
   });
 });

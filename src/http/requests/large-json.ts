@@ -1,0 +1,169 @@
+import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../api/limits.ts';
+import type { Steps } from '../../collections/steps.ts';
+import { PoolError } from '../../errors.ts';
+import { type Body, hasDuplicateName, parseJson } from './json.ts';
+
+// JSON.parse cannot be interrupted, and needs a third of a second for 8 MiB of small objects. So a first pass, which also enforces
+// the limits, divides the text at commas, and JSON.parse gets one piece at a time. It alone decides what is valid.
+//
+//     {"provider":"a","listings":[ {…},{…},{…},{…} , {…},{…},{…} ]}
+//      └── piece ───┘ └───────── piece with an inner container ──┘
+//                                 └──── piece ────┘ └── piece ──┘
+
+/** Bytes after which a piece ends at the next comma. */
+const PIECE = 16 * 1024;
+/** Bytes that are scanned, and that are parsed, in a unit of {@link Steps}. */
+const [SCANNED, PARSED] = [32, 8] as const;
+const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c] as const;
+const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d] as const;
+
+/** Adjacent entries of a list or an object, without the commas around them. */
+interface Piece {
+  readonly from: number;
+  readonly to: number;
+  /** The value of its only entry, if that has pieces itself. */
+  readonly inner?: Container;
+}
+
+/** A list or an object. Its fields other than `pieces` are the state of the first pass. */
+class Container {
+  readonly from: number;
+  readonly isObject: boolean;
+  /** After its closing bracket. */
+  to = 0;
+  /** Undefined: it is small, and lies within a piece. */
+  pieces: Piece[] | undefined;
+  entries = 0;
+  /** The value of the current entry, if that has pieces. */
+  inner: Container | undefined;
+  #pieceStart: number;
+  #entryStart: number;
+
+  /** @param from the place of its opening bracket */
+  constructor(from: number, isObject: boolean) {
+    this.from = from;
+    this.isObject = isObject;
+    this.#pieceStart = this.#entryStart = from + 1;
+  }
+
+  /** @param at the place of a comma, or of the closing bracket if `isLast` */
+  endEntry(at: number, isLast: boolean): void {
+    if (++this.entries > MAX_NAMES && this.isObject)
+      throw invalid(`An object in the body has more than ${MAX_NAMES} names: remove those that the API does not know`);
+    const { inner } = this;
+    if (inner && this.#pieceStart < this.#entryStart) this.#add({ from: this.#pieceStart, to: this.#entryStart - 1 });
+    if (inner) this.#add({ from: this.#entryStart, to: at, inner });
+    else if (at - this.#pieceStart >= PIECE || (isLast && this.pieces)) this.#add({ from: this.#pieceStart, to: at });
+    this.inner = undefined;
+    this.#entryStart = at + 1;
+  }
+
+  #add(piece: Piece): void {
+    (this.pieces ??= []).push(piece);
+    this.#pieceStart = piece.to + 1;
+  }
+}
+
+/** Parses valid UTF-8 as {@link parseJson} does. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
+export function* parseStepwise(bytes: Buffer): Steps<Body> {
+  const found = { isAmbiguous: false };
+  const values = (yield* parse(bytes, yield* divide(bytes), found)) as unknown[];
+  const [value] = values;
+  if (values.length !== 1 || typeof value !== 'object' || value === null)
+    throw new SyntaxError('neither an object nor a list');
+  return { value, ...found };
+}
+
+/** @returns a list that has the whole text as its content */
+function* divide(bytes: Buffer): Steps<Container> {
+  const divider = new Divider(bytes);
+  while (divider.advance(PIECE)) yield PIECE / SCANNED;
+  return divider.end();
+}
+
+/** The first pass. */
+class Divider {
+  readonly #bytes: Buffer;
+  readonly #outer: Container[] = [];
+  #current = new Container(-1, false);
+  #containers = 0;
+  #at = 0;
+  #isInString = false;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  /** @returns whether there are more bytes */
+  advance(count: number): boolean {
+    const bytes = this.#bytes;
+    const end = Math.min(bytes.length, this.#at + count);
+    let [at, isInString] = [this.#at, this.#isInString];
+    for (; at < end; at++) {
+      const byte = bytes[at];
+      if (byte === QUOTE) isInString = !isInString;
+      else if (isInString) at += byte === BACKSLASH ? 1 : 0;
+      else if (byte === COMMA) this.#current.endEntry(at, false);
+      else if (byte === OPEN_LIST || byte === OPEN_OBJECT) this.#open(at, byte === OPEN_OBJECT);
+      else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) this.#close(at, byte === CLOSE_OBJECT);
+    }
+    [this.#at, this.#isInString] = [at, isInString];
+    return at < bytes.length;
+  }
+
+  end(): Container {
+    if (this.#outer.length > 0) throw new SyntaxError('a bracket is not closed');
+    const root = this.#current;
+    root.pieces ??= [];
+    root.endEntry(this.#bytes.length, true);
+    return root;
+  }
+
+  #open(at: number, isObject: boolean): void {
+    if (this.#outer.push(this.#current) > MAX_LEVELS)
+      throw invalid(`The body is nested more than ${MAX_LEVELS} levels deep`);
+    if (++this.#containers > MAX_CONTAINERS)
+      throw invalid(`The body has more than ${MAX_CONTAINERS} objects and lists: split it into several requests`);
+    this.#current = new Container(at, isObject);
+  }
+
+  #close(at: number, isObject: boolean): void {
+    const [closed, outer] = [this.#current, this.#outer.pop()];
+    if (!outer || closed.isObject !== isObject) throw new SyntaxError('a bracket closes nothing');
+    closed.endEntry(at, true);
+    closed.to = at + 1;
+    // A second one in the same entry stays in the text around the first, where it is a syntax error.
+    if (closed.pieces) outer.inner ??= closed;
+    this.#current = outer;
+  }
+}
+
+/** The second pass. */
+function* parse(bytes: Buffer, container: Container, found: { isAmbiguous: boolean }): Steps<object> {
+  const { isObject, pieces = [] } = container;
+  const list: unknown[] = [];
+  const object: Record<string, unknown> = {};
+  for (const { from, to, inner } of pieces) {
+    const content = inner
+      ? `${bytes.toString('utf8', from, inner.from)}[]${bytes.toString('utf8', inner.to, to)}`
+      : bytes.toString('utf8', from, to);
+    if (pieces.length > 1 && content.trim() === '') throw new SyntaxError('a comma is next to no entry');
+    const text = isObject ? `{${content}}` : `[${content}]`;
+    const entries = parseJson(text) as Record<string, unknown>;
+    found.isAmbiguous ||= hasDuplicateName(text, entries);
+    yield Math.ceil(text.length / PARSED);
+    const value = inner && (yield* parse(bytes, inner, found));
+    if (Array.isArray(entries)) for (const entry of entries) list.push(value ?? entry);
+    else {
+      for (const name in entries) {
+        found.isAmbiguous ||= Object.hasOwn(object, name);
+        object[name] = value ?? entries[name];
+      }
+    }
+  }
+  return isObject ? object : list;
+}
+
+function invalid(text: string): PoolError {
+  return new PoolError('invalid_json', text, { field: 'body' });
+}
