@@ -43,6 +43,7 @@ describe('parseStepwise', () => {
       const junk = random.pick([[], [','], ['['], ['}'], ['"'], ['[', GAP, ']'], ['"__proto__"']]);
       if (round % 2 === 0) tokens.splice(random.below(tokens.length + 1), random.below(2), ...junk);
       const text = tokens.map((token) => (random.below(10) === 0 ? token + GAP : token)).join('');
+      if (text.includes('__proto__') && outcomeOf(() => hasDuplicateName(text, JSON.parse(text))) === true) continue; // a duplicate may hide it
       const expected = outcomeOf(() => {
         const value = parseJson(text);
         if (typeof value !== 'object' || value === null) throw new SyntaxError('a scalar');
