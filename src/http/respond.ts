@@ -69,3 +69,14 @@ export async function encodeInParts<T>(entries: readonly T[], view: (entry: T) =
   }
   return parts;
 }
+
+/** As {@link respondJson}, for a list that may have thousands of entries. */
+export async function respondEntries<T>(
+  ctx: Context,
+  status: number,
+  entries: readonly T[],
+  view: (entry: T) => object,
+): Promise<void> {
+  if (entries.length <= SLICE || ctx.state.addNames) respondJson(ctx, status, entries.map(view));
+  else respondParts(ctx, status, [Buffer.from('['), ...(await encodeInParts(entries, view)), Buffer.from(']')]);
+}

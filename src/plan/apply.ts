@@ -1,3 +1,4 @@
+import type { Steps } from '../collections/steps.ts';
 import { PoolError } from '../errors.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { assertUniqueName } from '../pool/decide/network-validation.ts';
@@ -11,13 +12,16 @@ import type { PlanSet } from './events.ts';
 import { DEFAULT_SPACE, vacantIn } from './layout.ts';
 import type { Surroundings } from './surroundings.ts';
 
+/** The cost of checking a block; see {@link Steps}. */
+const BLOCK = 30;
+
 /**
  * Adds all that a plan has found room for, exactly as planned. What else has changed since then does not matter.
  *
  * @throws PoolError `plan_outdated` when a block is no longer free, or its container is gone; `network_draining` unless that is
  *   active; `network_exists` for a name that is in use by now
  */
-export function decideApply(around: Surroundings, plan: PlanSet, origin: Origin): PoolEvent[] {
+export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin): Steps<PoolEvent[]> {
   const { pool } = around;
   const { vrf, blocks, inside } = plan;
   const containerOf = (id: string | undefined) => {
@@ -34,19 +38,20 @@ export function decideApply(around: Surroundings, plan: PlanSet, origin: Origin)
         !pool.tree.parent({ kind: 'container', vrf, cidr })?.settings.drain;
   /** The new container of the whole plan, if other blocks lie in it. */
   let enclosing: { readonly ref: string; readonly free: FreeBlocks } | undefined;
-  const hasRoom = ({ ref, parent, within, added }: PlannedBlock, cidr: Cidr): boolean => {
+  const hasRoom = function* ({ ref, parent, within, added }: PlannedBlock, cidr: Cidr): Steps<boolean> {
     // What lies in any other container of the plan is free if that is.
     if (parent !== undefined) return parent !== enclosing?.ref || enclosing.free.has(cidr);
     if (isFreeIn(within ? containerOf(within.id) : outer, cidr)) return true;
     if (added.type === 'network_added' || added.cidr !== inside || !canEnclose(pool, vrf, cidr, outer)) return false;
-    enclosing = { ref, free: vacantIn(pool, vrf, cidr) };
+    enclosing = { ref, free: yield* vacantIn(pool, vrf, cidr) };
     return true;
   };
   const isOccupied = occupancyTest(around, plan);
-  return blocks.map((block) => {
+  const events: PoolEvent[] = [];
+  for (const block of blocks) {
     const { added } = block;
     const cidr = parseCidr(added.cidr);
-    if (!cidr || !hasRoom(block, cidr)) throw outdatedError(plan, `${added.cidr} is no longer free`);
+    if (!cidr || !(yield* hasRoom(block, cidr))) throw outdatedError(plan, `${added.cidr} is no longer free`);
     if (isOccupied(block, cidr)) {
       const own = 'If the subnet was created from this plan, import it instead (ippool drift import)';
       throw outdatedError(plan, `a provider reports addresses of ${added.cidr} in use`, `. ${own}`);
@@ -54,8 +59,10 @@ export function decideApply(around: Surroundings, plan: PlanSet, origin: Origin)
     const same = pool.find(added.network) ?? pool.tree.find(added.network); // from an import
     if (same) throw outdatedError(plan, `${same.kind} ${same.id} already exists`);
     assertUniqueName(pool, undefined, vrf, added.name);
-    return { ...added, ...origin };
-  });
+    events.push({ ...added, ...origin });
+    yield BLOCK;
+  }
+  return events;
 }
 
 /** Makes the test of whether the plan would no longer choose a block, because a part of it is observed in use. */

@@ -1,3 +1,4 @@
+import { mapStepwise, type Steps } from '../collections/steps.ts';
 import { PoolError } from '../errors.ts';
 import { type Cidr, sizeOf } from '../net/cidr.ts';
 import { decideAddContainer } from '../pool/decide/container.ts';
@@ -44,40 +45,42 @@ export interface DraftOptions extends LayoutOptions {
 }
 
 /**
- * Finds places for what is wanted, and decides what would be added there. The pool stays as it is.
+ * Finds places for what is wanted, and decides what would be added there. The pool stays as it is, and its networks must not
+ * change between two steps.
  *
  * @throws PoolError `network_draining` unless the container is active; `invalid_request`, `network_exists` for what could not be
  *   added anywhere
  */
-export function draft(options: DraftOptions): Draft {
+export function* draft(options: DraftOptions): Steps<Draft> {
   const { pool, vrf, newId, defaultGateway } = options;
-  const { placed, unplaced, shortages, existing } = layOut(options);
+  const { placed, unplaced, shortages, existing } = yield* layOut(options);
   const names = new Set<string>();
-  const blocks = placed
-    .toSorted((a, b) => byAddress(a.cidr, b.cidr))
-    .map(({ requirement, cidr, within }): PlannedBlock => {
-      const { ref, parent, priority, kind, name, settings, subnet, minHosts } = requirement;
-      const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
-      if (name !== undefined && names.has(name)) throw duplicateError(ref, name);
-      if (name !== undefined) names.add(name);
-      const gateway = settings.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : settings.gateway;
-      const spec = { ...settings, ...(kind === 'network' && { gateway }), cidr, name, vrf };
-      const [event] = (kind === 'container' ? decideAddContainer : decideAddNetwork)(pool, newId(), spec, NOBODY);
-      const { at: _, actor: __, request_id: ___, ...added } = event as NetworkAdded | ContainerChanged;
-      return {
-        ref,
-        ...(parent !== undefined && (within === undefined ? { parent } : { within: { ref: parent, id: within } })),
-        ...(priority !== undefined && { priority }),
-        added,
-        ...(!requirement.cidr && { chosen: true }),
-        ...(isSized && { hosts: minHosts }),
-        ...(subnet && { subnet }),
-      };
-    });
+  const sorted = placed.toSorted((a, b) => byAddress(a.cidr, b.cidr));
+  const blocks = yield* mapStepwise(sorted, BLOCK, ({ requirement, cidr, within }): PlannedBlock => {
+    const { ref, parent, priority, kind, name, settings, subnet, minHosts } = requirement;
+    const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
+    if (name !== undefined && names.has(name)) throw duplicateError(ref, name);
+    if (name !== undefined) names.add(name);
+    const gateway = settings.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : settings.gateway;
+    const spec = { ...settings, ...(kind === 'network' && { gateway }), cidr, name, vrf };
+    const [event] = (kind === 'container' ? decideAddContainer : decideAddNetwork)(pool, newId(), spec, NOBODY);
+    const { at: _, actor: __, request_id: ___, ...added } = event as NetworkAdded | ContainerChanged;
+    return {
+      ref,
+      ...(parent !== undefined && (within === undefined ? { parent } : { within: { ref: parent, id: within } })),
+      ...(priority !== undefined && { priority }),
+      added,
+      ...(!requirement.cidr && { chosen: true }),
+      ...(isSized && { hosts: minHosts }),
+      ...(subnet && { subnet }),
+    };
+  });
   const lost = unplaced.map(({ requirement: { ref }, ...rest }) => ({ ref, ...rest }));
   return { blocks, unplaced: lost, shortages, ...(existing.length > 0 && { existing }) };
 }
 
+/** The cost of deciding about a block; see {@link Steps}. */
+const BLOCK = 80;
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
 
 /** A container that has the same CIDR as the only network in it was placed first, and stays there. */

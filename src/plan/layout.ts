@@ -1,3 +1,4 @@
+import type { Steps } from '../collections/steps.ts';
 import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -31,6 +32,9 @@ export interface Layout extends Placement<PlannedNetwork> {
 /** 10.0.0.0/8, the largest private block (RFC 1918). */
 export const DEFAULT_SPACE: Cidr = { family: 4, base: 10n << 24n, prefixLength: 8 };
 
+/** The cost of visiting a requirement or a block; see {@link Steps}. */
+const VISIT = 8;
+
 /** A space that may have blocks already, and the requirement that stands for it. */
 interface Site {
   readonly ref?: string;
@@ -39,13 +43,13 @@ interface Site {
 }
 
 /** Finds an existing block or a free place for each requirement. @throws PoolError `network_draining`, `invalid_request` */
-export function layOut(options: LayoutOptions): Layout {
+export function* layOut(options: LayoutOptions): Steps<Layout> {
   const { pool, vrf, container, strategy, wanted, enclosing, declared, findOccupied } = options;
   const family = (container ?? wanted.find(({ cidr }) => cidr))?.cidr?.family ?? 4;
   const existing = declared && new ExistingBlocks(pool, vrf, declared);
   const layout: Layout = { placed: [], unplaced: [], shortages: [], existing: [] };
 
-  const fill = (site: Site, parts: readonly Part<PlannedNetwork>[]): void => {
+  const fill = function* (site: Site, parts: readonly Part<PlannedNetwork>[]): Steps {
     const found = existing?.match(parts, site.cidr);
     const missing: PlannedNetwork[] = [];
     for (const part of parts) {
@@ -54,24 +58,33 @@ export function layOut(options: LayoutOptions): Layout {
       const block = found?.get(part);
       if (block) {
         layout.existing.push(existingBlockOf(requirement, block));
-        if (block.kind === 'container') fill({ ref, cidr: block.cidr, container: block }, part.parts);
+        if (block.kind === 'container') yield* fill({ ref, cidr: block.cidr, container: block }, part.parts);
       } else if (cidr && ref === enclosing) {
         if (site.container) refuseInactive(site.container);
         layout.placed.push({ requirement, cidr });
-        fill({ ref, cidr }, part.parts);
+        yield* fill({ ref, cidr }, part.parts);
       } else missing.push({ ...requirement, parent: undefined }, ...part.parts.flatMap(requirementsOf));
+      yield VISIT;
     }
-    if (missing.length > 0) placeIn(site, missing);
+    if (missing.length > 0) yield* placeIn(site, missing);
   };
 
-  const placeIn = (site: Site, missing: readonly PlannedNetwork[]): void => {
+  const placeIn = function* (site: Site, missing: readonly PlannedNetwork[]): Steps {
     if (site.container) refuseInactive(site.container);
-    const free = site.container ? pool.tree.free(site.container) : vacantIn(pool, vrf, site.cidr ?? everything(family));
-    const { placed, unplaced, shortages } = place(missing, { free, cidr: site.cidr, family, findOccupied }, strategy);
+    if (site.container) yield* pool.tree.findFree(site.container);
+    const free = site.container
+      ? pool.tree.free(site.container)
+      : yield* vacantIn(pool, vrf, site.cidr ?? everything(family));
+    const { placed, unplaced, shortages } = yield* place(
+      missing,
+      { free, cidr: site.cidr, family, findOccupied },
+      strategy,
+    );
     for (const each of placed) {
       const isTop = each.requirement.parent === undefined && site.ref !== undefined;
       const requirement = { ...each.requirement, parent: site.ref };
       layout.placed.push(isTop ? { requirement, cidr: each.cidr, within: site.container?.id } : each);
+      yield VISIT;
     }
     layout.unplaced.push(...unplaced);
     for (const shortage of shortages)
@@ -81,14 +94,17 @@ export function layOut(options: LayoutOptions): Layout {
   const isUnplaced = !container && wanted.every(({ cidr }) => !cidr);
   const around = isUnplaced ? pool.tree.parent({ kind: 'network', vrf, cidr: DEFAULT_SPACE }) : undefined;
   if (around) refuseInactive(around);
-  fill({ cidr: isUnplaced ? DEFAULT_SPACE : container?.cidr, container }, outline(wanted, family));
+  yield* fill({ cidr: isUnplaced ? DEFAULT_SPACE : container?.cidr, container }, outline(wanted, family));
   return layout;
 }
 
 /** Returns the unused parts of a CIDR that is not a container. */
-export function vacantIn({ tree }: AddressSpace, vrf: string, cidr: Cidr): FreeBlocks {
+export function* vacantIn({ tree }: AddressSpace, vrf: string, cidr: Cidr): Steps<FreeBlocks> {
   const free = new FreeBlocks(cidr);
-  for (const child of tree.children({ vrf, cidr })) free.learn(child.cidr);
+  for (const child of tree.children({ vrf, cidr })) {
+    free.learn(child.cidr);
+    yield VISIT;
+  }
   free.learn(undefined);
   return free;
 }

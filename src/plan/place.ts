@@ -1,8 +1,12 @@
+import type { Steps } from '../collections/steps.ts';
 import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { outline, type Part } from './outline.ts';
 import { invalid, type Requirement } from './requirement.ts';
+
+/** The costs of outlining and of placing a requirement; see {@link Steps}. */
+const [OUTLINE, PLACE] = [4, 20] as const;
 
 export const PLAN_STRATEGIES = ['priority', 'size', 'balanced'] as const;
 /**
@@ -19,7 +23,7 @@ export type PlanStrategy = (typeof PLAN_STRATEGIES)[number];
 
 /** The free space that a plan begins with. */
 export interface Space {
-  /** Nothing of it is changed in the end. */
+  /** It is not changed, and must not change between two steps. */
   readonly free: FreeBlocks;
   /** The container that has it; undefined: none, so that everything in it needs a CIDR. */
   readonly cidr: Cidr | undefined;
@@ -65,11 +69,11 @@ export interface Placement<R extends Requirement> {
  *
  * @throws PoolError `invalid_request` as {@link outline}
  */
-export function place<R extends Requirement>(
+export function* place<R extends Requirement>(
   requirements: readonly R[],
   { free, cidr, family, findOccupied }: Space,
   strategy: PlanStrategy,
-): Placement<R> {
+): Steps<Placement<R>> {
   const placement: Placement<R> = { placed: [], unplaced: [], shortages: [] };
   const parts = outline(requirements, family);
   const unplaceable = cidr ? undefined : parts.find(({ requirement }) => !requirement.cidr);
@@ -79,12 +83,8 @@ export function place<R extends Requirement>(
       'cidr',
       'it is required, because the plan has no container to allocate from',
     );
-  const taken: Cidr[] = [];
-  try {
-    placeIn({ free, cidr, findOccupied, parts, parent: undefined, strategy, placement, taken });
-  } finally {
-    for (const block of taken) free.add(block);
-  }
+  yield requirements.length * OUTLINE;
+  yield* placeIn({ free: yield* free.copy(), cidr, findOccupied, parts, parent: undefined, strategy, placement });
   return placement;
 }
 
@@ -93,15 +93,14 @@ interface Step<R extends Requirement> extends Omit<Space, 'family'> {
   readonly parent: string | undefined;
   readonly strategy: PlanStrategy;
   readonly placement: Placement<R>;
-  /** Gets what is taken from the free blocks. */
-  readonly taken: Cidr[];
 }
 
-function placeIn<R extends Requirement>(step: Step<R>): void {
-  const { free, cidr, findOccupied, parts, parent, strategy, placement, taken } = step;
-  const put = (part: Part<R>, block: Cidr) => {
+/** Takes what it places from the free blocks. */
+function* placeIn<R extends Requirement>(step: Step<R>): Steps {
+  const { free, cidr, findOccupied, parts, parent, strategy, placement } = step;
+  const put = function* (part: Part<R>, block: Cidr): Steps {
     free.delete(block);
-    taken.push(block);
+    yield PLACE;
     placement.placed.push({ requirement: part.requirement, cidr: block });
     if (part.parts.length === 0) return;
     const whole = new FreeBlocks(block);
@@ -109,29 +108,28 @@ function placeIn<R extends Requirement>(step: Step<R>): void {
     const { parts: inner, requirement } = part;
     // A block that was chosen here has nothing occupied in it.
     const space = { free: whole, cidr: block, findOccupied: requirement.cidr ? findOccupied : undefined };
-    placeIn({ ...space, parts: inner, parent: requirement.ref, strategy, placement, taken: [] });
+    yield* placeIn({ ...space, parts: inner, parent: requirement.ref, strategy, placement });
   };
   const isWhole = ({ requirement, prefixLength }: Part<R>) =>
     requirement.kind === 'container' && prefixLength <= (cidr?.prefixLength ?? -1);
   for (const part of parts) {
     const { cidr: wanted } = part.requirement;
     if (!wanted) continue;
-    if (!isWhole(part) && free.has(wanted)) put(part, wanted);
+    if (!isWhole(part) && free.has(wanted)) yield* put(part, wanted);
     else refuse(placement, part, 'not_free');
   }
   const flexible = parts.filter(({ requirement }) => !requirement.cidr).sort(ORDERS[strategy]);
   for (const occupied of (cidr && flexible.length > 0 ? findOccupied?.(cidr) : undefined) ?? []) {
-    for (const block of free.within(occupied)) {
-      free.delete(block);
-      taken.push(block);
-    }
+    for (const block of free.within(occupied)) free.delete(block);
+    yield PLACE;
   }
   const sizes = free.counts();
-  const lost = flexible.filter((part) => {
+  const lost: Part<R>[] = [];
+  for (const part of flexible) {
     const block = isWhole(part) ? undefined : free.choose(part.prefixLength, 'best', none);
-    if (block) put(part, block);
-    return !block;
-  });
+    if (block) yield* put(part, block);
+    else lost.push(part);
+  }
   if (lost.length === 0) return;
   const fits = free.largest(1)[0]?.prefixLength;
   for (const part of lost) refuse(placement, part, 'no_room', fits);

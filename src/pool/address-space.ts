@@ -25,6 +25,8 @@ import { isContainerEvent, Tree } from './tree/tree.ts';
 
 /** With so few networks, asking each for a VM is as fast as an index, which costs time and memory for every allocation. */
 const FEW_NETWORKS = 8;
+/** The cost of making a network; see {@link Steps}. */
+const MAKE = 40;
 
 /** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
 export class AddressSpace {
@@ -42,6 +44,8 @@ export class AddressSpace {
   #added = 0;
   /** See {@link prepare}. */
   #prepared: Replacement | undefined;
+  /** See {@link prepareAdditions}. */
+  readonly #additions = new WeakMap<PoolEvent, Network | undefined>();
 
   /** @param seed of the hashes over owners and ids; random if clients choose them */
   constructor(seed = 0) {
@@ -181,6 +185,14 @@ export class AddressSpace {
     return this.#discard(replacement);
   }
 
+  /** Makes the networks that events add in advance. Nothing has to be freed if the events are never applied. */
+  *prepareAdditions(events: readonly PoolEvent[]): Steps {
+    for (const event of events) {
+      if (event.type === 'network_added') this.#additions.set(event, this.#make(event, event.vrf));
+      yield event.type === 'network_added' ? MAKE : 1;
+    }
+  }
+
   *#discard(replacement: Replacement): Steps {
     if (this.#prepared === replacement) this.#prepared = undefined;
     yield* replacement.discard();
@@ -201,7 +213,8 @@ export class AddressSpace {
     this.deleted.apply(event);
     if (event.type === 'network_added') {
       const { at, created_at = at, updated_at = created_at, vrf } = event;
-      const added = this.#make(event, vrf);
+      const added = this.#additions.get(event) ?? this.#make(event, vrf);
+      this.#additions.delete(event);
       if (added) this.#add(added, { created_at, updated_at, created_by: creatorOf(event) });
       return;
     }

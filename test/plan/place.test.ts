@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { finish } from '../../src/collections/steps.ts';
 import { type Cidr, formatCidr, overlaps } from '../../src/net/cidr.ts';
 import { PLAN_STRATEGIES, place, type PlanStrategy } from '../../src/plan/place.ts';
 import type { Requirement } from '../../src/plan/requirement.ts';
@@ -57,7 +58,7 @@ function planned(used: number, lengths: readonly number[], strategy: PlanStrateg
   });
   const free = freeOf(used);
   const before = [...free.from(0n)].map(formatCidr);
-  const found = place(wanted, { free, cidr: WHOLE, family: 4 }, strategy);
+  const found = finish(place(wanted, { free, cidr: WHOLE, family: 4 }, strategy));
   assert.deepEqual([...free.from(0n)].map(formatCidr), before, 'the free space stays as it is');
   return found;
 }

@@ -2,6 +2,7 @@ import { invalid } from '../../api/fields.ts';
 import type { AllocationChange, NetworkAllocation } from '../../api/schemas/allocations.ts';
 import type { InputOf } from '../../api/endpoints.ts';
 import type { ALLOCATION_OPERATIONS } from '../../api/operations/allocations.ts';
+import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type {
   AllocationRequest,
@@ -15,6 +16,7 @@ import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import type { ListFilter, Listing } from '../../service/allocations/listing.ts';
 import type { Scope } from '../../service/core/scope.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 import type { Bulk } from '../../service/allocations/bulk.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import type { NetworkPicker } from '../../service/allocations/network-picker.ts';
@@ -26,7 +28,7 @@ import type { Handlers } from '../endpoints.ts';
 import type { Log } from '../error-handler.ts';
 import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
-import { respondEmpty, respondJson, respondParts } from '../respond.ts';
+import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { scopeOf } from '../access.ts';
 import { keyOf } from '../requests/idempotency-key.ts';
@@ -43,6 +45,11 @@ interface Services {
   readonly waitQueue: AllocationWaitQueue;
 }
 
+/** The cost of converting a request, in the steps of a time slicer. */
+const REQUEST = 16;
+/** Results that are encoded between two turns of the event loop. */
+const SLICE = 500;
+
 /** The handlers of allocations in any network. */
 export function allocationHandlers(
   services: Services,
@@ -53,6 +60,23 @@ export function allocationHandlers(
   const view = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
+
+  /** As {@link Bulk.allocate}, but all or none. */
+  async function* allocateAll(
+    scope: Scope,
+    requests: Iterable<AllocationRequest | PoolError>,
+  ): AsyncGenerator<Outcome[]> {
+    const slicer = new TimeSlicer();
+    const results = await allocations.allocateAll(
+      scope,
+      await slicer.run(mapStepwise(requests, REQUEST, orThrow)),
+      'requests',
+    );
+    for (let start = 0; start < results.length; start += SLICE) {
+      await slicer.pause();
+      yield results.slice(start, start + SLICE);
+    }
+  }
 
   /** Current allocations by address, followed by past ones, newest first. */
   async function* entries(
@@ -90,9 +114,9 @@ export function allocationHandlers(
       const allocate = () => allocations.allocateAll(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
       new SameMacs(log).add(results).report(ctx);
-      const bodies = results.map(view.allocation);
       const isList = body.contiguous === false || Array.isArray(body.networks);
-      respondJson(ctx, statusOf(results), isList ? bodies : (bodies[0] ?? {}));
+      if (isList) await respondEntries(ctx, statusOf(results), results, view.allocation);
+      else respondJson(ctx, statusOf(results), results.map(view.allocation)[0] ?? {});
     },
 
     'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic } }) => {
@@ -106,8 +130,8 @@ export function allocationHandlers(
         response.add(outcomes);
         sameMacs.add(outcomes);
       };
-      if (atomic) add(await allocations.allocateAll(scope, [...requests].map(orThrow), 'requests'));
-      else for await (const outcomes of bulk.allocate(scope, requests)) add(outcomes);
+      for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests))
+        add(outcomes);
       ctx.state.refusals = response.refusals;
       sameMacs.report(ctx);
       respondParts(ctx, 200, response.parts());

@@ -1,3 +1,4 @@
+import { finish, type Steps } from '../../collections/steps.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
@@ -148,20 +149,25 @@ const INDEPENDENT: ReadonlySet<PoolEvent['type']> = new Set([
   'reservation_removed',
 ]);
 
-const NONE: ReadonlySet<string> = new Set();
-
-function networkAddedBy(event: PoolEvent): string[] {
-  return event.type === 'network_added' ? [event.network] : [];
-}
-
-function reservationRemovedBy(event: PoolEvent): string[] {
-  return event.type === 'reservation_removed' ? [event.reservation] : [];
-}
+/** The cost of checking an event; see {@link Steps}. */
+const CHECK = 8;
 
 /** The rule that a batch would break; checked before the commit, for events that do not build on others of the batch. */
 export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
-  const added = events.length === 1 ? NONE : new Set(events.flatMap(networkAddedBy));
-  const removed = events.length === 1 ? NONE : new Set(events.flatMap(reservationRemovedBy));
+  const [only] = events;
+  // The commit of a hook.
+  if (events.length === 1 && only?.type === 'ip_allocated' && only.id === undefined && !pool.hasStoredIds)
+    return undefined;
+  return finish(findContradiction(pool, events));
+}
+
+/** As {@link contradictionOf}, in steps. */
+export function* findContradiction(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
+  const [added, removed] = [new Set<string>(), new Set<string>()];
+  for (const event of events) {
+    if (event.type === 'network_added') added.add(event.network);
+    if (event.type === 'reservation_removed') removed.add(event.reservation);
+  }
   for (const event of events) {
     if (!INDEPENDENT.has(event.type) || ('network' in event && added.has(event.network))) continue;
     // Events before it make it valid.
@@ -169,16 +175,17 @@ export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]
     if (event.type === 'reservation_added' && removed.has(event.reservation)) continue;
     const contradiction = violation(pool, event);
     if (contradiction !== undefined) return contradiction;
+    yield CHECK;
   }
-  const missing = events.length > 1 ? missingNetwork(pool, events) : undefined;
+  const missing = events.length > 1 ? yield* missingNetwork(pool, events) : undefined;
   if (missing !== undefined) return missing;
   const hasStoredIds =
     pool.hasStoredIds || events.some((event) => event.type === 'ip_allocated' && event.id !== undefined);
-  return hasStoredIds ? repeatedId(pool, events) : undefined; // derived ids never repeat
+  return hasStoredIds ? yield* repeatedId(pool, events) : undefined; // derived ids never repeat
 }
 
 /** An event in a network that the batch has already removed, or a network that it adds twice. */
-function missingNetwork(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
+function* missingNetwork(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
   if (!events.some(({ type }) => type === 'network_removed' || type === 'network_added')) return undefined;
   /** Whether a network exists, as far as the batch has changed that. */
   const exists = new Map<string, boolean>();
@@ -190,12 +197,13 @@ function missingNetwork(pool: AddressSpace, events: readonly PoolEvent[]): strin
     if (type === 'network_added' && isThere) return `network ${network} is added twice`;
     if (type !== 'network_added' && !isThere) return `network ${network} does not exist`;
     if (type === 'network_added' || type === 'network_removed') exists.set(network, type === 'network_added');
+    yield CHECK;
   }
   return undefined;
 }
 
 /** An id that two allocations would have after a batch. */
-function repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
+function* repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
   const ids = new AllocationIds();
   /** Whether an allocation has an id, as far as the batch has changed that. */
   const isTaken = new Map<string, boolean>();
@@ -207,6 +215,7 @@ function repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): string | 
     if (isNew && (isTaken.get(id) ?? findSameId(pool, event) !== undefined))
       return `${event.ip} has the id ${id}, which another allocation already has`;
     isTaken.set(id, isNew);
+    yield CHECK;
   }
   return undefined;
 }

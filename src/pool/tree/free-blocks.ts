@@ -1,4 +1,5 @@
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+import type { Steps } from '../../collections/steps.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, lastAddress, sizeOf } from '../../net/cidr.ts';
 import { randomBelow } from '../space/strategy.ts';
@@ -46,6 +47,19 @@ export class FreeBlocks {
       set.add(part);
     }
     return set;
+  }
+
+  /** The set must not change between two steps. */
+  *copy(): Steps<FreeBlocks> {
+    const copy = new FreeBlocks(this.#whole);
+    copy.#unknown = this.#unknown;
+    for (const [prefixLength, starts] of this.#starts.entries()) {
+      for (const base of starts?.from(0n) ?? []) {
+        copy.#listOf(prefixLength).set(base);
+        yield 2;
+      }
+    }
+    return copy;
   }
 
   get unknown(): bigint {

@@ -6,7 +6,7 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import { type Affected, affectedBy, type Decision } from '../core/decision.ts';
+import { type Affected, affectedBy, type Decision, type DecideStepwise } from '../core/decision.ts';
 import { type Precondition, required } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -40,7 +40,12 @@ export interface AllocationsOptions {
   readonly random: () => number;
 }
 
-type Committing = Omit<AllocationsOptions, 'transactions'> & { readonly transactions: Pick<Transactions, 'commit'> };
+type Committing = Omit<AllocationsOptions, 'transactions'> & {
+  readonly transactions: Pick<Transactions, 'commit' | 'commitStepwise'>;
+};
+
+/** The cost of deciding about one address, in the steps of a time slicer. */
+const PART = 30;
 
 /** The use cases that change allocations. */
 export class Allocations {
@@ -109,20 +114,27 @@ export class Allocations {
       const parts = [...new Set(all)];
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };
-    return this.#transactions.commit(scope, affected, (origin, hold, { parts, all }) => {
+    const decideOne = this.#decide.bind(this);
+    const decide: DecideStepwise<AllocationResult[], ReturnType<typeof affected>> = function* (
+      originNow,
+      hold,
+      { parts, all },
+    ) {
       let mac: string | undefined;
       const isOneNic = parts.length > 1 && isDual(parts);
       const events: PoolEvent[] = [];
       const results = new Map<RequestPart, AllocationResult>();
       for (const part of parts) {
-        const decision = this.#decide(part, mac, origin, parts.length);
+        const decision = decideOne(part, mac, originNow(), parts.length);
         if (parts.length > 1) hold(decision.events);
         if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
         events.push(...decision.events);
         results.set(part, decision.result);
+        yield PART;
       }
       return { events, result: all.flatMap((part) => results.get(part) ?? []) };
-    });
+    };
+    return this.#transactions.commitStepwise(scope, affected, decide, requests.length);
   }
 
   /**

@@ -1,7 +1,8 @@
+import { finish, type Steps } from '../../collections/steps.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Network } from '../../pool/network.ts';
-import { type Exclusive, ownerLockKey, type LockKey } from './inflight.ts';
+import { type Exclusive, ownerLockKey, type LockKey, type Reserved } from './inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 
 /** What a transaction changes. It is computed again before each attempt, because it may depend on the state. */
@@ -28,6 +29,8 @@ export interface Decision<T> {
   readonly concerns?: readonly string[] | undefined;
   /** With exclusive access: the events of a dry run, which the guard of the agents checks as it would in a commit. */
   readonly uncommitted?: readonly PoolEvent[] | undefined;
+  /** With exclusive access: other changes may run during the commit unless they touch this. Absent: they wait. */
+  readonly reserved?: Reserved | undefined;
   readonly assurances?: Assurances | undefined;
   readonly result: T;
 }
@@ -44,6 +47,17 @@ export function hasEvents({ events, also }: Decision<unknown>): boolean {
  * @param affected what the attempt affects, as it was computed
  */
 export type Decide<T, A = undefined> = (origin: Origin, hold: Hold, affected: A) => Decision<T>;
+
+/**
+ * As {@link Decide}, in steps.
+ *
+ * @param originNow call it in each step: an address may have been released since the previous one
+ */
+export type DecideStepwise<T, A> = (originNow: () => Origin, hold: Hold, affected: A) => Steps<Decision<T>>;
+
+export function inOneStep<T, A>(decide: DecideStepwise<T, A>): Decide<T, A> {
+  return (origin, hold, affected) => finish(decide(() => origin, hold, affected));
+}
 
 /** As {@link Decide}, with exclusive access to a network, or to all, which a long decision shares with others now and then. */
 export type DecideExclusive<T> = (origin: Origin, hold: Hold, access: Exclusive) => Decision<T> | Promise<Decision<T>>;

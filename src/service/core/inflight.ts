@@ -35,17 +35,19 @@ interface Change {
   readonly ended: Promise<void>;
 }
 
-/** The exclusive access of one change to a network, or to all. */
+/** What other changes must not touch while an exclusive one lets them run. They wait for its end if they do. */
+export interface Reserved {
+  readonly owners?: ReadonlySet<LockKey> | undefined;
+  /** IDs. */
+  readonly networks?: Iterable<string> | undefined;
+}
+
+/** The exclusive access of one change to a network, or to all. It must put its addresses on hold before it lets others run. */
 export interface Exclusive {
-  /**
-   * Lets other changes run for a moment, and waits for them. They wait for the end of this one if they concern the owners that it
-   * has decided about. It must have put its addresses on hold.
-   */
-  share(owners: ReadonlySet<LockKey>): Promise<void>;
-  /** Lets changes outside some networks run during some work, and then waits for them. */
-  narrow<T>(networks: readonly string[], work: () => Promise<T>): Promise<T>;
-  /** Lets them run until the end, for example during the commit. */
-  open(owners: ReadonlySet<LockKey>): void;
+  /** Lets other changes run during some work, and then waits for them. */
+  share<T>(reserved: Reserved, work: () => Promise<T>): Promise<T>;
+  /** Lets them run until the end. @param quotas the keys of those that it counts against */
+  open(reserved: Reserved, quotas: readonly LockKey[]): void;
   end(): void;
 }
 
@@ -83,38 +85,28 @@ export class InFlight {
     return undefined;
   }
 
-  /**
-   * Waits until no change is under way in a network, or in any ({@link ALL}), and makes later changes wait.
-   *
-   * @param isLimited whether a key is that of a quota, whose changes also wait for its commit: what it allocates counts, and is not in the pool yet
-   */
-  async alone(network: string, isLimited: (key: LockKey) => boolean): Promise<Exclusive> {
+  /** Waits until no change is under way in a network, or in any ({@link ALL}), and makes later changes wait. */
+  async alone(network: string): Promise<Exclusive> {
     const release = await this.#mutex.acquire();
     const whole = settlement();
     let resume = this.#close([network]);
     await this.#idle(network);
-    const open = (owners: ReadonlySet<LockKey>, isOther?: (key: LockKey) => boolean) => {
-      this.#shared = { has: (owner) => owners.has(owner) || isOther?.(owner) === true, ended: whole.ended };
-      resume();
-    };
-    const close = (networks: readonly string[]) => {
+    const close = (networks: Iterable<string>) => {
       resume();
       resume = this.#close(networks);
     };
+    const open = ({ owners, networks = [] }: Reserved, quotas: readonly LockKey[] = []) => {
+      this.#shared = { has: (key) => owners?.has(key) === true || quotas.includes(key), ended: whole.ended };
+      close(networks);
+    };
     return {
-      open: (owners) => open(owners, isLimited),
-      narrow: async (networks, work) => {
-        close(networks);
+      open,
+      share: async (reserved, work) => {
+        open(reserved);
         const result = await work();
         close([network]);
         await this.#idle(network);
         return result;
-      },
-      share: async (owners) => {
-        open(owners);
-        await new Promise(setImmediate);
-        close([network]);
-        await this.#idle(network);
       },
       end: () => {
         this.#shared = undefined;
@@ -126,7 +118,7 @@ export class InFlight {
   }
 
   /** Makes later changes wait. Returns a function that ends this. */
-  #close(networks: readonly string[]): () => void {
+  #close(networks: Iterable<string>): () => void {
     const { ended, end } = settlement();
     this.#alone = { closed: new Set(networks), ended };
     return () => {

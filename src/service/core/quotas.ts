@@ -1,5 +1,6 @@
 import type { TenantSet } from '../../access/events.ts';
 import { hasQuota, type Quota } from '../../access/quota.ts';
+import type { InNetwork } from '../../access/tenant-table.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
@@ -36,17 +37,21 @@ export class Quotas {
    * Those of a change that have a quota: the token of its scope, its networks, and their tenants. Their changes
    * wait for each other, because each depends on the sum.
    */
-  lockKeysOf(scope: Scope, networks: Iterable<Network>): LockKey[] {
+  lockKeysOf(scope: Scope, networks: Iterable<InNetwork>): LockKey[] {
     const token = this.#tokenOf(scope);
     const limited = token ? [this.#ofToken(token)] : [];
     for (const { id, vrf } of networks) limited.push(...this.#limitedIn(id, vrf));
     return limited.length === 0 ? [] : [...new Set(limited.map(subjectOf))];
   }
 
-  /** Makes a test of whether a key is among {@link lockKeysOf} for any networks. */
-  lockKeyTestOf(scope: Scope): (key: LockKey) => boolean {
-    const [own] = this.lockKeysOf(scope, []);
-    return (key) => key === own || (key.startsWith('\0') && !key.startsWith('\0token/'));
+  /** As {@link lockKeysOf}, for the networks in which events allocate or release. */
+  lockKeysFor(scope: Scope, events: readonly PoolEvent[]): LockKey[] {
+    const networks = new Map<string, InNetwork>();
+    for (const event of events) {
+      if ((event.type !== 'ip_allocated' && event.type !== 'ip_released') || networks.has(event.network)) continue;
+      networks.set(event.network, { id: event.network, vrf: event.vrf ?? DEFAULT_VRF });
+    }
+    return this.lockKeysOf(scope, networks.values());
   }
 
   /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */

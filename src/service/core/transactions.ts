@@ -1,7 +1,7 @@
-import type { Steps } from '../../collections/steps.ts';
+import { finish, type Steps } from '../../collections/steps.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
-import { contradictionOf } from '../../pool/rules/invariants.ts';
+import { contradictionOf, findContradiction } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Store } from '../../store/store.ts';
@@ -9,7 +9,15 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AgentGuard } from './agent-guard.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
-import { type Affected, type Decide, type DecideExclusive, type Decision, hasEvents } from './decision.ts';
+import {
+  type Affected,
+  inOneStep,
+  type Decide,
+  type DecideExclusive,
+  type DecideStepwise,
+  type Decision,
+  hasEvents,
+} from './decision.ts';
 import { Expiry } from './expiry.ts';
 import { refuseGrowth } from './heap-limit.ts';
 import { ALL, type Exclusive, InFlight } from './inflight.ts';
@@ -23,6 +31,8 @@ import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
 const ATTEMPTS = 16;
+/** Parts of a change, or events, that take a few milliseconds. */
+const FEW = 500;
 
 /** Checks every change of networks before it is committed. Allocations do not pass through it. */
 export interface NetworkGuard {
@@ -174,6 +184,52 @@ export class Transactions {
     });
   }
 
+  /**
+   * As {@link commit}, for a change that may have thousands of parts. It then decides in slices, during which only the changes of its
+   * own owners and quotas have to wait.
+   *
+   * @param count how many parts it has
+   */
+  commitStepwise<T, A extends Affected>(
+    scope: Scope,
+    affected: () => A,
+    decide: DecideStepwise<T, A>,
+    count: number,
+  ): Promise<T> {
+    if (count <= FEW || this.#isShared) return this.commit(scope, affected, inOneStep(decide));
+    return this.commitExclusive(
+      scope,
+      () => ALL,
+      async (origin, hold, access) => {
+        const own = affected();
+        const { networks, owners } = this.#mirror.withPartners(own);
+        const reserved = { owners: new Set(owners) };
+        access.open(reserved, this.#quotas.lockKeysOf(scope, networks));
+        const decision = await this.inSlices(decide(() => this.#origin(scope), hold, own));
+        const events = this.#mirror.withMirroredEvents(scope, decision.events, origin);
+        return { ...decision, events, concerns: networks.map(({ id }) => id) };
+      },
+    );
+  }
+
+  /**
+   * Takes the steps of a decision with exclusive access. A node of a cluster takes them at once: the changes of other nodes do not
+   * wait for it, and its claims must be those of the state on which it has decided.
+   */
+  async inSlices<T>(steps: Steps<T>): Promise<T> {
+    return this.#isShared ? finish(steps) : new TimeSlicer().run(steps);
+  }
+
+  /** Takes steps that read the networks and containers, none of which changes meanwhile. Allocations do not wait. */
+  async study<T>(steps: Steps<T>): Promise<T> {
+    const access = await this.#inFlight.alone('');
+    try {
+      return await this.inSlices(steps);
+    } finally {
+      access.end();
+    }
+  }
+
   /** Decides as {@link commit} does, after the same changes and with the same errors, and commits nothing. */
   dryRun<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
     return this.commit(scope, affected, (origin, hold, own) => {
@@ -199,7 +255,7 @@ export class Transactions {
       for (const each of network === ALL ? this.#pool.timed.at(this.now()) : [this.#pool.find(network)]) {
         if (each && this.#expiry.hasExpired(each)) await this.sweep(each);
       }
-      const access = await this.#inFlight.alone(network, this.#quotas.lockKeyTestOf(scope));
+      const access = await this.#inFlight.alone(network);
       const holds: (() => void)[] = [];
       let leftovers: Steps | undefined;
       try {
@@ -213,7 +269,8 @@ export class Transactions {
         const guarded = this.#agents?.protect(decision.events, origin, decided.assurances) ?? decision.events;
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, guarded));
         if (this.#heapShare) refuseGrowth(events, this.#heapShare);
-        if (hasEvents(decision)) await this.#commit(events, decision.also);
+        if (decided.reserved) access.open(decided.reserved, this.#quotas.lockKeysFor(scope, events));
+        if (hasEvents(decision)) await this.#commitLarge(events, decision.also);
         this.#onCommit?.(scope, [
           ...networksChangedBy([...events, ...(decision.also ?? [])]),
           ...(decided.concerns ?? []),
@@ -229,10 +286,9 @@ export class Transactions {
 
   /** @returns as {@link AddressSpace.prepare} */
   async #prepare(event: NetworksReshaped | undefined, access: Exclusive): Promise<Steps | undefined> {
-    return (
-      event &&
-      access.narrow([event.network, ...(event.merged ?? [])], () => new TimeSlicer().run(this.#pool.prepare(event)))
-    );
+    if (!event) return undefined;
+    const networks = [event.network, ...(event.merged ?? [])];
+    return access.share({ networks }, () => new TimeSlicer().run(this.#pool.prepare(event)));
   }
 
   /** Releases everything in a network that has expired. @throws PoolError if that cannot be committed */
@@ -332,8 +388,22 @@ export class Transactions {
   }
 
   /** Checks the events against the state once more, because a journal that contradicts itself is refused at the next start. */
-  #commit(events: readonly PoolEvent[], also: Decision<unknown>['also'] = []): Promise<void> {
-    const contradiction = contradictionOf(this.#pool, events);
+  #commit(events: readonly PoolEvent[], also?: Decision<unknown>['also']): Promise<void> {
+    return this.#commitUnless(contradictionOf(this.#pool, events), events, also);
+  }
+
+  /** As {@link #commit}, with exclusive access. Many events are checked, and prepared for being applied, in slices. */
+  async #commitLarge(events: readonly PoolEvent[], also: Decision<unknown>['also']): Promise<void> {
+    if (events.length <= FEW || this.#isShared) return this.#commit(events, also);
+    await this.inSlices(this.#pool.prepareAdditions(events));
+    return this.#commitUnless(await this.inSlices(findContradiction(this.#pool, events)), events, also);
+  }
+
+  #commitUnless(
+    contradiction: string | undefined,
+    events: readonly PoolEvent[],
+    also: Decision<unknown>['also'] = [],
+  ): Promise<void> {
     if (contradiction !== undefined)
       throw new PoolError('internal', `A decision contradicts the state: ${contradiction}`);
     const committed = this.#store.commit(also.length === 0 ? events : [...events, ...also]);

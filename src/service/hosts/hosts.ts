@@ -3,6 +3,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
+import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent, HostReported } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { decideLetGo, type HeldAddress, heldIn } from '../core/held-addresses.ts';
@@ -114,7 +115,10 @@ export class Hosts {
       const host = requireHost(hosts, scope, name);
       if (host.death) return { events: [], result: undefined };
       if (!force) this.#refuseOnline(scope, host);
-      const held = visibility.networks(scope).flatMap((network) => heldFor(name, network));
+      const held = visibility
+        .networks(scope)
+        .filter(({ reservations }) => reservations.size > 0)
+        .flatMap((network) => heldFor(name, network));
       const events = [
         ...held.flatMap((each) => decideLetGo(each, name, origin)),
         ...this.#networksOf(scope, host).flatMap((network) => decideCancel(network, name, origin)),
@@ -201,8 +205,12 @@ function heldFor(host: string, network: Network): HeldAddress[] {
 }
 
 function decideCancel(network: Network, target: string, origin: Origin): PoolEvent[] {
-  const incoming = [...network.allocations()].filter(({ attributes }) => attributes.migrating_to === target);
-  return incoming.flatMap((allocation) => decideUpdate(network, allocation, { migrating_to: null }, origin));
+  const migrating = factsOf('migrating_to');
+  const isMigrating: RecordPredicate = ({ facts }) => (facts & migrating) !== 0;
+  return [...network.scan(isMigrating)].flatMap((found) => {
+    if (typeof found === 'number' || found.attributes.migrating_to !== target) return [];
+    return decideUpdate(network, found, { migrating_to: null }, origin);
+  });
 }
 
 function contentOf({ networks, named_by_cidr, problems, restored_at }: HostReported): string {

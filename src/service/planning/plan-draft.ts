@@ -1,3 +1,4 @@
+import { mapStepwise, type Steps } from '../../collections/steps.ts';
 import { type Cidr, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
@@ -28,6 +29,9 @@ export interface PlanSpec {
   readonly isDeclarative?: boolean;
 }
 
+/** The cost of copying an event; see {@link Steps}. */
+const COPY = 12;
+
 interface DraftingOptions extends CarvingOptions {
   readonly plans: PlanTable;
 }
@@ -37,7 +41,12 @@ interface DraftingOptions extends CarvingOptions {
  *
  * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link draft}; `forbidden` as for an addition
  */
-export function draftPlan(options: DraftingOptions, scope: Scope, spec: PlanSpec, occupied: FindOccupied): Planned {
+export function* draftPlan(
+  options: DraftingOptions,
+  scope: Scope,
+  spec: PlanSpec,
+  occupied: FindOccupied,
+): Steps<Planned> {
   const { pool, visibility, random, defaultGateway } = options;
   const { container, vrf, inside, wanted: requested, enclosing } = placeOf(options, scope, spec);
   const wanted = requested.map((each) => {
@@ -51,11 +60,9 @@ export function draftPlan(options: DraftingOptions, scope: Scope, spec: PlanSpec
     const findOccupied = (cidr: Cidr) => occupied(vrf, cidr);
     const declared = spec.isDeclarative ? declaredBy(options, scope, vrf, spec.name) : undefined;
     const where = { pool, vrf, container, enclosing, declared, findOccupied };
-    const found = draft({ ...where, strategy, wanted, newId: newOne, defaultGateway });
-    visibility.requireAccounts(
-      scope,
-      found.blocks.map(({ added }) => ({ ...added, at: 0, actor: scope.actor, request_id: scope.requestId })),
-    );
+    const found = yield* draft({ ...where, strategy, wanted, newId: newOne, defaultGateway });
+    const origin = { at: 0, actor: scope.actor, request_id: scope.requestId };
+    visibility.requireAccounts(scope, yield* mapStepwise(found.blocks, COPY, ({ added }) => ({ ...added, ...origin })));
     return {
       ...found,
       vrf,

@@ -1,4 +1,5 @@
 import { Mutex } from 'async-mutex';
+import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
 import { type SavedPlan, MAX_PLANS, type PlanTable } from '../../plan/plan-table.ts';
 import { decideApply } from '../../plan/apply.ts';
 import { PoolError } from '../../errors.ts';
@@ -59,8 +60,9 @@ export class Plans {
 
   /** Finds room, and changes nothing. @throws PoolError as {@link draftPlan} */
   async preview(scope: Scope, spec: PlanSpec): Promise<Planned> {
-    await this.#options.transactions.latest();
-    return draftPlan(this.#options, scope, spec, await this.#options.occupancy.load());
+    const { transactions, occupancy } = this.#options;
+    await transactions.latest();
+    return transactions.study(draftPlan(this.#options, scope, spec, await occupancy.load()));
   }
 
   /**
@@ -133,11 +135,12 @@ export class Plans {
     const { terms = {}, meta } = application;
     await transactions.latest();
     const findOccupied = await occupancy.load();
-    const decide = (origin: Origin): Decision<undefined> => {
-      const { set, applied } = this.#require(scope, id);
+    const find = () => this.#require(scope, id);
+    const decide = function* (origin: Origin): Steps<Decision<undefined>> {
+      const { set, applied } = find();
       if (applied || set.blocks.length === 0) return { events: [], result: undefined };
       visibility.requireVrf(scope, set.vrf);
-      const events = decideApply({ pool, findOccupied }, set, origin).map((event) => withDefaults(event, meta));
+      const events = yield* withDefaults(yield* decideApply({ pool, findOccupied }, set, origin), meta);
       const applying: PlanApplied = { type: 'plan_applied', plan: id, ...origin };
       return { events, also: [applying], result: undefined };
     };
@@ -145,10 +148,18 @@ export class Plans {
       const { set, applied } = this.#require(scope, id);
       const requests = requestsOf(applied ? [] : set.blocks, application);
       if (requests.size > 0 || terms.isDryRun)
-        return realizations.add(scope, { ...terms, plan: id }, [...requests.values()], decide, (network) =>
-          requests.get(network),
+        return realizations.add(
+          scope,
+          { ...terms, plan: id },
+          [...requests.values()],
+          (origin) => finish(decide(origin)),
+          (network) => requests.get(network),
         );
-      await transactions.commitExclusive(scope, () => '', decide);
+      await transactions.commitExclusive(
+        scope,
+        () => '',
+        (origin) => transactions.inSlices(decide(origin)),
+      );
       return { isDryRun: false, networks: new Map<string, never>(), proposing: [] };
     });
     return { ...realized, result: this.#require(scope, id) };
@@ -171,9 +182,8 @@ export class Plans {
     check: (found: Planned) => void,
   ) {
     const { name } = spec;
-    const findOccupied = await this.#options.occupancy.load();
+    const found = await this.preview(scope, spec);
     await this.#options.changes.run(scope, (origin) => {
-      const found = draftPlan(this.#options, scope, spec, findOccupied);
       check(found);
       const texts = { ...(name !== undefined && { name }), ...(description !== undefined && { description }) };
       return [{ type: 'plan_set', plan: id, ...texts, ...found, request, ...origin }];
@@ -210,8 +220,10 @@ function requestsOf(planned: Planned['blocks'], { realize, request }: Applicatio
   );
 }
 
-function withDefaults(event: PoolEvent, defaults: Application['meta']): PoolEvent {
-  if (event.type !== 'network_added') return event;
-  const meta = changeMetadata(changeMetadata(undefined, defaults), event.meta);
-  return meta ? { ...event, meta } : event;
+function withDefaults(events: readonly PoolEvent[], defaults: Application['meta']): Steps<PoolEvent[]> {
+  return mapStepwise(events, 10, (event) => {
+    if (event.type !== 'network_added') return event;
+    const meta = changeMetadata(changeMetadata(undefined, defaults), event.meta);
+    return meta ? { ...event, meta } : event;
+  });
 }

@@ -16,7 +16,7 @@ import type { Hold } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
-import { ownerLockKey, type LockKey } from '../core/inflight.ts';
+import { ownerLockKey, type LockKey, type Reserved } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
 import { Visibility } from '../core/visibility.ts';
@@ -63,7 +63,8 @@ export class ImportDraft {
   /** The scope without its limits: every new network is the caller's own. */
   readonly #freshScope: Scope;
   /** Owners, and addresses without an owner, of the rows so far. */
-  readonly subjects = new Set<LockKey>();
+  readonly #subjects = new Set<LockKey>();
+  readonly reserved: Reserved = { owners: this.#subjects };
   readonly #report = new ImportReport();
 
   constructor(options: ImportDraftOptions) {
@@ -117,7 +118,7 @@ export class ImportDraft {
     // Also the allocation that a VM adopts: only one can.
     const owners = existing ? [spec.owner, existing] : [spec.owner];
     const subjects = owners.flatMap((owner) => ownerLockKey(network, owner, existing?.offset) ?? []);
-    if (!row.keepsSpelling && subjects.some((subject) => this.subjects.has(subject)))
+    if (!row.keepsSpelling && subjects.some((subject) => this.#subjects.has(subject)))
       throw duplicateError(network, spec, existing);
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const events = this.#decide(spec, () => {
@@ -131,9 +132,9 @@ export class ImportDraft {
     for (const event of events) {
       const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
       const made = ownerLockKey(network, spec.owner, offset);
-      if (made !== undefined) this.subjects.add(made);
+      if (made !== undefined) this.#subjects.add(made);
     }
-    for (const subject of subjects) this.subjects.add(subject);
+    for (const subject of subjects) this.#subjects.add(subject);
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
     else this.#options.hold(events);
     this.events.push(...events);

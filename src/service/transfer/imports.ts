@@ -4,11 +4,12 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Decision, Hold } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
-import { ALL, type Exclusive, type LockKey } from '../core/inflight.ts';
+import { ALL, type Exclusive, type Reserved } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Destructions } from '../core/destructions.ts';
 import type { Scope } from '../core/scope.ts';
+import { TimeSlicer } from '../core/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -37,8 +38,8 @@ interface Draft<R> {
   readonly removed: readonly PoolEvent[];
   readonly events: readonly PoolEvent[];
   readonly summary: ImportSummary;
-  /** The owners of the rows so far, if allocations for others may be made between two slices; undefined: they may not. */
-  readonly subjects?: ReadonlySet<LockKey>;
+  /** What the rows so far have decided about; undefined: no other change may run until they are committed. */
+  readonly reserved: Reserved | undefined;
   add(row: R): void;
 }
 
@@ -97,13 +98,12 @@ export class Imports {
       for (const [index, row] of rows.entries()) {
         draft.add(row);
         if (index % SLICE !== SLICE - 1) continue;
-        await (draft.subjects ? access.share(draft.subjects) : new Promise(setImmediate));
+        await (draft.reserved ? access.share(draft.reserved, nextTurn) : nextTurn());
       }
-      if (draft.subjects) access.open(draft.subjects);
-      const { summary, removed } = draft;
+      const { summary, removed, reserved } = draft;
       const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
       if (dryRun) return { events: [], uncommitted: events, result: { summary, removed } };
-      return { events: isWhole ? events : [], result: { summary, removed } };
+      return { events: isWhole ? events : [], reserved, result: { summary, removed } };
     });
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
     for (const event of removed) await this.#commit(run, () => ({ events: [event], result: undefined }));
@@ -135,7 +135,7 @@ export class Imports {
       events = decision.events;
       return decision;
     });
-    for (const event of events) withMac.push(...this.#allocationsWithMac(event));
+    await new TimeSlicer().each(events, (event) => withMac.push(...this.#allocationsWithMac(event)));
     return result;
   }
 
@@ -150,9 +150,11 @@ export class Imports {
 /** Reads rows in slices, because each is checked when it is read. */
 async function read<R>(all: Iterable<R>): Promise<R[]> {
   const rows: R[] = [];
-  for (const row of all) if (rows.push(row) % SLICE === 0) await new Promise(setImmediate);
+  for (const row of all) if (rows.push(row) % SLICE === 0) await nextTurn();
   return rows;
 }
+
+const nextTurn = () => new Promise(setImmediate);
 
 /** The error of a part, with how far the import has come. */
 function interrupted(error: unknown, imported: number, of: number): unknown {

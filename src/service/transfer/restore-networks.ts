@@ -68,6 +68,11 @@ export class RestoreNetworks {
     this.#options = options;
   }
 
+  /** The IDs of the networks here that the rows so far keep or replace. */
+  get existing(): string[] {
+    return [...this.#kept, ...this.#removed].map(({ id }) => id);
+  }
+
   /** The network of an id in the export, and whether it is new. @throws PoolError `network_not_found` */
   find(idInExport: string): { readonly network: Network; readonly isNew: boolean } {
     const { ids, pool } = this.#options;
@@ -180,13 +185,15 @@ export class RestoreNetworks {
 
   #refuseMisfit({ id, cidr: text, vrf, name }: NetworkToRestore, replaced: readonly Network[]): void {
     const cidr = parseCidr(text);
-    if (cidr) refuseContainers(this.#options.pool, { id, vrf, name, cidr });
-    for (const other of [...this.#options.pool.networks, ...this.#added.networks]) {
+    const { pool } = this.#options;
+    if (cidr) refuseContainers(pool, { id, vrf, name, cidr });
+    for (const other of [...pool.labelled(id), ...this.#added.labelled(id)]) {
       if (replaced.includes(other) || other.settings.name !== id) continue;
       const error = `id ${id} is already the name of network ${other.id}: rename that network first`;
       throw new PoolError('network_exists', error, { field: 'id', network: other.id });
     }
-    for (const other of this.#options.pool.networks) {
+    const namesakes = name === undefined ? [] : [pool.find(name) ?? [], pool.labelled(name)].flat();
+    for (const other of [...(cidr ? pool.allOverlapping(cidr, vrf) : []), ...namesakes]) {
       if (replaced.includes(other)) continue;
       const details = { network: other.id, cidr: other.cidrText };
       if (cidr && other.vrf === vrf && overlaps(other.cidr, cidr)) {

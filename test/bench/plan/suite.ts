@@ -1,3 +1,4 @@
+import { finish } from '../../../src/collections/steps.ts';
 import { draft } from '../../../src/plan/draft.ts';
 import { PLAN_STRATEGIES, type PlanStrategy } from '../../../src/plan/place.ts';
 import type { PlannedNetwork } from '../../../src/plan/planned-network.ts';
@@ -57,7 +58,7 @@ async function measure({ rounds, quick, folder }: Options, progress: Progress): 
       const times = Array.from({ length: rounds }, () => {
         let last = 0;
         const before = process.cpuUsage();
-        const { blocks } = draft({ ...where, strategy, wanted, newId: () => `new-${last++}` });
+        const { blocks } = finish(draft({ ...where, strategy, wanted, newId: () => `new-${last++}` }));
         const { user, system } = process.cpuUsage(before);
         if (blocks.length !== count) throw new Error(`Only ${blocks.length} of ${count} have a place in ${container}`);
         return (user + system) / 1000;

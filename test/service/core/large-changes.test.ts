@@ -3,6 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { Network } from '../../../src/pool/network.ts';
 import { AllocationRecords } from '../../../src/pool/table/allocation-records.ts';
+import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
 
@@ -108,6 +109,84 @@ describe('a change of a network with many allocations', () => {
     const service = await start();
     service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network: 'next', ip: '10.1.31.9', vm_id: 'large-7' });
     await rejects(changes.merge(service), 'network_in_use');
+  });
+});
+
+describe('a change with many parts', () => {
+  const MANY = 600;
+  const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
+  const vmsOf = ({ commit }: Service) => commit().events.map((event) => ('vm_id' in event ? event.vm_id : ''));
+
+  it('lets other VMs allocate in the same network meanwhile, and gives them other addresses', async () => {
+    const service = await startService('10.0.0.0/20');
+    const { allocate, askAll, commit, durable, network } = service;
+    const all = askAll(...many((n) => requestOf(`vm-${n}`)));
+    await settled();
+    const [other, own] = [allocate('other'), allocate(`vm-${MANY - 1}`)];
+    assert.deepEqual(vmsOf(service), ['other']);
+    commit().succeed();
+    await other;
+    await untilCommit(service);
+    assert.deepEqual([vmsOf(service).length, network.count], [MANY, 1]);
+    const [results, repeated] = await durable(Promise.all([all, own]));
+    assert.deepEqual([repeated.created, repeated.allocation], [false, results.at(-1)?.allocation]);
+    assert.equal(network.count, MANY + 1);
+  });
+
+  it('counts against a quota before it is durable', async () => {
+    const service = await startService('10.0.0.0/20', { max_addresses: MANY });
+    const all = service.askAll(...many((n) => requestOf(`vm-${n}`)));
+    await settled();
+    const refused = rejects(service.allocate('other'), 'quota_exceeded');
+    await untilCommit(service);
+    assert.equal(vmsOf(service).length, MANY);
+    await service.durable(Promise.all([all, refused]));
+  });
+
+  const restore = ({ imports }: Service, id?: string) => {
+    const times = { created_at: 1, updated_at: 1 };
+    const network = { id: 'new', vrf: 'default', cidr: '10.1.0.0/20', excluded: [], strategy: 'lowest', ...times };
+    const rows = many((n) => ({
+      network: 'new',
+      ip: `10.1.${n >> 7}.${1 + (n % 128)}`,
+      vm_id: `vm-${n}`,
+      nic: '',
+      allocated_at: 1,
+      ...(n === 0 && { id }),
+    }));
+    const allocations = rows.map((row, index) => ({ list: 'allocations', index, row }));
+    return imports.restore(SCOPE, [{ list: 'networks', index: 0, row: network }, ...allocations], false);
+  };
+
+  for (const [name, id, commits] of [
+    ['lets other networks allocate during the restore of an export', undefined, 2],
+    ['does not if a row has an ID that a new allocation could get', `0a000002-${(NOW + 1).toString(36)}`, 1],
+  ] as const) {
+    it(name, async () => {
+      const service = await startService();
+      const restored = restore(service, id);
+      await untilCommit(service);
+      const other = service.allocate('other');
+      assert.equal(service.store.commits.length, commits);
+      await service.durable(Promise.all([restored, other]));
+      assert.equal(service.pool.network('new').count, MANY);
+    });
+  }
+
+  it('plans in slices, which other readers of the free space do not notice', async () => {
+    const { plans, pool, store, allocate, commit } = await startService();
+    store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
+    const wanted = many((n) => ({ ref: `p${n}`, kind: 'network', prefixLength: 24, settings: {} }));
+    const planned = plans.preview(SCOPE, { container: 'top', strategy: 'priority', wanted });
+    let turns = 0;
+    for (; await isPending(planned); turns++) {
+      assert.equal(pool.tree.free(pool.tree.container('top')).largest(1)[0]?.prefixLength, 8);
+      if (turns > 0) continue;
+      void allocate('other');
+      commit().succeed();
+    }
+    assert.ok(turns > 5);
+    assert.equal((await planned).blocks.length, MANY);
   });
 });
 
