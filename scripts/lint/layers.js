@@ -32,7 +32,17 @@ export const LAYERS = {
   // layer 2
   'api/': { imports: ['net/', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
   'store/': {
-    imports: ['net/', 'collections/', 'pool/', 'system/', 'errors.ts', 'claim.ts', 'retry.ts', 'host/flock.ts', 'host/folder.ts'],
+    imports: [
+      'net/',
+      'collections/',
+      'pool/',
+      'system/',
+      'errors.ts',
+      'claim.ts',
+      'retry.ts',
+      'host/flock.ts',
+      'host/folder.ts',
+    ],
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
@@ -116,7 +126,7 @@ export const LAYERS = {
   'agent/': {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
-      ...['provider/libvirt/definition.ts', 'provider/libvirt/virsh.ts'],
+      ...['provider/libvirt/definition.ts', 'provider/libvirt/virsh.ts', 'provider/proxmox/properties.ts'],
     ],
     packages: ['typebox', 'async-mutex', 'pino'],
     node: true,

@@ -72,6 +72,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
+  cni        CPU time of the CNI plugin beside host-local, in an empty pool and with 20,000 allocated
   image      size of the container image; needs root
 
 Without a name: ${USUAL.join(', ')}.

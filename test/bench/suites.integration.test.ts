@@ -269,6 +269,17 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
   });
 
+  it('compares the CNI plugin with host-local', async () => {
+    const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = rowsOf(stdout, 'CPU time of one CNI ADD');
+    assert.deepEqual(
+      rows.map(([held]) => held),
+      ['0', '500'],
+    );
+    for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
+  });
+
   it('measures how long the operations hold up a hook', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--networks', '200', '--markdown');
     assert.equal(code, 0, stderr);
