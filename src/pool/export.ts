@@ -53,11 +53,11 @@ export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
     ),
     allocations: records(
       view((network) => (network.count > 0 ? allocationEventsOf(capture(network)) : undefined)),
-      (event) => allocationRecord(event, ids.ofEvent(event)),
+      (event: IpAllocated) => allocationRecord(event, ids.ofEvent(event)),
     ),
     released: records(
       view((network) => (network.released?.isEmpty === false ? coolingEventsOf(capture(network)) : undefined)),
-      (event) => releasedRecord(event, now),
+      (event: IpCooling) => releasedRecord(event, now),
     ),
   };
 }

@@ -6,7 +6,7 @@ import { AddressSpace } from '../../src/pool/address-space.ts';
 const ORIGIN = { at: 0, actor: 'test', request_id: 'r' };
 
 describe('pool.advance', () => {
-  it('visits a network only while something in it is cooling', (t) => {
+  it('visits a network only when a cool-down in it ends', (t) => {
     const pool = new AddressSpace();
     for (let n = 0; n < 100; n++) {
       const shape = { cidr: `10.0.${n}.0/24`, excluded: [], strategy: 'round-robin' } as const;
@@ -21,9 +21,9 @@ describe('pool.advance', () => {
       return { visits: mock.callCount(), cooling: pool.network('net-7').cooldown.cooling };
     };
     assert.deepEqual([10, 20, 30].map(after), [
-      { visits: 1, cooling: 1n },
-      { visits: 2, cooling: 0n },
-      { visits: 2, cooling: 0n },
+      { visits: 0, cooling: 1n },
+      { visits: 1, cooling: 0n },
+      { visits: 1, cooling: 0n },
     ]);
   });
 });
