@@ -85,6 +85,8 @@ export function readsOf(share: number): Samples {
     'GET /api/v1/ip/stats': [{ query: 'network=large' }],
     'GET /api/v1/ip/{vm_id}': [{ query: 'network=large' }],
     'GET /api/v1/networks': queries(
+      `tree=true&sort=name&${PAGE}`,
+      'tree=true&sort=-created_at',
       ...['', 'stats=true', 'label=none', 'within=64.0.0.0/4', 'deleted=true'],
       ...[
         'tree=true',
@@ -122,7 +124,7 @@ export function readsOf(share: number): Samples {
     'GET /api/v1/allocations/{id}': [
       { prepare: async (door) => ({ id: await member(door, 'id', 'GET', '/allocations?network=large&limit=1') }) },
     ],
-    'GET /api/v1/vms': queries(PAGE, 'host=none', 'network=large'),
+    'GET /api/v1/vms': queries(PAGE, 'host=none', 'network=large', 'sort=name&limit=100'),
     'GET /api/v1/vms/{vm_id}/config': [{ query: 'format=env' }],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
@@ -133,7 +135,10 @@ export function readsOf(share: number): Samples {
     'GET /api/v1/events': queries(PAGE, 'type=network_removed'),
     'GET /api/v1/activity': [{ accept: 'text/event-stream' }],
     'GET /api/v1/summary': queries('', 'label=none'),
-    'GET /api/v1/usage': queries('', 'by=vrf'),
+    'GET /api/v1/usage': [
+      { name: 'by=network', query: `from=${new Date().toISOString()}&step=week` },
+      ...queries('by=vrf'),
+    ],
     'GET /api/v1/check': queries('', 'network=all'),
     'GET /api/v1/export': queries('', 'vrf=default', 'network=net-0'),
     'GET /api/v1/accounts/{account}': [

@@ -7,7 +7,7 @@ import type { OwnServer, Servers } from '../servers.ts';
 
 /**
  * What a server holds, in addition to the network `default`, in which hooks allocate, and the empty container `spare`. Its
- * history begins three weeks ago.
+ * history begins 100 days ago, so that health checks and forecasts have something to say.
  */
 export interface Site {
   /** Networks with the prefix length 24, named `net-N`, in the container `all`. */
@@ -32,7 +32,7 @@ export interface SiteServer extends OwnServer {
 
 const PROBE = fileURLToPath(new URL('probe.mjs', import.meta.url));
 const HOOKS = '10.0.0.0/12';
-const AGE_MS = 21 * 86_400_000;
+const AGE_MS = 100 * 86_400_000;
 /** Enough allocations for a warm-up. */
 const BEFORE_COMPACTION = 64 * 1024;
 const RECORDS_A_BATCH = 5000;

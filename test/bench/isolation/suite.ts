@@ -6,10 +6,10 @@ import type { Table } from '../table.ts';
 import { type Growth, HEAP_MIB, measureGrowth } from './growth.ts';
 import { type Cost, type Input, measureInputs } from './inputs.ts';
 import { readsOf } from './reads.ts';
-import { variantsOf as writesOf } from './requests.ts';
 import { requestsOf, type Samples } from './sample.ts';
 import { startSite } from './site.ts';
 import { Meter, type Outcome } from './waits.ts';
+import { writesOf } from './writes.ts';
 
 /** With this many networks, requests are as large as the API allows. With fewer, they are smaller in proportion. */
 const FULL_SIZE = 100_000;
