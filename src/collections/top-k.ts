@@ -12,14 +12,9 @@ export class TopK<Key, Value> {
     this.#compare = compare;
   }
 
-  /** False only if a value with this key would not be among the first, now or later. */
-  admits(key: Key): boolean {
-    return !this.#last || this.#compare(key, this.#last.key) < 0;
-  }
-
   /** Most values take one comparison, and no memory. */
   add(key: Key, value: Value): void {
-    if (!this.admits(key)) return;
+    if (this.#last && this.#compare(key, this.#last.key) >= 0) return;
     if (this.#entries.push({ key, value }) < 2 * this.#count) return;
     this.#trim();
     this.#last = this.#entries.at(-1);

@@ -49,7 +49,7 @@ export function stepOf(step: Step, hour: number): number {
  */
 export function useInSteps(
   { allocated, cooling }: Present,
-  changes: ReadonlyMap<number, HourOfUse>,
+  changes: Iterable<readonly [hour: number, HourOfUse]>,
   step: Step,
   { first, last, now, countedFrom = 0 }: Hours,
 ): UseOfStep[] {

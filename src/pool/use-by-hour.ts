@@ -13,9 +13,11 @@ export interface HourOfUse {
 }
 
 /**
- * Per network, four numbers for each hour in which something changed: the hours since the one before (of the first: since
+ * A network, and four numbers for each hour in which something changed: the hours since the one before (of the first: since
  * 1970), and those of {@link HourOfUse}.
  */
+export type StoredHours = readonly [network: string, numbers: readonly number[]];
+/** {@link StoredHours} as JSON. */
 export type StoredUse = Readonly<Record<string, readonly number[]>>;
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -34,12 +36,9 @@ export function hourOf(at: number): number {
  * Counts events by network and hour. An imported allocation counts when it was imported: how full its network was before that,
  * nothing says.
  */
-export class UseByHour {
-  readonly #networks = new Map<string, Map<number, HourOfUse>>();
-  // Consecutive events are mostly of one network and hour.
-  #network = '';
-  #hour = -1;
-  #last: HourOfUse | undefined;
+export class UseByHour implements Iterable<StoredHours> {
+  /** As in {@link StoredHours}, but with the hours since 1970. Objects would take four times the memory. */
+  readonly #networks = new Map<string, number[]>();
   /** The hour of the oldest event; Infinity: there was none. */
   first = Infinity;
 
@@ -54,72 +53,71 @@ export class UseByHour {
       this.#cool(change.network, change, change.at, sizeOf(change));
     } else if (change.type === 'networks_reshaped') {
       for (const { network, moved = 0 } of change.parts) {
-        if (moved > 0) this.#at(network, change.at).allocated += moved;
-        if (moved < 0) this.#at(network, change.at).released -= moved;
+        if (moved !== 0) this.#add(network, hourOf(change.at), Math.max(moved, 0), Math.max(-moved, 0), 0);
       }
     }
   }
 
-  /** The hours of a network, in no particular order. */
-  of(network: string): Iterable<readonly [hour: number, HourOfUse]> {
-    return this.#networks.get(network) ?? [];
+  /** Adds what was counted elsewhere. */
+  merge([network, numbers]: StoredHours): void {
+    for (let at = 0, hour = 0; at < numbers.length; at += 4) {
+      const [since = 0, allocated = 0, released = 0, cooling = 0] = numbers.slice(at, at + 4);
+      this.#add(network, (hour += since), allocated, released, cooling);
+    }
   }
 
-  stored(): StoredUse {
-    const stored: Record<string, number[]> = {};
-    for (const [network, hours] of this.#networks) {
-      let before = 0;
-      stored[network] = [...hours]
-        .sort(([a], [b]) => a - b)
-        .flatMap(([hour, { allocated, released, cooling }]) => {
-          const since = hour - before;
-          before = hour;
-          return [since, allocated, released, cooling];
-        });
+  /** The hours of a network, oldest first. */
+  *of(network: string): Generator<readonly [hour: number, HourOfUse]> {
+    const numbers = this.#networks.get(network) ?? [];
+    for (let at = 0; at < numbers.length; at += 4) {
+      const [hour = 0, allocated = 0, released = 0, cooling = 0] = numbers.slice(at, at + 4);
+      yield [hour, { allocated, released, cooling }];
     }
-    return stored;
+  }
+
+  stored(network: string): StoredHours {
+    const numbers = this.#networks.get(network) ?? [];
+    return [network, numbers.map((number, at) => (at % 4 === 0 && at > 0 ? number - (numbers[at - 4] ?? 0) : number))];
+  }
+
+  *[Symbol.iterator](): Generator<StoredHours> {
+    for (const network of this.#networks.keys()) yield this.stored(network);
   }
 
   #count(key: string, event: IpAllocated | IpReleased): void {
-    const hour = this.#at(key, event.at);
-    const size = sizeOf(event);
+    const [hour, size] = [hourOf(event.at), sizeOf(event)];
     if (event.type === 'ip_released') {
-      hour.released += size;
+      this.#add(key, hour, 0, size, 0);
       this.#cool(key, event, event.at, size);
       return;
     }
-    hour.allocated += size;
+    this.#add(key, hour, size, 0, 0);
     if (event.was_cooling_until === undefined) return;
-    hour.cooling -= size;
-    this.#at(key, event.was_cooling_until).cooling += size;
+    this.#add(key, hour, 0, 0, -size);
+    this.#add(key, hourOf(event.was_cooling_until), 0, 0, size);
   }
 
   #cool(network: string, { cooling_until = 0 }: { readonly cooling_until?: number }, at: number, size: number): void {
     if (cooling_until <= at) return;
-    this.#at(network, at).cooling += size;
-    this.#at(network, cooling_until).cooling -= size;
+    this.#add(network, hourOf(at), 0, 0, size);
+    this.#add(network, hourOf(cooling_until), 0, 0, -size);
   }
 
-  #at(network: string, at: number): HourOfUse {
-    const hour = hourOf(at);
-    if (this.#last && hour === this.#hour && network === this.#network) return this.#last;
-    let hours = this.#networks.get(network);
-    if (!hours) this.#networks.set(network, (hours = new Map<number, HourOfUse>()));
-    let found = hours.get(hour);
-    if (!found) hours.set(hour, (found = { allocated: 0, released: 0, cooling: 0 }));
-    [this.#network, this.#hour, this.#last] = [network, hour, found];
-    return found;
-  }
-}
-
-/** The hours of a network, from what {@link UseByHour.stored} returned. */
-export function* storedHours(stored: StoredUse, network: string): Generator<readonly [hour: number, HourOfUse]> {
-  const numbers = Object.hasOwn(stored, network) ? (stored[network] ?? []) : [];
-  let hour = 0;
-  for (let i = 0; i < numbers.length; i += 4) {
-    const [since = 0, allocated = 0, released = 0, cooling = 0] = numbers.slice(i, i + 4);
-    hour += since;
-    yield [hour, { allocated, released, cooling }];
+  #add(network: string, hour: number, allocated: number, released: number, cooling: number): void {
+    const numbers = this.#networks.get(network);
+    if (!numbers) {
+      this.#networks.set(network, [hour, allocated, released, cooling]);
+      return;
+    }
+    let at = numbers.length - 4; // events come in the order of time, so their hour is near the end
+    while (at >= 0 && (numbers[at] as number) > hour) at -= 4;
+    if (at < 0 || numbers[at] !== hour) {
+      numbers.splice(at + 4, 0, hour, allocated, released, cooling);
+      return;
+    }
+    (numbers[at + 1] as number) += allocated;
+    (numbers[at + 2] as number) += released;
+    (numbers[at + 3] as number) += cooling;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Delivered } from './delivered.ts';
 import { parseAddress } from '../net/address.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import type { StoredUse } from '../pool/use-by-hour.ts';
+import type { StoredHours } from '../pool/use-by-hour.ts';
 import { isSameVm } from '../pool/normalize.ts';
 import { isMove, otherNetworksOf } from '../pool/reshape-event.ts';
 import type { DomainEvent } from './reducers.ts';
@@ -61,7 +61,7 @@ export interface PartOfUse {
   readonly from: number;
   /** The position of its last commit. */
   readonly until: string;
-  readonly use: StoredUse;
+  readonly use: Iterable<StoredHours>;
 }
 
 /** All committed events, newest first. An iteration that ends early closes its files. */

@@ -4,7 +4,7 @@ import type { Recommendations } from '../../service/reports/recommendations.ts';
 import type { Verification } from '../../service/reports/verification.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { respondAll } from '../pagination.ts';
+import { pageRequestOf, respondList, slicesOf } from '../pagination.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 
 interface Services {
@@ -22,10 +22,12 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     },
 
     'GET /api/v1/recommendations': async (ctx) => {
-      const found = await recommendations.list(scopeOf(ctx), () => ctx.res.destroyed);
-      await respondAll(
+      const found = slicesOf(recommendations.list(scopeOf(ctx), () => ctx.res.destroyed));
+      await respondList(
         ctx,
-        found.map(({ facts: _, block: __, subject: ___, ...recommendation }) => recommendation),
+        pageRequestOf(ctx, undefined),
+        found,
+        ({ facts: _, block: __, subject: ___, ...shown }) => shown,
       );
     },
 

@@ -1,11 +1,11 @@
 import type { USAGE_OPERATIONS } from '../../api/operations/usage.ts';
 import type { StepOfUse } from '../../api/schemas/usage.ts';
 import { roundedCounts } from '../../net/count.ts';
-import type { UseOfStep, Usage } from '../../service/reports/usage.ts';
+import type { GroupOfUse, UseOfStep, Usage } from '../../service/reports/usage.ts';
 import { scopeOf } from '../access.ts';
 import { viewForecast } from '../views/forecast-view.ts';
 import type { Handlers } from '../endpoints.ts';
-import { respondAll } from '../pagination.ts';
+import { pageRequestOf, respondList, slicesOf } from '../pagination.ts';
 import { respondJson } from '../respond.ts';
 
 interface Services {
@@ -36,16 +36,17 @@ export function usageHandlers({ usage }: Services): Handlers<typeof USAGE_OPERAT
 
     'GET /api/v1/usage': async (ctx, { query: { by = 'network', ...period } }) => {
       const groups = await usage.by(scopeOf(ctx), by, period);
-      await respondAll(
-        ctx,
-        groups.map(({ name = null, steps, created, capacity, ...group }) => ({
-          name,
-          ...group,
-          ...roundedCounts({ capacity }),
-          steps: steps.map((step) => ({ ...viewOf(step), created: created.get(step.at) ?? 0 })),
-        })),
-      );
+      await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(groups), viewGroup);
     },
+  };
+}
+
+function viewGroup({ name, steps, created, capacity, ...group }: GroupOfUse): object {
+  return {
+    name: name ?? null,
+    ...group,
+    ...roundedCounts({ capacity }),
+    steps: steps.map((step) => ({ ...viewOf(step), created: created.get(step.at) ?? 0 })),
   };
 }
 

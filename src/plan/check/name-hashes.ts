@@ -88,7 +88,9 @@ export class NameHashes {
     let compared = search.next();
     for (; !compared.done; compared = search.next()) yield compared.value / COMPARED;
     const { keys, lists } = compared.value;
-    for (const span of spans.filter(({ hashes }) => lists.has(hashes))) {
+    for (const span of spans) {
+      yield 1;
+      if (!lists.has(span.hashes)) continue;
       const { network } = span;
       const hasName = this.#hasher(network);
       const isRepeated = (cursor: RecordCursor) => hasName(cursor) && keys.has(keyAt(this.#hash, 0));

@@ -6,14 +6,13 @@ import { type Finding, findingOf, subjectOf } from './finding.ts';
  * Finds networks whose addresses another VRF has, too. VRFs that belong together may be joined one day, by a VPN, a peering, or a
  * merger, and then such networks cannot reach each other.
  *
- * @param networks of VRFs that belong together
+ * @param networks of VRFs that belong together, in the order of {@link byAddress}
  * @returns undefined for each step without a finding
  */
 export function* checkOverlaps(networks: readonly Network[]): Generator<Finding | undefined, void, void> {
-  if (networks.every(({ vrf }) => vrf === networks[0]?.vrf)) return;
   /** Each is around the next one, so they are of different VRFs. */
   const around: Network[] = [];
-  for (const network of [...networks].sort(byAddress)) {
+  for (const network of networks) {
     while (around.length > 0 && !contains(around.at(-1)?.cidr ?? network.cidr, network.cidr)) around.pop();
     const other = around.at(-1);
     around.push(network);
@@ -30,7 +29,7 @@ function overlapOf(network: Network, other: Network): Finding {
   ]);
 }
 
-function byAddress({ cidr: a }: Network, { cidr: b }: Network): number {
+export function byAddress({ cidr: a }: Network, { cidr: b }: Network): number {
   if (a.family !== b.family) return a.family - b.family;
   return a.base === b.base ? a.prefixLength - b.prefixLength : a.base < b.base ? -1 : 1;
 }

@@ -24,6 +24,7 @@ export interface Inconsistency {
  * @returns undefined for a step without a finding
  */
 export function* checkConsistency(network: Network): Generator<Inconsistency | undefined, void, void> {
+  if (isUntouched(network)) return; // reading `free` would make its bitset
   for (const allocation of network.allocations()) yield checkIndexes(network, allocation);
   for (let at = network.assignable.space.first; ;) {
     // The spans may be others than at the last step.
@@ -34,6 +35,12 @@ export function* checkConsistency(network: Network): Generator<Inconsistency | u
     at = found.last + 1n;
     yield 'kind' in found ? found : undefined;
   }
+}
+
+/** Whether nothing is allocated or cooling, and all assignable addresses are free. */
+function isUntouched({ count, released, available, assignable }: Network): boolean {
+  if (count > 0 || released) return false;
+  return available === assignable.spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
 }
 
 /** Whether the indexes lead to an allocation, and nobody else can get its addresses. */

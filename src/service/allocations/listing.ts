@@ -19,6 +19,7 @@ import { type ContentFilter, predicateOf } from './list-predicate.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
+import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -38,10 +39,8 @@ export interface ListFilter extends Placement, ContentFilter {
   readonly networks?: NetworkFilter | undefined;
 }
 
-/** Allocations that a list visits between two turns of the event loop: about a millisecond of work. */
-const SLICE = 250;
-/** Allocations that it can skip in the time in which it reads one. */
-const SKIPPED = 32;
+/** Steps that it takes to read and send an allocation, and to look for matches in a network. */
+const [READ, VISIT] = [32, 16] as const;
 /** Leases that are sorted for a list: a few milliseconds of work. Where more expire, it finds a page of them sooner by looking at all. */
 const MAX_LEASES = 4000;
 
@@ -50,6 +49,7 @@ export class Listing {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
+  readonly #scheduler = new Scheduler();
 
   constructor({ transactions, visibility, forwarding }: Omit<AllocationsOptions, 'pool' | 'random'>) {
     this.#forwarding = forwarding;
@@ -101,8 +101,7 @@ export class Listing {
     const after = filter.after === undefined ? undefined : positionIn(named, filter.after);
     const only = filter.ip === undefined ? undefined : addressIn(named, filter.ip);
     const networks = named ? [named] : this.#networksOf(scope, filter);
-    const wanted = filter.networks ? networks.filter(matcherOf(filter.networks)) : networks;
-    yield* this.#slices(scope, wanted, { after, only }, filter);
+    yield* this.#slices(scope, networks, { after, only }, filter);
   }
 
   #networksOf(scope: Scope, { ip, vrf }: ListFilter): Network[] {
@@ -121,24 +120,26 @@ export class Listing {
   ): AsyncGenerator<LocatedAllocation[]> {
     this.#transactions.local();
     let slice: LocatedAllocation[] = [];
-    let visited = 0;
+    const slicer = new TimeSlicer(this.#scheduler);
+    const isWanted = filter.networks ? matcherOf(filter.networks) : () => true;
     const now = this.now();
     const predicate = predicateOf(scope, filter, now);
+    const pause = async function* () {
+      yield slice;
+      slice = [];
+      await slicer.pause();
+    };
     for (const network of networks) {
-      const span = this.#mayMatch(network, filter) ? spanOf(network, after, only, filter) : undefined;
+      if (slicer.isDue(VISIT)) yield* pause();
+      const span = isWanted(network) && this.#mayMatch(network, filter) && spanOf(network, after, only, filter);
       if (!span) continue;
       for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
-        if (typeof step === 'number') visited += Math.ceil(step / SKIPPED);
-        else {
-          visited++;
+        if (typeof step !== 'number') {
           const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, after);
           if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
             slice.push({ network, allocation: step });
         }
-        if (visited < SLICE) continue;
-        yield slice;
-        [slice, visited] = [[], 0];
-        await new Promise(setImmediate);
+        if (slicer.isDue(typeof step === 'number' ? step / 2 : READ)) yield* pause();
       }
     }
     yield slice;

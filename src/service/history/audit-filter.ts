@@ -3,6 +3,7 @@ import { otherNetworksOf } from '../../pool/reshape-event.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Recorded } from '../../store/history.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
+import { TimeSlicer } from '../core/time-slicer.ts';
 import { isPlacedEvent } from './past-filter.ts';
 
 /** The filter of the audit log. */
@@ -28,18 +29,13 @@ export interface AuditQuery extends Placement {
  *
  * @param blocksOf the networks and containers that the caller sees; only called if the filter needs them
  */
-export function auditTest(
+export async function auditTest(
   { user, request_id, networks = {}, within, containing }: AuditQuery,
   blocksOf: () => readonly Block[],
-): (recorded: Recorded) => boolean {
+): Promise<(recorded: Recorded) => boolean> {
   const isFiltered = Object.values<unknown>({ ...networks }).some((value) => value !== undefined);
-  const ids = isFiltered
-    ? new Set(
-        blocksOf()
-          .filter(matcherOf(networks))
-          .map(({ id }) => id),
-      )
-    : undefined;
+  const [ids, matches] = [isFiltered ? new Set<string>() : undefined, matcherOf(networks)];
+  if (ids) await new TimeSlicer().each(blocksOf(), (block) => matches(block) && ids.add(block.id));
   return ({ event }) => {
     const origin = event as Partial<Readonly<Record<'actor' | 'request_id', string>>>;
     if (user !== undefined && user !== (origin.actor ?? '')) return false;

@@ -73,7 +73,7 @@ export class HistoryService {
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
     };
-    const isWanted = auditTest(filter, () => this.#visibility.blocks(scope));
+    const isWanted = await auditTest(filter, () => this.#visibility.blocks(scope));
     for await (const recorded of this.#search(scope, query)) if (isWanted(recorded)) yield recorded;
   }
 

@@ -1,7 +1,7 @@
-import { TopK } from '../../collections/top-k.ts';
 import { capacityOf } from '../../plan/check/finding.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import { TimeSlicer } from '../core/time-slicer.ts';
 import type { TreeEntry } from './containers.ts';
 
 type Key = string | number | bigint;
@@ -40,7 +40,7 @@ type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
 
 /**
  * The first entries of the tree in another order; equal ones stay in the order of their addresses. It drops the others as it goes,
- * so that a first page never needs one long sort of all networks, which would block other requests.
+ * so that a first page never needs a sort of all networks.
  *
  * @param list the tree; it may leave out the networks that fail the test that it gets
  */
@@ -56,8 +56,16 @@ export async function sortTree(
     if (a === b) return 0;
     return typeof a === 'string' && typeof b === 'string' ? collator.compare(a, b) : Number(a > b) - Number(a < b);
   };
-  const first = new TopK<Key, TreeEntry>(count, (a, b) => sign * compare(a, b));
-  const add = (entry: TreeEntry) => first.add(keyOf(entry.block), entry);
-  for await (const slice of list((block) => first.admits(keyOf(block)))) slice.forEach(add);
-  return first.sorted();
+  const slicer = new TimeSlicer();
+  let kept: { readonly key: Key; readonly entry: TreeEntry }[] = [];
+  /** Only what comes before this key can be among the first. */
+  let bound: Key | undefined;
+  const trim = async () => (await slicer.sort(kept, (a, b) => sign * compare(a.key, b.key))).slice(0, count);
+  for await (const slice of list((block) => bound === undefined || sign * compare(keyOf(block), bound) < 0)) {
+    for (const entry of slice) kept.push({ key: keyOf(entry.block), entry });
+    if (kept.length < 2 * count) continue;
+    kept = await trim();
+    bound = kept.at(-1)?.key;
+  }
+  return (await trim()).map(({ entry }) => entry);
 }

@@ -2,6 +2,7 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 import type { Scope } from '../core/scope.ts';
+import { TimeSlicer } from '../core/time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */
@@ -22,8 +23,8 @@ export interface AddressCount {
 
 /** With more networks or tenants than this, they are counted together: a monitoring system keeps each count for weeks. */
 export const MAX_GROUPS = 1000;
-/** Networks that are counted between two turns of the event loop: about a millisecond of work. */
-const SLICE = 250;
+/** Steps that it takes to count a network. */
+const COUNT = 16;
 
 /** The use case that counts all addresses that a scope may see, for the metrics. */
 export class AddressCounts {
@@ -41,8 +42,9 @@ export class AddressCounts {
     const groupOf = networks.length > MAX_GROUPS ? this.#byTenant() : undefined;
     const counts: AddressCount[] = [];
     const groups = new Map<string, AddressCount>();
-    for (const [index, network] of networks.entries()) {
-      if (index % SLICE === SLICE - 1) await new Promise(setImmediate);
+    const slicer = new TimeSlicer();
+    for (const network of networks) {
+      if (slicer.isDue(COUNT)) await slicer.pause();
       const { family } = network.cidr;
       if (!groupOf) {
         counts.push(add({ family, network, pools: poolStatsOf(network), ...NONE }, network));

@@ -1,6 +1,7 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
+import { GLANCE, TimeSlicer } from '../core/time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Usage, UseOfStep } from './usage.ts';
 
@@ -59,14 +60,16 @@ export class CapacityForecasts {
     const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);
     const first = Math.floor(now() / DAY_MS) - DAYS + 1;
     const days = Array.from({ length: DAYS }, (_, index) => ({ at: (first + index) * DAY_MS, added: 0 }));
+    const slicer = new TimeSlicer();
     for (const [network, steps] of recent) {
-      if (!isWanted(network)) continue;
-      for (const { at, added } of steps) {
+      for (const { at, added } of isWanted(network) ? steps : []) {
         const day = days[at / DAY_MS - first];
         if (day) day.added += added;
       }
+      if (slicer.isDue(GLANCE + steps.length)) await slicer.pause();
     }
-    return { networks: filling.filter(({ network }) => isWanted(network)).slice(0, MAX_NETWORKS), days };
+    const networks = await slicer.filter(filling, ({ network }) => isWanted(network));
+    return { networks: networks.slice(0, MAX_NETWORKS), days };
   }
 
   #rankShared(scope: Scope): Promise<Ranking> {
@@ -92,6 +95,6 @@ export class CapacityForecasts {
       const days = forecast.reaches(Number(capacity)).expected;
       if (Number.isFinite(days)) found.push({ network, fullAt: now + days * DAY_MS, growth: forecast.growth });
     }
-    return { filling: found.sort((a, b) => a.fullAt - b.fullAt), recent };
+    return { filling: await new TimeSlicer().sort(found, (a, b) => a.fullAt - b.fullAt), recent };
   }
 }

@@ -7,14 +7,14 @@ import { type Finding, SEVERITIES, type Severity } from '../../plan/check/findin
 import { NameHashes } from '../../plan/check/name-hashes.ts';
 import { NameCheck } from '../../plan/check/names.ts';
 import { checkBlock } from '../../plan/check/networks.ts';
-import { checkOverlaps } from '../../plan/check/overlaps.ts';
+import { byAddress, checkOverlaps } from '../../plan/check/overlaps.ts';
 import { type Part, Surveys } from '../../plan/check/survey.ts';
 import { RuleSwitches } from '../../plan/check/switches.ts';
 import type { Surroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
+import { GLANCE, Scheduler, TimeSlicer } from '../core/time-slicer.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import type { Scope } from '../core/scope.ts';
@@ -89,32 +89,32 @@ export class Checks {
     const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
     await slicer.pause();
     transactions.local();
-    const blocks = network === undefined ? visibility.blocks(scope, vrf) : this.#blocksAt(scope, network, vrf);
-    const networks = blocks.filter((block) => block.kind === 'network');
+    const blocks =
+      network === undefined ? visibility.blocks(scope, vrf) : await this.#blocksAt(scope, network, vrf, slicer);
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
+    const networks: Network[] = [];
+    const groups = new Map<string | undefined, Network[]>();
     for (const block of blocks) {
+      if (slicer.isDue(BLOCK)) await slicer.pause();
       const tenant = tenants.nameOf(block);
       if (tenant !== undefined) byId.set(block.id, tenant);
-    }
-
-    for (const block of blocks) {
-      found.add(checkBlock(block, this.#settings.names, transactions.now()), byId.get(block.id));
-      const shortage = block.kind === 'network' && shortageOf(block);
-      if (shortage) {
-        const around = await this.#surroundingsOf(scope, block);
-        found.add([undersized(block, shortage, around, realized.has(block.id))], byId.get(block.id));
-      }
-      if (slicer.isDue(BLOCK)) await slicer.pause();
-    }
-    const groups = new Map<string | undefined, Network[]>();
-    for (const each of networks) {
-      const tenant = byId.get(each.id);
+      found.add(checkBlock(block, this.#settings.names, transactions.now()), tenant);
+      if (block.kind !== 'network') continue;
+      networks.push(block);
       const group = groups.get(tenant);
-      if (group) group.push(each);
-      else groups.set(tenant, [each]);
+      if (group) group.push(block);
+      else groups.set(tenant, [block]);
+      const shortage = shortageOf(block);
+      if (!shortage) continue;
+      const around = await this.#surroundingsOf(scope, block);
+      found.add([undersized(block, shortage, around, realized.has(block.id))], tenant);
     }
-    const steps = [checkContainers(blocks.sort(byPosition)), ...[...groups.values()].map(checkOverlaps)];
+    const steps = [checkContainers(await slicer.sort(blocks, byPosition))];
+    for (const group of groups.values()) {
+      const spansVrfs = (await slicer.filter(group, ({ vrf }) => vrf !== group[0]?.vrf)).length > 0;
+      if (spansVrfs) steps.push(checkOverlaps(await slicer.sort(group, byAddress)));
+    }
     for (const step of steps) {
       for (const finding of step) {
         if (finding) found.add([finding], byId.get(finding.objects[0]?.id ?? ''));
@@ -138,11 +138,11 @@ export class Checks {
   }
 
   /** A network, or a container with everything in it: alone, it would look empty. */
-  #blocksAt(scope: Scope, text: string, vrf: string | undefined): Block[] {
+  async #blocksAt(scope: Scope, text: string, vrf: string | undefined, slicer: TimeSlicer): Promise<Block[]> {
     const { visibility } = this.#options;
     const block = visibility.resolveBlock(scope, text, vrf);
     if (block.kind === 'network') return [block];
-    return visibility.blocks(scope, block.vrf).filter(({ cidr }) => contains(block.cidr, cidr));
+    return slicer.filter(visibility.blocks(scope, block.vrf), ({ cidr }) => contains(block.cidr, cidr));
   }
 
   /** @param view what has selected the networks @returns how many allocations there are */
@@ -154,21 +154,20 @@ export class Checks {
     slicer: TimeSlicer,
   ): Promise<number> {
     const { transactions, random } = this.#options;
-    const count = networks.reduce((sum, network) => sum + network.count, 0);
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
     const all: Part[] = [];
-    let passing = 0;
+    let [count, passing] = [0, 0];
     for (const network of networks) {
+      if (slicer.isDue(GLANCE)) await slicer.pause();
+      count += network.count;
       if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
       const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
-      const reading = surveys.partsOf(network);
-      let step = reading.next();
-      for (; !step.done; step = reading.next()) if (slicer.isDue(stepsOf(step.value))) await slicer.pause();
-      for (const part of step.value) all.push(part);
-      if (!surveys.has(network)) passing += step.value.length;
+      const parts = await slicer.run(surveys.partsOf(network));
+      for (const part of parts) all.push(part);
+      if (!surveys.has(network)) passing += parts.length;
       const canShrink = !this.#options.realized.has(network.id);
-      const findings = check.findings(step.value, transactions.now());
+      const findings = check.findings(parts, transactions.now());
       found.add(
         findings.filter(({ rule }) => canShrink || rule !== 'oversized'),
         tenant,

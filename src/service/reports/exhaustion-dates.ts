@@ -1,3 +1,4 @@
+import { TopK } from '../../collections/top-k.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
@@ -38,16 +39,17 @@ export class ExhaustionDates {
   async refresh(): Promise<void> {
     const before = this.#refreshed;
     this.#refreshed = this.#now();
-    const dates: ExhaustionDate[] = [];
+    const dates = new TopK<number, ExhaustionDate>(MAX_DATES, (a, b) => a - b);
     try {
       for await (const { network, capacity, now, forecast } of this.#usage.forecasts(SELF)) {
         const days = forecast && capacity > 0n ? forecast.reaches(Number(capacity)).expected : Infinity;
-        if (Number.isFinite(days)) dates.push({ network, at: now + days * DAY_MS });
+        const at = now + days * DAY_MS;
+        if (Number.isFinite(at)) dates.add(at, { network, at });
       }
     } catch (error) {
       this.#refreshed = before;
       throw error;
     }
-    this.#dates = dates.sort((a, b) => a.at - b.at).slice(0, MAX_DATES);
+    this.#dates = dates.sorted();
   }
 }

@@ -1,14 +1,14 @@
 import { Mutex } from 'async-mutex';
-import { hourOf, type HourOfUse, storedHours, UseByHour } from '../../pool/use-by-hour.ts';
+import { hourOf, type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
 import type { History, Within } from '../../store/history.ts';
+import { GLANCE, type TimeSlicer } from '../core/time-slicer.ts';
 
 /** What changed in networks by hour, as far as the history goes back. */
 export interface Hours<State> {
   /** The hour of the oldest event that is kept; undefined: nothing has happened yet. */
   readonly first: number | undefined;
-  /** By the id of the network. */
-  readonly changes: ReadonlyMap<string, ReadonlyMap<number, HourOfUse>>;
+  readonly changes: Pick<UseByHour, 'of'>;
   /** The state that exactly these changes lead to. */
   readonly state: State;
 }
@@ -55,18 +55,30 @@ export class HoursOfUse {
    * @param state reads the current state: the changes are those that have led to it
    * @param within only these commits are read, so that the duration does not tell a tenant how much others change
    */
-  read<State>(networks: readonly string[], state: () => State, within?: Within): Promise<Hours<State>> {
-    return this.#mutex.runExclusive(() => this.#read(networks, state, within));
+  read<State>(networks: ReadonlySet<string>, state: () => State, slicer: TimeSlicer, within?: Within) {
+    return this.#mutex.runExclusive(() => this.#read(networks, state, slicer, within));
   }
 
-  async #read<State>(networks: readonly string[], stateOf: () => State, within?: Within): Promise<Hours<State>> {
+  async #read<State>(
+    networks: ReadonlySet<string>,
+    stateOf: () => State,
+    slicer: TimeSlicer,
+    within?: Within,
+  ): Promise<Hours<State>> {
     const { history, position } = this.#options;
-    const changes = new Map(networks.map((id) => [id, new Map<number, HourOfUse>()]));
+    const changes = new UseByHour();
+    const merge = async <T>(items: Iterable<T>, hoursOf: (item: T) => StoredHours | undefined) => {
+      for (const item of items) {
+        const hours = hoursOf(item);
+        if (hours) changes.merge(hours);
+        if (slicer.isDue(GLANCE + (hours?.[1].length ?? 0))) await slicer.pause();
+      }
+    };
     let [first, after] = [Infinity, ''];
     for await (const { from, until, use } of history.use()) {
       first = Math.min(first, hourOf(from));
       after = until;
-      for (const [id, hours] of changes) for (const [hour, change] of storedHours(use, id)) add(hours, hour, change);
+      await merge(use, (hours) => (networks.has(hours[0]) ? hours : undefined));
     }
     if (after !== this.#after || this.#recent.size > MAX_SELECTIONS) this.#recent.clear();
     this.#after = after;
@@ -80,7 +92,7 @@ export class HoursOfUse {
       return this.#continue(recent, end, within);
     });
     this.#recent.set(key, recent);
-    for (const [id, hours] of changes) for (const [hour, change] of recent.use.of(id)) add(hours, hour, change);
+    await merge(networks, (id) => recent.use.stored(id));
     first = Math.min(first, recent.use.first);
     return { first: Number.isFinite(first) ? first : undefined, changes, state };
   }
@@ -95,15 +107,5 @@ export class HoursOfUse {
       for (const event of delivered.events) recent.use.add(event);
       recent.until = delivered.position;
     }
-  }
-}
-
-function add(hours: Map<number, HourOfUse>, hour: number, { allocated, released, cooling }: HourOfUse): void {
-  const found = hours.get(hour);
-  if (!found) hours.set(hour, { allocated, released, cooling });
-  else {
-    found.allocated += allocated;
-    found.released += released;
-    found.cooling += cooling;
   }
 }

@@ -117,17 +117,16 @@ export class Jobs {
         return { [job]: expired, total_cleaned: isDryRun ? 0 : expired };
       }
       case 'utilization_report': {
-        const rows = await reports.utilization(scope);
-        const sum = (read: (row: (typeof rows)[number]) => bigint | number) =>
-          rows.reduce((total, row) => total + Number(read(row)), 0);
-        return {
-          networks: rows.length,
-          total: sum(({ total }) => total),
-          allocated: sum(({ allocated }) => allocated),
-          available: sum(({ available }) => available),
-          recent_allocations: sum(({ recent }) => recent),
-          expiring_soon: sum(({ expiring }) => expiring),
-        };
+        const sums = { networks: 0, total: 0, allocated: 0, available: 0, recent_allocations: 0, expiring_soon: 0 };
+        for await (const { total, allocated, available, recent, expiring } of reports.utilization(scope)) {
+          sums.networks++;
+          sums.total += Number(total);
+          sums.allocated += Number(allocated);
+          sums.available += Number(available);
+          sums.recent_allocations += recent;
+          sums.expiring_soon += expiring;
+        }
+        return sums;
       }
       case 'ip_conflicts':
         return (await verification.run(scope)).bySeverity;

@@ -15,6 +15,7 @@ import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
+import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -34,32 +35,33 @@ export interface RecommendationsOptions {
   readonly visibility: Visibility;
 }
 
-/** Networks that are compared between two turns of the event loop. */
-const SLICE = 1000;
+/** Steps that it takes to compare two networks, and to plan a recommendation. */
+const [COMPARE, PLAN] = [8, 500] as const;
 
 /** Recommends how to make better use of the addresses. */
 export class Recommendations {
   readonly #options: RecommendationsOptions;
+  readonly #scheduler = new Scheduler();
 
   constructor(options: RecommendationsOptions) {
     this.#options = options;
   }
 
   /** What nobody has dismissed, the highest score first. @param isAbandoned whether nobody waits for the result any more */
-  async list(scope: Scope, isAbandoned = () => false): Promise<(Recommendation & { plan: PlanStep[] })[]> {
+  async *list(scope: Scope, isAbandoned = () => false): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
     const { tokens, renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
-    const planned = [];
-    for (const each of await this.#open(scope, isAbandoned)) {
-      if (isAbandoned()) break;
-      planned.push({ ...each, plan: await this.#planOf(scope, each, pinned) });
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const open = await this.#open(scope, isAbandoned);
+    const additions = await slicer.filter(open, ({ kind }) => kind === 'allocate');
+    const further = new Set(additions.map(({ objects }) => objects[0]?.id));
+    for (const each of open) {
+      if (slicer.isDue(PLAN)) await slicer.pause();
+      const plan = await this.#planOf(scope, each, pinned);
+      // For a network that cannot grow, a further one is the advice.
+      if (each.kind !== 'resize' || plan.length > 0 || !further.has(each.objects[0]?.id)) yield { ...each, plan };
     }
-    // For a network that cannot grow, a further one is the advice.
-    const further = new Set(planned.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
-    return planned.filter(
-      ({ kind, plan, objects }) => kind !== 'resize' || plan.length > 0 || !further.has(objects[0]?.id),
-    );
   }
 
   async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
@@ -68,7 +70,6 @@ export class Recommendations {
     // Whether a step is possible depends on the neighbors, so only those who see the whole VRF learn it.
     if (!first || !visibility.canSee(scope, { id: '', vrf: first.vrf })) return [];
     if (renumberings.all.has(first.id)) return []; // hooks may still name it
-    await new Promise(setImmediate);
     const findOccupied = await occupancy.load();
     const container = pool.tree.find(first.id);
     if (container) await findFree(pool.tree, container);
@@ -81,8 +82,10 @@ export class Recommendations {
 
   async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
     const { dismissals } = this.#options.system;
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
     const all = await this.#all(scope, isAbandoned);
-    return all.filter(({ id, facts }) => dismissals.get(id)?.facts !== facts).sort((a, b) => b.score - a.score);
+    const open = await slicer.filter(all, ({ id, facts }) => dismissals.get(id)?.facts !== facts);
+    return slicer.sort(open, (a, b) => b.score - a.score);
   }
 
   /**
@@ -109,14 +112,17 @@ export class Recommendations {
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
     const networks = visibility.ordered(scope);
-    let steps = 0;
+    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
     for (const each of consolidations(networks, transactions.now())) {
       if (each?.objects.every(({ id }) => !realized.has(id))) found.push(each);
-      if (++steps % SLICE === 0) await new Promise(setImmediate);
+      if (slicer.isDue(each ? 4 * COMPARE : COMPARE)) await slicer.pause();
     }
     // What is free in a container depends on networks that a limited scope does not see.
     if (isLimited(scope)) return found;
-    for (const network of networks) if (nearlyFull.has(network.id)) found.push(...(await this.#further(network)));
+    for (const network of await slicer.filter(networks, ({ id }) => nearlyFull.has(id))) {
+      found.push(...(await this.#further(network)));
+      if (slicer.isDue(PLAN)) await slicer.pause();
+    }
     return found;
   }
 

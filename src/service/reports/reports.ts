@@ -36,19 +36,21 @@ export class Reports {
   }
 
   /** @param isAbandoned whether nobody waits for the result any more */
-  async utilization(scope: Scope, isAbandoned = () => false, placement: Placement = {}): Promise<NetworkReport[]> {
+  async *utilization(
+    scope: Scope,
+    isAbandoned = () => false,
+    placement: Placement = {},
+  ): AsyncGenerator<NetworkReport> {
     const { transactions, visibility, tenants } = this.#options;
     const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
     await slicer.pause();
     transactions.local();
-    const rows: NetworkReport[] = [];
     for (const network of visibility.networks(scope)) {
+      if (slicer.isDue(COUNT)) await slicer.pause();
       if (!isPlaced(rangeOf(network.cidr), placement)) continue;
       const counts = await this.#count(network, slicer);
-      rows.push({ ...statsOf(network), tenant: tenants.nameOf(network), ...counts });
-      if (slicer.isDue(COUNT)) await slicer.pause();
+      yield { ...statsOf(network), tenant: tenants.nameOf(network), ...counts };
     }
-    return rows;
   }
 
   async #count(network: Network, slicer: TimeSlicer): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {

@@ -193,5 +193,7 @@ class Count {
 const NOTHING = { total: 0n, allocated: 0n, available: 0n, cooling: 0n, reserved: 0n } as const;
 
 function largest<T>(all: Iterable<T>, sizeIn: (one: T) => bigint, most: number): T[] {
-  return [...all].sort((a, b) => Number(sizeIn(b) - sizeIn(a))).slice(0, most);
+  const first = new TopK<bigint, T>(most, (a, b) => Number(b > a) - Number(b < a));
+  for (const one of all) first.add(sizeIn(one), one);
+  return first.sorted();
 }

@@ -10,6 +10,7 @@ import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
 import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
+import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -73,8 +74,11 @@ const DAYS_OF_FORECAST = 182;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Of one response: about 10 MB of JSON. */
 const MAX_STEPS = 100_000;
-/** Steps that are added up between two turns of the event loop. */
-const SLICE = 10_000;
+/** The work of listing a network, and that for each step of its use, as the time slicer counts it. */
+const [LIST, STEP] = [20, 4] as const;
+
+/** What is counted in a network. */
+type SourcesOf = (network: Network) => UsageSource[];
 
 /** A period in hours since 1970. */
 interface Span extends Hours {
@@ -85,6 +89,7 @@ interface Span extends Hours {
 export class Usage {
   readonly #options: UsageOptions;
   readonly #hours: HoursOfUse;
+  readonly #scheduler = new Scheduler();
 
   constructor(options: UsageOptions) {
     this.#options = options;
@@ -95,10 +100,9 @@ export class Usage {
   async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<Use & { network: Network }> {
     const network = await this.#options.transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
-    const [useOf] = await this.#read(scope, wholeOf(network), span);
-    if (!useOf) throw new PoolError('internal', 'A network without its use');
-    const { capacity, steps } = useOf();
-    return { step: span.step, capacity, steps, network };
+    for await (const { capacity, steps } of this.#read(scope, [network], wholeOf, span))
+      return { step: span.step, capacity, steps, network };
+    throw new PoolError('internal', 'A network without its use');
   }
 
   /**
@@ -117,14 +121,9 @@ export class Usage {
   async *forecasts(scope: Scope): AsyncGenerator<NetworkForecast, void, void> {
     const { transactions, visibility } = this.#options;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
-    const networks = visibility.networks(scope);
-    const uses = await this.#read(scope, networks.flatMap(wholeOf), this.#spanOf({ from, step: 'day' }));
     const breaks = await this.#breaks(scope, from);
-    for (const [index, useOf] of uses.entries()) {
-      const network = networks[index];
-      if (network) yield this.#forecastOf(network, useOf(), breaks.get(network.id));
-      await new Promise(setImmediate);
-    }
+    for await (const use of this.#read(scope, visibility.networks(scope), wholeOf, this.#spanOf({ from, step: 'day' })))
+      yield this.#forecastOf(use.network, use, breaks.get(use.network.id));
   }
 
   #breaks(scope: Scope, since: number): Promise<Map<string, TrendBreak[]>> {
@@ -157,11 +156,13 @@ export class Usage {
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
-    const subjects = this.#options.visibility.networks(scope).flatMap(grouping === 'pool' ? poolsOf : wholeOf);
-    const nameOf = this.#nameIn(grouping);
-    const names = subjects.map(({ key, network }) => (grouping === 'pool' ? key : nameOf(network)));
+    const slicer = new TimeSlicer(this.#scheduler);
+    const networks = this.#options.visibility.networks(scope);
+    const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
-    const count = new Set(names).size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
+    const names = new Set<string | undefined>();
+    await slicer.each(networks, (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
+    const count = names.size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
     if (count > MAX_STEPS) {
       const text =
         `from is too early for steps of one ${span.step}: the response would have ${count} steps, ` +
@@ -169,9 +170,8 @@ export class Usage {
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();
-    let work = 0;
-    for (const [index, useOf] of (await this.#read(scope, subjects, span)).entries()) {
-      const [name, { capacity, steps, createdIn }] = [names[index], useOf()];
+    for await (const { capacity, steps, createdIn, ...source } of this.#read(scope, networks, sourcesOf, span)) {
+      const name = nameOf(source);
       const group: GroupOfUse = groups.get(name) ?? {
         name,
         networks: 0,
@@ -185,36 +185,37 @@ export class Usage {
       group.capacity += capacity;
       addUse(group.steps, steps);
       if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
-      if ((work += steps.length) < SLICE) continue;
-      work = 0;
-      await new Promise(setImmediate);
     }
     const sizeOf = ({ steps }: Use) => steps.at(-1)?.allocated ?? 0;
-    return [...groups.values()].sort((a, b) => sizeOf(b) - sizeOf(a));
+    return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a));
   }
 
-  /** Reads the history once, and leaves the calculation for each subject to the caller. */
-  async #read(scope: Scope, subjects: readonly UsageSource[], span: Span) {
-    const keys = subjects.map(({ key }) => key);
-    const own = this.#options.visibility.within(scope);
+  /** Reads the history once, and then calculates the use of one source after the other. */
+  async *#read(scope: Scope, networks: readonly Network[], sourcesOf: SourcesOf, span: Span) {
+    const { transactions, visibility } = this.#options;
+    const slicer = new TimeSlicer(this.#scheduler);
+    const keys = new Set<string>();
+    await slicer.each(networks, (network) => sourcesOf(network).map(({ key }) => keys.add(key)), LIST);
+    const own = visibility.within(scope);
     // With the VRFs, because the first addresses of a network that was split off come with an event of another one.
-    const within = own && { networks: new Map(subjects.map(({ network }) => [network.id, 0])), vrfs: own.vrfs };
-    const read = await this.#hours.read(keys, () => subjects.map(({ present }) => present()), within);
+    const within = own && { networks: new Map(networks.map(({ id }) => [id, 0])), vrfs: own.vrfs };
+    const capture = (network: Network) =>
+      sourcesOf(network).map(({ key, present }) => ({ key, network, now: present() }));
+    const read = await this.#hours.read(keys, () => transactions.local().view(networks, capture), slicer, within);
     const { first: oldest = span.now, changes, state } = read;
-    return subjects.map(({ key, network }, index) => () => {
-      const { capacity = 0n, ...present } = state[index] ?? { allocated: 0, cooling: 0 };
-      const since = this.#options.visibility.seesSince(scope, network);
-      // What others allocated in the hour in which a tenant got the network is not counted.
-      const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
-      const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
-      const steps = useInSteps(present, changes.get(key) ?? new Map(), span.step, {
-        ...span,
-        first,
-        countedFrom,
-      });
-      const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
-      return { capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
-    });
+    for (const sources of state) {
+      for (const { key, network, now } of sources) {
+        const since = visibility.seesSince(scope, network);
+        // What others allocated in the hour in which a tenant got the network is not counted.
+        const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
+        const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
+        const steps = useInSteps(now, changes.of(key), span.step, { ...span, first, countedFrom });
+        const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
+        yield { key, network, capacity: now.capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
+        if (slicer.isDue(steps.length * STEP)) await slicer.pause();
+      }
+      if (slicer.isDue(LIST)) await slicer.pause();
+    }
   }
 
   #spanOf({ from, to, step }: Period): Span {
@@ -231,14 +232,17 @@ export class Usage {
     };
   }
 
-  #nameIn(grouping: Grouping): (network: Network) => string | undefined {
+  #nameIn(grouping: Grouping): (source: Pick<UsageSource, 'key' | 'network'>) => string | undefined {
     const { tenants } = this.#options;
-    if (grouping === 'network') return ({ id }) => id;
-    if (grouping === 'vrf') return ({ vrf }) => vrf;
-    if (grouping === 'tenant') return (network) => tenants.nameOf(network);
+    if (grouping === 'network' || grouping === 'pool') return ({ key }) => key;
+    if (grouping === 'vrf') return ({ network }) => network.vrf;
+    if (grouping === 'tenant') return ({ network }) => tenants.nameOf(network);
     const field = FIELDS.find((name) => name === grouping);
-    if (field) return ({ settings }) => settings.meta?.[field];
+    if (field) return ({ network }) => network.settings.meta?.[field];
     const key = grouping.slice('label:'.length);
-    return ({ settings: { meta: { labels = {} } = {} } }) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
+    return ({ network }) => {
+      const labels = network.settings.meta?.labels ?? {};
+      return Object.hasOwn(labels, key) ? labels[key] : undefined;
+    };
   }
 }

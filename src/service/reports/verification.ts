@@ -107,6 +107,7 @@ export class Verification {
         if (slicer.isDue(STEP)) await slicer.pause();
       }
       if (compared < MAX_SAMPLES) compared += await this.#compare(network, add, slicer);
+      if (slicer.isDue(STEP)) await slicer.pause();
     }
     const replicas = isLimited(scope) ? undefined : this.#options.replicas?.();
     if (replicas && replicas.different > 0)

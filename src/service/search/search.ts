@@ -15,7 +15,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
-import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
+import { GLANCE, Scheduler, TimeSlicer } from '../core/time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -82,7 +82,7 @@ export class SearchService {
     const isFound = blockTest(text);
     for (const block of this.#visibility.blocks(scope)) {
       if (isFound(block) && blocks.push(block) > limit) break;
-      if (slicer.isDue(1)) await slicer.pause();
+      if (slicer.isDue(GLANCE)) await slicer.pause();
     }
     const allocations: LocatedAllocation[] = [];
     for await (const located of this.#allocations(scope, text, slicer)) if (allocations.push(located) > limit) break;
@@ -141,7 +141,7 @@ export class SearchService {
       }
       return;
     }
-    const networks = this.#visibility.networks(scope).filter(({ count }) => count > 0);
+    const networks = await slicer.filter(this.#visibility.networks(scope), ({ count }) => count > 0);
     const mac = readMac(text);
     if (mac !== undefined) yield* withMac(networks, mac, slicer);
     yield* within(networks, readPartOfAddress(text), slicer);
@@ -161,16 +161,16 @@ export class SearchService {
   async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, slicer: TimeSlicer): Results {
     const { records } = this.#pool;
     // A record does not name its network. Networks are tried for as long as it would take to go through all of them once.
-    let tries = networks.reduce((sum, { count }) => sum + TRIES + count / GLANCES, 0);
+    let tries = 0;
+    await slicer.each(networks, ({ count }) => (tries += TRIES + count / GLANCES));
     let at = 0; // neighbors are often of the same network
     for (const part of records.containing(pattern)) {
       const found = part.filter((record) => isFound(records.read(record)));
       if (slicer.isDue(PART + part.length * READ)) await slicer.pause();
       for (const record of found) {
-        const { located, tried } = locate(networks, record, at);
+        const { located, tried } = await locate(networks, record, at, slicer);
         if (located && isFound(located.allocation)) yield located;
         at = (at + tried - 1) % Math.max(1, networks.length);
-        if (slicer.isDue(tried)) await slicer.pause();
         if ((tries -= tried - 1) >= 0) continue;
         const predicate: RecordPredicate = (cursor) =>
           cursor.isNear(pattern) ? cursor.contains(pattern) : cursor.skipNearby();
@@ -199,13 +199,14 @@ async function* oneByOne(
       if (typeof step !== 'number' && isFound(step)) yield { network, allocation: step };
       if (slicer.isDue(typeof step === 'number' ? step / 2 : READ)) await slicer.pause();
     }
-    if (slicer.isDue(1)) await slicer.pause();
+    if (slicer.isDue(GLANCE)) await slicer.pause();
   }
 }
 
 /** Finds the allocation of a record, beginning with the network at an index. */
-function locate(networks: readonly Network[], record: number, at: number) {
+async function locate(networks: readonly Network[], record: number, at: number, slicer: TimeSlicer) {
   for (let tried = 1; tried <= networks.length; tried++) {
+    if (slicer.isDue(GLANCE)) await slicer.pause();
     const network = networks[(at + tried - 1) % networks.length];
     const allocation = network?.byRecord(record);
     if (network && allocation) return { located: { network, allocation }, tried };
@@ -216,7 +217,7 @@ function locate(networks: readonly Network[], record: number, at: number) {
 async function* withMac(networks: readonly Network[], mac: string, slicer: TimeSlicer): Results {
   for (const network of networks) {
     for (const allocation of network.byMac(mac)) yield { network, allocation };
-    if (slicer.isDue(1)) await slicer.pause();
+    if (slicer.isDue(GLANCE)) await slicer.pause();
   }
 }
 
@@ -230,7 +231,7 @@ async function* within(networks: readonly Network[], ranges: readonly Range[], s
           yield { network, allocation: step };
         if (slicer.isDue(READ)) await slicer.pause();
       }
-      if (slicer.isDue(1)) await slicer.pause();
+      if (slicer.isDue(GLANCE)) await slicer.pause();
     }
   }
 }

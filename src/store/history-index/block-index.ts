@@ -14,10 +14,15 @@ export type StoredPlaces = readonly (readonly [
  * or a chunk. So a search for few networks takes as long as these have events, whatever happens in all others.
  */
 export class BlockIndex {
-  readonly #vrfs: Map<string, Map<string, number[]>>;
+  readonly #vrfs = new Map<string, Map<string, number[]>>();
 
   constructor(stored: StoredPlaces = []) {
-    this.#vrfs = new Map(stored.map(([vrf, networks]) => [vrf, new Map(networks)]));
+    this.load(stored);
+  }
+
+  /** Adds networks that it does not have yet. */
+  load(stored: StoredPlaces): void {
+    for (const [vrf, networks] of stored) for (const [id, blocks] of networks) this.#networksOf(vrf).set(id, blocks);
   }
 
   /** Call it in the order of the blocks. @param last if the event extends over several blocks */
@@ -28,11 +33,16 @@ export class BlockIndex {
   }
 
   #add(network: string, vrf: string, first: number, last: number): void {
-    let networks = this.#vrfs.get(vrf);
-    if (!networks) this.#vrfs.set(vrf, (networks = new Map<string, number[]>()));
+    const networks = this.#networksOf(vrf);
     let blocks = networks.get(network);
     if (!blocks) networks.set(network, (blocks = []));
     for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) blocks.push(block);
+  }
+
+  #networksOf(vrf: string): Map<string, number[]> {
+    let networks = this.#vrfs.get(vrf);
+    if (!networks) this.#vrfs.set(vrf, (networks = new Map<string, number[]>()));
+    return networks;
   }
 
   /**
@@ -58,6 +68,11 @@ export class BlockIndex {
     let size = 0;
     for (const networks of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
     return size;
+  }
+
+  /** Each network alone, for {@link load}. */
+  *[Symbol.iterator](): Generator<StoredPlaces[number]> {
+    for (const [vrf, networks] of this.#vrfs) for (const network of networks) yield [vrf, [network]];
   }
 
   stored(): StoredPlaces {

@@ -1,4 +1,4 @@
-import { type StoredUse, UseByHour } from '../../pool/use-by-hour.ts';
+import { type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
 import { spellingsOf } from '../../pool/normalize.ts';
 import { otherNetworksOf } from '../../pool/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
@@ -21,7 +21,7 @@ export interface HistoryIndex {
 
 /** An index, and the use of each network by hour, for which no part has to be read again either. */
 export interface CountedIndex extends HistoryIndex {
-  readonly use: StoredUse;
+  readonly use: Iterable<StoredHours>;
 }
 
 /** Collects the index of a part of the history. */
@@ -47,13 +47,19 @@ export class Indexer {
     if (from !== undefined) this.#filter.add('vm', from.vm_id);
     if (ip !== undefined && end_ip !== undefined) this.#spans.add(ip, end_ip);
     this.#types.add(type);
-    if (network !== undefined) this.#networks.add(network);
+    if (network !== undefined) this.#addNetwork(network);
     if (range !== undefined) this.#filter.add('text', range);
     if (cidr !== undefined) this.#filter.add('text', cidr);
     for (const other of otherNetworksOf(event)) {
-      this.#networks.add(other.network);
+      this.#addNetwork(other.network);
       if (other.cidr !== undefined) this.#filter.add('text', other.cidr);
     }
+  }
+
+  #addNetwork(network: string): void {
+    if (this.#networks.has(network)) return;
+    this.#networks.add(network);
+    this.#filter.add('network', network);
   }
 
   /**
@@ -64,10 +70,9 @@ export class Indexer {
   index(created: number): CountedIndex {
     const filter = this.#filter;
     for (const type of this.#types) filter.add('type', type);
-    for (const network of this.#networks) filter.add('network', network);
     const [from, to] = this.#to < this.#from ? [created, created] : [this.#from, this.#to];
     const spans = this.#spans.list();
-    return { from, to, ranges: !spans, spans: spans ?? [], filter, use: this.#use.stored() };
+    return { from, to, ranges: !spans, spans: spans ?? [], filter, use: this.#use };
   }
 }
 

@@ -24,7 +24,7 @@ export class ArchiveIndexer {
     const about: ArchiveFilter = {
       ranges,
       spans,
-      use,
+      use: Object.fromEntries(use),
       places: this.#places.stored(),
       parts: true,
       bloom: await filter.text(),

@@ -88,7 +88,8 @@ export class LogHistory implements History {
       if (head.until > position) return; // this node is behind
       const document = await view.get(numbered(FILTER, number));
       const { use } = document ? (JSON.parse(document.value.toString()) as ArchiveFilter) : {};
-      yield { from: head.from, until: formatPosition(head.until), use: use ?? (await countUse(view, number, head)) };
+      const hours = use ? Object.entries(use) : await countUse(view, number, head);
+      yield { from: head.from, until: formatPosition(head.until), use: hours };
     }
   }
 
@@ -143,9 +144,9 @@ async function chunkOf(view: View, segment: number, chunk: number): Promise<Admi
   return document ? admittedIn(document.value) : [];
 }
 
-async function countUse(view: View, segment: number, { chunks }: ArchiveHead): Promise<StoredUse> {
+async function countUse(view: View, segment: number, { chunks }: ArchiveHead): Promise<UseByHour> {
   const use = new UseByHour();
   for (let chunk = 0; chunk < chunks; chunk++)
     for (const { events } of await chunkOf(view, segment, chunk)) for (const event of events) use.add(event);
-  return use.stored();
+  return use;
 }

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { createTestApp } from '../../support/app.ts';
 import { rejects, requestOf, SCOPE } from '../../support/service.ts';
 
 const DAY_MS = 86_400_000;
+
+const all = (items) => Readable.from(items).toArray();
 
 /** A container with a nearly full network, two nearly empty neighbors, and scattered free space. */
 async function start() {
@@ -23,7 +26,7 @@ async function start() {
   };
   await fill(13);
   app.pass(100 * DAY_MS);
-  const list = async () => (await app.recommendations.list(SCOPE)).map(({ id }) => id);
+  const list = async () => (await all(app.recommendations.list(SCOPE))).map(({ id }) => id);
   return { ...app, fill, list };
 }
 
@@ -37,11 +40,11 @@ describe('recommendations', () => {
       'consolidate:left',
       'reclaim:spare',
     ]);
-    for (const { reasons, command } of await recommendations.list(SCOPE)) {
+    for (const { reasons, command } of await all(recommendations.list(SCOPE))) {
       assert.equal(reasons.length, 2);
       assert.match(command, /^ippool network \w+ \S+/);
     }
-    const [, further] = await recommendations.list(SCOPE);
+    const [, further] = await all(recommendations.list(SCOPE));
     assert.equal(further?.command, 'ippool network carve site --length 28');
   });
 
@@ -57,7 +60,7 @@ describe('recommendations', () => {
 
   it('say nothing about the free space of others to a limited scope', async () => {
     const { recommendations } = await start();
-    const found = await recommendations.list({ ...SCOPE, networks: new Set(['full']) });
+    const found = await all(recommendations.list({ ...SCOPE, networks: new Set(['full']) }));
     assert.deepEqual(
       found.map(({ id }) => id),
       ['resize:full'],

@@ -1,5 +1,4 @@
 import { Mutex } from 'async-mutex';
-import { sortStepwise } from '../../../collections/stepwise-sort.ts';
 import { decideBeginSync, decideSetProvider, requireType, resolveSource } from '../../../drift/observed/decide.ts';
 import { type ListingId, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
 import { groupsOf, inOrder } from '../../../drift/observed/parts.ts';
@@ -11,6 +10,7 @@ import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
 import { hasMetadata } from '../../../pool/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
+import { TimeSlicer } from '../../core/time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
 export type { Observation, Resource, ResourceKind };
@@ -44,10 +44,10 @@ export interface Discovered extends Observation {
 }
 
 const PLACE = ['account', 'kind'] as const;
-/** Resources that are looked at, or compared, in one turn of the event loop. */
+/** Resources that are looked at in one turn of the event loop. */
 const SLICE = 500;
-/** The same for sorting, which takes less for each. */
-const SORT_SLICE = 4000;
+/** Steps that it takes to read a resource. */
+const READ = 16;
 /** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
 const MAX_PUSHED = 250_000;
 /** The same for its listings, which stay even if they are empty, and each of which may add an account. */
@@ -133,7 +133,7 @@ export class Discovery {
   async *#slices(filter: ResourceFilter, after: string): AsyncGenerator<Discovered[]> {
     const matches = matcherOf(filter);
     const isInRegion = regionMatcherOf(filter.region);
-    let visited = 0;
+    const slicer = new TimeSlicer();
     for (const { spec, listings } of inOrder(this.#options.observed.sources)) {
       if (filter.provider !== undefined && filter.provider !== spec.provider) continue;
       for (const listing of inOrder(listings)) {
@@ -141,14 +141,14 @@ export class Discovery {
         if (!isInRegion(listing.region)) continue;
         const prefix = `${spec.provider}\0${listingKey(listing)}\0`;
         if (prefix < after && !after.startsWith(prefix)) continue;
-        const all = await sortById([...listing.sightings.values()]);
+        const all = await slicer.sort([...listing.sightings.values()], (a, b) =>
+          a.resource.id < b.resource.id ? -1 : 1,
+        );
         for (let at = 0; at < all.length; at += SLICE) {
           const slice = all.slice(at, at + SLICE);
           const found = slice.filter((each) => prefix + each.resource.id > after && matches(each));
           if (found.length > 0) yield found.map((each) => this.#discovered(each));
-          if ((visited += slice.length) < SLICE) continue;
-          visited = 0;
-          await new Promise(setImmediate);
+          if (slicer.isDue(slice.length * READ)) await slicer.pause();
         }
       }
     }
@@ -162,18 +162,6 @@ export class Discovery {
 /** Where a resource is in a list, also when it is gone. */
 export function positionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
   return `${provider}\0${listingKey({ account, region, kind })}\0${id}`;
-}
-
-/** In steps: at once, a listing of 250,000 would stop all allocations for a quarter of a second, for each page. */
-async function sortById(observations: readonly Observation[]): Promise<Observation[]> {
-  const steps = sortStepwise(observations, (a, b) => (a.resource.id < b.resource.id ? -1 : 1));
-  for (let entries = 0; ;) {
-    const { done, value } = steps.next();
-    if (done) return value;
-    if ((entries += value) < SORT_SLICE) continue;
-    entries = 0;
-    await new Promise(setImmediate);
-  }
 }
 
 function matcherOf({

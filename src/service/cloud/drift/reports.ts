@@ -1,10 +1,9 @@
 import { Mutex } from 'async-mutex';
-import { sortStepwise } from '../../../collections/stepwise-sort.ts';
 import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { Scheduler } from '../../core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../../core/time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { sleep } from '../../../retry.ts';
 
@@ -34,8 +33,8 @@ interface Report extends Diff {
 const FRESH_MS = 60_000;
 /** The pause after each step of a diff that nobody waits for, while others commit; milliseconds. */
 const REST_MS = 10;
-/** Entries that are sorted between two turns of the event loop: about a millisecond of work. */
-const SLICE = 2000;
+/** Steps that it takes to find the position of a drift. */
+const POSITION = 16;
 
 /** Computes the diff, one at a time and in steps between other requests, and keeps the last one. It knows no scope. */
 export class DriftReports {
@@ -109,18 +108,10 @@ export class DriftReports {
   }
 
   async #sort(drifts: readonly Drift[]): Promise<Listed[]> {
+    const slicer = new TimeSlicer(this.#scheduler);
     const listed: Listed[] = [];
-    for (const drift of drifts) {
-      if (listed.push({ drift, position: positionOf(drift) }) % (SLICE / 4) === 0) await this.#scheduler.next();
-    }
-    const steps = sortStepwise(listed, (a, b) => (a.position < b.position ? -1 : 1));
-    for (let entries = 0; ;) {
-      const { done, value } = steps.next();
-      if (done) return value;
-      if ((entries += value) < SLICE) continue;
-      entries = 0;
-      await this.#scheduler.next();
-    }
+    await slicer.each(drifts, (drift) => listed.push({ drift, position: positionOf(drift) }), POSITION);
+    return slicer.sort(listed, (a, b) => (a.position < b.position ? -1 : 1));
   }
 }
 

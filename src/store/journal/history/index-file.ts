@@ -1,6 +1,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
+import type { StoredHours, StoredUse } from '../../../pool/use-by-hour.ts';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer, mayHoldReshapes } from '../../history-index/history-index.ts';
 import { BlockIndex, type StoredPlaces } from '../../history-index/block-index.ts';
@@ -13,7 +14,7 @@ import { FastDecoder } from '../codec/fast-decode.ts';
 import { addEvent } from './byte-ranges.ts';
 
 /*
- * The index of a segment of the history, so that most searches need not open the segment. One line of JSON, sealed like a record:
+ * The index of a segment of the history, so that most searches need not open the segment. Lines of JSON, sealed like records:
  *
  *   {"v":3,"base":120,"last_seq":4711,"from":…,"to":…,"ranges":false,"spans":[[4,"a000010","a00001f"]],
  *    "use":{"default":[490000,3,1,0]},"places":[["default",[["default",[0,1,7]]]]],"bytes":16777301,"bloom":"…","crc":"…"}
@@ -27,6 +28,7 @@ import { addEvent } from './byte-ranges.ts';
  *             incomplete
  *   bytes     length of the segment; if it differs, the index is of another file
  *   bloom     filter over every `id`, `ip`, `vm_id`, `type`, `network`, `range` and `cidr`, base64
+ *   more      true: another line follows, with further networks in `use` and `places`. Parsing a line blocks other requests
  *
  * An index that is missing, damaged or of another version is made from its segment. Version 1 had no spans, and only
  * addresses and VMs in its filter; version 2 had no use, and no places.
@@ -35,6 +37,9 @@ import { addEvent } from './byte-ranges.ts';
 const VERSION = 3;
 /** Few enough not to delay requests. */
 const LINES_A_TURN = 256;
+/** Networks in `use`, and in `places`, of one line of an index. */
+const NETWORKS_A_LINE = 500;
+const NEWLINE = 0x0a;
 
 /** The index of a segment, and which one that is. */
 export interface SegmentIndex extends CountedIndex {
@@ -45,28 +50,79 @@ export interface SegmentIndex extends CountedIndex {
   readonly bytes: number;
 }
 
-interface Stored extends Omit<SegmentIndex, 'filter' | 'places'> {
+/** What the first line of an index says. */
+export type IndexHead = Omit<SegmentIndex, 'use' | 'places'>;
+
+interface StoredLine {
+  readonly use: StoredUse;
+  readonly places: StoredPlaces;
+  readonly more?: true;
+}
+
+interface StoredHead extends Omit<IndexHead, 'filter'> {
   readonly v: number;
   readonly parts?: true;
-  readonly places: StoredPlaces;
   readonly bloom: string;
 }
 
 /** Reads the index of a segment without opening the segment; undefined when there is no valid one. */
-export async function readIndex(dir: string, { path, seq }: Numbered): Promise<SegmentIndex | undefined> {
+export async function readIndex(dir: string, segment: Numbered): Promise<SegmentIndex | undefined> {
+  const opened = await openIndex(dir, segment);
+  if (!opened) return undefined;
+  const [use, places] = [[] as StoredHours[], new BlockIndex()];
+  for (let line: StoredLine | undefined = opened.first; line; line = opened.lines.next().value) {
+    use.push(...Object.entries(line.use));
+    places.load(line.places);
+    if (!line.more) return { ...opened.head, use, places };
+    await turn();
+  }
+  return undefined;
+}
+
+/** As {@link readIndex}, but it parses only the first line. */
+export async function readIndexHead(dir: string, segment: Numbered): Promise<IndexHead | undefined> {
+  return (await openIndex(dir, segment))?.head;
+}
+
+async function openIndex(dir: string, { path, seq }: Numbered) {
   try {
     const { size } = await stat(path);
-    const line = await readFile(join(dir, indexName(seq)));
-    const sealed = unseal(line.subarray(0, -1));
-    if (!sealed || !crcMatches(sealed, 0)) return undefined;
-    const { parts, ...value } = sealed.value as unknown as Stored;
-    const filter = Bloom.parse(value.bloom);
-    if (value.v !== VERSION || value.base !== seq || !filter || size !== value.bytes) return undefined;
-    if (!parts && mayHoldReshapes(filter)) return undefined;
-    return { ...value, places: new BlockIndex(value.places), filter };
+    const lines = soundLinesOf(await readFile(join(dir, indexName(seq))));
+    const first = lines.next().value as (StoredHead & StoredLine) | undefined;
+    const filter = first && Bloom.parse(first.bloom);
+    if (first?.v !== VERSION || first.base !== seq || !filter || size !== first.bytes) return undefined;
+    if (!first.parts && mayHoldReshapes(filter)) return undefined;
+    const { base, last_seq, from, to, ranges, spans, bytes } = first;
+    return { head: { base, last_seq, from, to, ranges, spans, bytes, filter }, first, lines };
   } catch {
     return undefined;
   }
+}
+
+/** Ends at the first line that is damaged. */
+function* soundLinesOf(file: Buffer): Generator<StoredLine, undefined> {
+  for (let from = 0, chain = 0, end = file.indexOf(NEWLINE); end >= 0; end = file.indexOf(NEWLINE, from)) {
+    const sealed = unseal(file.subarray(from, end));
+    if (!sealed || !crcMatches(sealed, chain)) return;
+    yield sealed.value as unknown as StoredLine;
+    [from, chain] = [end + 1, sealed.crc];
+  }
+}
+
+function* storedLinesOf({ use, places }: SegmentIndex): Generator<StoredLine> {
+  const [hours, blocks] = [use[Symbol.iterator](), places[Symbol.iterator]()];
+  for (let isLast = false; !isLast;) {
+    const [someHours, someBlocks] = [take(hours), take(blocks)];
+    isLast = someHours.length < NETWORKS_A_LINE && someBlocks.length < NETWORKS_A_LINE;
+    const line = { use: Object.fromEntries(someHours), places: new BlockIndex(someBlocks).stored() };
+    yield isLast ? line : { ...line, more: true };
+  }
+}
+
+function take<T>(items: Iterator<T>): T[] {
+  const taken: T[] = [];
+  for (let next = items.next(); !next.done; next = items.next()) if (taken.push(next.value) === NETWORKS_A_LINE) break;
+  return taken;
 }
 
 /** Makes the index of a segment from its file, durably. @throws when the signal is aborted; it leaves no file then */
@@ -77,14 +133,19 @@ export async function makeIndex(dir: string, segment: Numbered, signal: AbortSig
 }
 
 /** Writes an index durably. Its segment may still have the name of a journal. */
-export async function writeIndex(dir: string, { filter, places, ...facts }: SegmentIndex): Promise<void> {
-  const stored: Stored = { v: VERSION, ...facts, places: places.stored(), parts: true, bloom: await filter.text() };
-  const { line } = seal(JSON.stringify(stored).slice(0, -1), 0);
+export async function writeIndex(dir: string, index: SegmentIndex): Promise<void> {
+  const { filter, use: _, places: __, ...facts } = index;
+  let head: StoredHead | undefined = { v: VERSION, ...facts, parts: true, bloom: await filter.text() };
   const name = indexName(facts.base);
   const temporary = join(dir, `${name}.tmp`);
   const handle = await open(temporary, REPLACING, 0o600);
   try {
-    await handle.writeFile(line);
+    let chain = 0;
+    for (const stored of storedLinesOf(index)) {
+      const { line, crc } = seal(JSON.stringify({ ...head, ...stored }).slice(0, -1), chain);
+      await handle.writeFile(line);
+      [head, chain] = [undefined, crc];
+    }
     await handle.sync().catch((error: unknown) => {
       throw ioError(`sync ${temporary}`, error);
     });

@@ -3,8 +3,8 @@ import { mayBeOfTime, mayHold } from '../../history-index/history-index.ts';
 import { BlockIndexCache } from '../../history-index/block-index-cache.ts';
 import type { BlockIndex } from '../../history-index/block-index.ts';
 import type { HistoryQuery } from '../../history.ts';
-import { journalName, listFolder, segmentName } from '../folder.ts';
-import { indexOf, readIndex, type SegmentIndex } from './index-file.ts';
+import { journalName, listFolder, type Numbered, segmentName } from '../folder.ts';
+import { indexOf, readIndex, readIndexHead, type SegmentIndex } from './index-file.ts';
 import { type ByteRange, byteRangesOf } from './byte-ranges.ts';
 
 /** How much of the current journal is committed: the records after it are not acknowledged yet. */
@@ -33,9 +33,13 @@ export class Indexes {
   }
 
   /** The index of a file; undefined: it has none, or a damaged one. */
-  async of(base: number): Promise<SegmentIndex | undefined> {
+  of(base: number): Promise<SegmentIndex | undefined> {
+    return this.#read(base, readIndex);
+  }
+
+  async #read<T>(base: number, read: (dir: string, file: Numbered) => Promise<T | undefined>): Promise<T | undefined> {
     for (const name of [journalName(base), segmentName(base)]) {
-      const index = await readIndex(this.#dir, { name, path: join(this.#dir, name), seq: base });
+      const index = await read(this.#dir, { name, path: join(this.#dir, name), seq: base });
       if (index) return index;
     }
     return undefined;
@@ -54,9 +58,12 @@ export class Indexes {
     const isForFew = (query.network ?? query.within) !== undefined;
     let known = isForFew ? this.#known.get(base) : undefined;
     if (!known && base !== newest) {
-      const isUnknown = isForFew && !places.has(base); // an earlier process began it
-      const index = (await this.of(base)) ?? (isUnknown ? await this.make(base).catch(() => undefined) : undefined);
-      if (index && isForFew) this.#known.add(base, (known = withoutFilter(index)));
+      const isUnknown = !places.has(base); // an earlier process began it
+      const whole = isForFew
+        ? ((await this.of(base)) ?? (isUnknown ? await this.make(base).catch(() => undefined) : undefined))
+        : undefined;
+      if (whole) this.#known.add(base, (known = withoutFilter(whole)));
+      const index = isForFew ? whole : await this.#read(base, readIndexHead);
       if (index && !mayHold(index, query)) return { stretches: [], last_seq: index.last_seq };
     }
     if (known && !mayBeOfTime(known, query)) return { stretches: [], last_seq: known.last_seq };

@@ -59,7 +59,9 @@ export async function checkFreeSpace({ app, model }: Sequence): Promise<void> {
 
 /** As {@link checkFreeSpace}, for the figures that are too expensive to ask for after each step. */
 export async function checkReports({ app, model }: Sequence): Promise<void> {
-  const [metrics, report] = [await app.addressCounts.count(SCOPE), await app.reports.utilization(SCOPE)];
+  const metrics = await app.addressCounts.count(SCOPE);
+  const report = [];
+  for await (const row of app.reports.utilization(SCOPE)) report.push(row);
   for (const network of model.networks) {
     const { id } = network;
     const free = model.free(network);
