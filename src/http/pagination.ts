@@ -1,13 +1,16 @@
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
 import { ownPathOf } from './prefix.ts';
-import { respondJson } from './respond.ts';
+import { TimeSlicer } from '../service/core/time-slicer.ts';
+import { respondJson, respondParts } from './respond.ts';
 import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 
 // A list is paged by `?limit=` and `?cursor=`, with the next page in the Link header (RFC 8288), or streamed as a whole.
 
 /** Maximum number of entries in a page. */
 const MAX_LIMIT = 10_000;
+/** Steps that it takes to encode an entry. */
+const ENCODE = 16;
 
 /** How much of a list a request selects, and in which format. */
 export interface PageRequest {
@@ -64,19 +67,25 @@ export async function respondList<T>(
 ): Promise<void> {
   if (lines) return respondStream(ctx, LINES, limit === undefined ? slices : take(slices, limit), view);
   if (limit === undefined) return respondStream(ctx, ARRAY, slices, view);
-  const page: string[] = []; // encoded slice by slice: 10,000 entries at once would block other requests
+  const page: Buffer[] = [];
+  const slicer = new TimeSlicer();
+  let [text, count] = ['[', 0];
   let last: T | undefined;
   for await (const slice of slices) {
-    const fitting = slice.slice(0, limit - page.length);
-    for (const entry of fitting) page.push(JSON.stringify(view(entry)));
+    const fitting = slice.slice(0, limit - count);
+    for (const entry of fitting) {
+      text += (count++ > 0 ? ',' : '') + JSON.stringify(view(entry));
+      if (!slicer.isDue(ENCODE)) continue;
+      page.push(Buffer.from(text));
+      text = '';
+      await slicer.pause();
+    }
     last = fitting.at(-1) ?? last;
     const hasMore = slice.length > fitting.length; // one more entry shows that there is a next page
     if (hasMore && last !== undefined && positionOf) linkNext(ctx, positionOf(last));
-    if (hasMore || (page.length === limit && !positionOf)) break;
+    if (hasMore || (count === limit && !positionOf)) break;
   }
-  ctx.status = 200;
-  ctx.type = 'json';
-  ctx.body = `[${page.join(',')}]`;
+  respondParts(ctx, 200, [...page, Buffer.from(`${text}]`)]);
 }
 
 /** Responds with a short list that has no pages. */

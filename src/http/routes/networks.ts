@@ -5,6 +5,7 @@ import { PoolError } from '../../errors.ts';
 import { formatRange } from '../../net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { matcherOf } from '../../service/core/network-filter.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { Networks } from '../../service/networks/networks.ts';
@@ -105,7 +106,7 @@ export function networkHandlers(
         return;
       }
       if (!tree) {
-        const found = (await networks.list(scope, vrf)).filter(isWanted);
+        const found = await new TimeSlicer().filter(await networks.list(scope, vrf), isWanted);
         const toBody = (block: Block) => Object.assign(shown(ctx, block), statsIn(block));
         await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(found), toBody);
         return;
