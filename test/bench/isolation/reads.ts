@@ -159,7 +159,10 @@ export function readsOf(share: number): Samples {
     'POST /api/v1/jobs/{job}/run': JOB_NAMES.map((job) => ({ name: job, path: { job } })),
     'POST /api/v1/recommendations/{recommendation}/dismiss': [
       {
-        prepare: async (door) => ({ recommendation: await member(door, 'id', 'GET', '/recommendations') }),
+        async prepare(door) {
+          const empty = { kind: 'container', cidr: '14.0.0.0/8' };
+          return { recommendation: `reclaim:${await member(door, 'id', 'POST', '/networks', empty)}` };
+        },
         body: () => ({ reason: 'benchmark' }),
       },
     ],

@@ -51,7 +51,7 @@ describe('jobs', () => {
         system: reducer.system,
         changes: changes as unknown as JobsOptions['changes'],
         transactions: { now: () => clock.now } as unknown as JobsOptions['transactions'],
-        visibility: { networks: () => [] } as unknown as JobsOptions['visibility'],
+        visibility: { expiring: () => [] } as unknown as JobsOptions['visibility'],
         schedules: SCHEDULES,
       });
     const nodes = [node(), node(), node()];
