@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import { BlockIndex } from '../../../../src/store/history-index/block-index.ts';
 import { Indexer } from '../../../../src/store/history-index/history-index.ts';
@@ -8,6 +8,7 @@ import { Place } from '../place.ts';
 
 async function written(t: TestContext) {
   const place = await Place.make(t);
+  await mkdir(place.dir, { recursive: true });
   const [indexer, places] = [new Indexer(), new BlockIndex()];
   for (let n = 0; n < 1200; n++) {
     const event = { type: 'ip_allocated', network: `n${n}`, vrf: `v${n % 2}`, ip: '10.0.0.1', at: n * 3_600_000 };
