@@ -99,7 +99,9 @@ describe('jobs', () => {
 
   it('record an unexpected error, and pass it on to be logged', async (t) => {
     const { jobs, reports, system } = await createTestApp();
-    t.mock.method(reports, 'utilization', () => Promise.reject(new TypeError('a bug')));
+    t.mock.method(reports, 'utilization', () => {
+      throw new TypeError('a bug');
+    });
     await assert.rejects(jobs.run(SCOPE, 'utilization_report', true), TypeError);
     assert.equal(system.jobs.get('utilization_report')?.finished?.reason, 'internal error');
   });
