@@ -4,3 +4,11 @@ export function roundPercent(value: number): string {
   if (text === '0.0' && value > 0) return '<0.1';
   return text === '100.0' && value < 100 ? '>99.9' : text;
 }
+
+/** How full a network of the utilization report is. The report's own percentage is rounded already, which can make it look full or empty. */
+export function utilizationOf(
+  counts: Readonly<Record<'allocated' | 'available' | 'cooling', number | string>>,
+): number {
+  const allocated = Number(counts.allocated);
+  return allocated === 0 ? 0 : (allocated / (allocated + Number(counts.available) + Number(counts.cooling))) * 100;
+}

@@ -80,7 +80,7 @@ describe("the list of a network's addresses", () => {
     await first('Network address');
     assert.equal(await rows.count(), 200);
     await press('More');
-    await first('many-100');
+    await first('many-200');
     await press('VM');
     await first('many-1');
     await press('VM');

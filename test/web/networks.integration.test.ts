@@ -45,7 +45,7 @@ describe('the page of networks', () => {
     await client.networks.add({ cidr: '172.21.0.0/24', vrf: 'paged' });
     const { page, problems } = await open('#/networks?vrf=paged');
     const { press, rows, row, pressIn } = networksPage(page);
-    await row('172.20.0.0/16').getByText('75 %').waitFor();
+    await row('172.20.0.0/16').getByText('75.0 %').waitFor();
     assert.equal(await rows.count(), 100);
     await press('More');
     await row('172.20.191.0/24').waitFor();

@@ -175,7 +175,7 @@ function usePicture(part: Part, side: number) {
   const scale = devicePixelRatio;
   useLayoutEffect(() => {
     if (cells.current) setTiles(() => tilesFor(cells.current as HTMLCanvasElement, Math.round(side * scale), scale));
-  }, [side, scheme, scale, part.isCurve]); // the side changes when the canvas appears
+  }, [side, scheme, scale]); // the side changes when the canvas appears
   useLayoutEffect(() => {
     if (!cells.current || !tiles) return undefined;
     const picture = { part, tiles, size: Math.round(side * scale) };

@@ -15,29 +15,39 @@ interface AxesProps {
 
 /** Labels around a map. Rows have their first address, and columns what to add to it; a curve has the CIDR of each quarter. */
 export function Axes({ part, side, children }: AxesProps) {
-  const { columns, rows, indexAt } = part.grid;
-  const width = `${columns * side}px`;
-  if (part.isCurve) {
-    const half = (places: readonly number[]) => (
-      <div class="map-axis quarters address" style={{ width }}>
-        {places.map((place) => (
-          <span key={place}>{part.quarterOf(indexAt[place] ?? 0)}</span>
-        ))}
-      </div>
-    );
-    return (
-      <div class="map-curve" style={{ width }}>
-        {half([0, columns - 1])}
-        {children}
-        {half([(rows - 1) * columns, rows * columns - 1])}
-      </div>
-    );
-  }
+  const { columns, rows } = part.grid;
+  // The map keeps its place among the children, and so its focus, when zooming changes the layout.
+  return (
+    <div
+      class={part.isCurve ? 'map-curve' : 'map-rows'}
+      style={part.isCurve ? { width: `${columns * side}px` } : { gridTemplateColumns: `${ROW_LABEL_WIDTH}px auto` }}
+    >
+      {part.isCurve ? <Quarters part={part} row={0} /> : <RowsAndColumns part={part} side={side} />}
+      {children}
+      {part.isCurve && <Quarters part={part} row={rows - 1} />}
+    </div>
+  );
+}
+
+/** The two quarters at the ends of a row. */
+function Quarters({ part, row }: { readonly part: Part; readonly row: number }) {
+  const { columns, indexAt } = part.grid;
+  return (
+    <div class="map-axis quarters address">
+      {[0, columns - 1].map((column) => (
+        <span key={column}>{part.quarterOf(indexAt[row * columns + column] ?? 0)}</span>
+      ))}
+    </div>
+  );
+}
+
+function RowsAndColumns({ part, side }: Omit<AxesProps, 'children'>) {
+  const { columns, rows } = part.grid;
   const radix = part.map.prefix.includes(':') ? 16 : 10;
   const [down, across] = [stepFor(LINE / side), stepFor(COLUMN / side)];
   return (
-    <div class="map-rows" style={{ gridTemplateColumns: `${ROW_LABEL_WIDTH}px auto` }}>
-      <div class="map-axis across address" style={{ width }}>
+    <>
+      <div class="map-axis across address">
         {every(across, columns).map((column) => (
           <span key={column} style={{ width: `${across * side}px` }}>
             +{column.toString(radix)}
@@ -51,8 +61,7 @@ export function Axes({ part, side, children }: AxesProps) {
           </span>
         ))}
       </div>
-      {children}
-    </div>
+    </>
   );
 }
 

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
 import { EditNetwork } from '../networks/edit.tsx';
@@ -9,6 +9,7 @@ import { useSelection } from '../networks/selection.ts';
 import type { PageProps } from '../page.ts';
 import { Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { StoreContext } from '../store.ts';
 import { KeyFacts } from './key-facts.tsx';
 import { viewIn } from './map-section.tsx';
 import { countOf, RangeDialog, type RangeForm } from './range-forms.tsx';
@@ -38,6 +39,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
   const [dragged, setDragged] = useState('');
   const [problem, setProblem] = useState<unknown>();
   const selection = useSelection(props);
+  const hasClouds = useContext(StoreContext)?.session?.has_clouds === true;
   if (!value) return <Problem error={error} />;
   const { network, addresses } = value;
   const stats = addresses?.stats;
@@ -71,7 +73,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
             {stats && (realization?.state ?? 'realized') === 'realized' && (
               <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>
             )}
-            {stats && !realization && <button onClick={() => setForm('realize')}>Create a subnet</button>}
+            {stats && hasClouds && !realization && <button onClick={() => setForm('realize')}>Create a subnet</button>}
             <button onClick={() => setForm('edit')}>Edit</button>
             <button onClick={() => setForm(realization ? 'decommission' : 'delete')}>Delete</button>
           </>

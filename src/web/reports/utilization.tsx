@@ -1,3 +1,4 @@
+import { utilizationOf } from '../../api/percent.ts';
 import type { UseOfNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import { useLoaded } from '../live.ts';
@@ -10,9 +11,6 @@ import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
-
-/** The report rounds to hundredths of a percent, and a network with an allocation must not look empty. */
-const ROUNDED_AWAY = 0.001;
 
 function count(name: keyof UseOfNetwork, title: string): Column<UseOfNetwork> {
   return {
@@ -45,7 +43,7 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
     value: ({ name }) => name,
     cell: (row) => (
       <>
-        {row.name} <FillTag percent={row.utilization_percent} />
+        {row.name} <FillTag percent={utilizationOf(row)} />
       </>
     ),
   },
@@ -61,7 +59,7 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
   {
     ...count('utilization_percent', 'Full'),
     look: 'number share',
-    cell: (row) => percent(row.utilization_percent || (Number(row.allocated) > 0 ? ROUNDED_AWAY : 0)),
+    cell: (row) => percent(utilizationOf(row)),
   },
 ];
 const FILTERS = [
@@ -91,7 +89,7 @@ export function Utilization({ client, route }: PageProps) {
       columns={COLUMNS}
       filters={FILTERS}
       keyOf={({ network_id }) => network_id}
-      lookOf={(row) => fillLook(row.utilization_percent)}
+      lookOf={(row) => fillLook(utilizationOf(row))}
       path="/api/v1/report"
       empty="There is no network yet."
     >

@@ -52,6 +52,8 @@ interface TableProps<Row> {
   readonly canSelect?: (row: Row) => boolean;
   /** Whether scrolling loads more. Not for rows that are selected, or that have something below them. */
   readonly isEndless?: boolean;
+  /** Whether a request may read the whole list. All rows then come in one request, and "More" replaces them. */
+  readonly isSlow?: boolean;
   /** Controls beside the search. */
   readonly tools?: ComponentChildren;
   /** Buttons beside the heading. */
@@ -71,14 +73,14 @@ interface TableProps<Row> {
  */
 export function Table<Row>(props: TableProps<Row>) {
   const { title, route, live, columns, filters = [], load, keyOf, concerns, path, empty, actions, children } = props;
-  const { noMatch = 'Nothing matches these filters.', isEndless = false } = props;
+  const { noMatch = 'Nothing matches these filters.', isEndless = false, isSlow = false } = props;
   const request = { filters: filtersIn(route.query, filters), sort: route.query.get('sort') ?? props.defaultSort };
   const key = JSON.stringify([route.id, request]);
   const [place, setPlace] = useState<{ key: string; starts: readonly string[] }>({ key, starts: [] });
   const starts = place.key === key ? place.starts : [];
   const { value, error } = useLoaded(
     live,
-    () => twoPages(load, request, starts.at(-1)),
+    () => (isSlow ? onePage : twoPages)(load, request, starts.at(-1)),
     [key, starts.at(-1), props.version],
     concerns,
   );
@@ -87,12 +89,12 @@ export function Table<Row>(props: TableProps<Row>) {
   const selected = rows.filter((row) => marked.has(keyOf(row)));
   const search = new URLSearchParams(request.filters).toString();
   const isShown = value !== undefined && value.start === starts.at(-1);
-  const back =
-    (isShown || error !== undefined) && starts.length > 0
-      ? () => setPlace({ key, starts: starts.slice(0, -1) })
-      : undefined;
-  const more =
-    isShown && value.next !== undefined ? () => setPlace({ key, starts: [...starts, value.middle] }) : undefined;
+  const turn = (to: readonly string[]) => {
+    setPlace({ key, starts: to });
+    if (isSlow) scrollTo(0, 0);
+  };
+  const back = (isShown || error !== undefined) && starts.length > 0 ? () => turn(starts.slice(0, -1)) : undefined;
+  const more = isShown && value.next !== undefined ? () => turn([...starts, value.middle]) : undefined;
   const list = useRef<HTMLElement>(null);
   useScrolling(isEndless ? list : undefined, value?.start, { back, more });
   const toTop = () => {
@@ -187,4 +189,10 @@ async function twoPages<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor
   if (middle === undefined) return { rows, start: cursor, next: undefined };
   const second = await load({ ...request, cursor: middle, limit: PAGE });
   return { rows: [...rows, ...second.rows], start: cursor, middle, next: second.next };
+}
+
+/** As {@link twoPages}, without a place in the middle. */
+async function onePage<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor' | 'limit'>, cursor?: string) {
+  const { rows, next } = await load({ ...request, cursor, limit: 2 * PAGE });
+  return next === undefined ? { rows, start: cursor, next } : { rows, start: cursor, middle: next, next };
 }

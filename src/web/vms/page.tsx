@@ -82,6 +82,7 @@ export function VmsPage({ client, live, route }: PageProps) {
         columns={COLUMNS}
         filters={FILTERS}
         defaultSort="name"
+        isSlow
         load={({ filters, sort, ...place }) => client.vms.page({ ...searchQuery(filters), sort }, place)}
         keyOf={({ vm_id }) => vm_id}
         concerns={({ type }) => type.startsWith('ip_') || type.startsWith('network')}

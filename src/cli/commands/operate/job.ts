@@ -1,3 +1,4 @@
+import { roundPercent, utilizationOf } from '../../../api/percent.ts';
 import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { Column, Listed } from '../../output/table.ts';
@@ -83,6 +84,16 @@ const REPORT: Listed<UseOfNetwork> = {
   ],
 };
 
+/** A terminal has the percentage as the console shows it. In a pipe, scripts count on a plain number. */
+const REPORT_IN_TERMINAL: Listed<UseOfNetwork> = {
+  ...REPORT,
+  columns: REPORT.columns.map((column) =>
+    column.name === 'utilization_percent'
+      ? { ...column, cell: (row) => roundPercent(utilizationOf(row)), exact: column.cell }
+      : column,
+  ),
+};
+
 export const report: Command = {
   words: 'report',
   group: 'Networks',
@@ -91,7 +102,8 @@ export const report: Command = {
   examples: ['report', 'report -o csv > use.csv', 'report --json'],
   missingFolder: 'empty',
   run: async ({ out, client }) => {
-    await out.list(await (await client()).jobs.report(), REPORT);
+    const rows = await (await client()).jobs.report();
+    await out.list(rows, out.isTable && out.stdout.isTTY === true ? REPORT_IN_TERMINAL : REPORT);
     return 0;
   },
 };

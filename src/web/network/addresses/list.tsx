@@ -78,6 +78,7 @@ export function AddressList({ client, live, route, can, network, onOpen }: ListP
       <Table
         title="Addresses"
         isPart
+        isSlow
         route={route}
         live={live}
         columns={[...columnsOf(can('operate') ? client : undefined), actions]}
