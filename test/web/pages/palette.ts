@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 export function palette(page: Page) {
   return {
     search: async (text: string) => {
-      await page.getByRole('button', { name: 'Search an address' }).click();
+      await page.getByRole('button', { name: /^Search/ }).click();
       await page.getByRole('dialog').getByRole('combobox').fill(text);
     },
     /** The same by keyboard alone. */
