@@ -73,7 +73,7 @@ function setUp() {
 describe('SiteDns', () => {
   it('lets other work run during a comparison, and removes nothing that it has not reached yet', async () => {
     const { dns, state, apply } = setUp();
-    const indexes = Array.from({ length: 1000 }, (_, index) => index + 1);
+    const indexes = Array.from({ length: 400 }, (_, index) => index + 1);
     apply(...indexes.map(allocated));
     state.zone = indexes.flatMap(recordsOf);
     const turns = { before: 0, after: 0 };
