@@ -8,7 +8,7 @@ import { type Cost, type Input, measureInputs } from './inputs.ts';
 import { readsOf } from './reads.ts';
 import { requestsOf, type Samples } from './sample.ts';
 import { startSite } from './site.ts';
-import { Meter, type Outcome } from './waits.ts';
+import { Meter, type Outcome, type Wait } from './waits.ts';
 import { writesOf } from './writes.ts';
 
 /** With this many networks, requests are as large as the API allows. With fewer, they are smaller in proportion. */
@@ -62,11 +62,15 @@ async function measureRows(
   const rows: Row[] = [];
   const add = (name: string, outcome: Outcome) => {
     rows.push({ name, ...outcome });
-    progress(`${name}: ${'failure' in outcome ? outcome.failure : `${formatNumber(outcome.block, 0)} ms`}`);
+    progress(`${name}: ${'failure' in outcome ? outcome.failure : summaryOf(outcome)}`);
   };
   if (compacts) add(COMPACTION, await meter.compaction());
   for (const request of requests) add(request.name, await meter.request(request));
   return rows;
+}
+
+function summaryOf({ block, gc, cpu }: Wait): string {
+  return `${formatNumber(block, 0)} ms, of which ${formatNumber(100 * gc, 0)} % GC; ${formatNumber(cpu, 0)} ms in all`;
 }
 
 function growthTable(networks: number, growth: Growth): Table {
@@ -100,10 +104,10 @@ function waitsTable(networks: number, rows: readonly Row[]): Table {
   const site = `${formatNumber(networks, 0)} networks and ${formatNumber((EACH + 1) * networks, 0)} allocations`;
   return {
     title: `Allocations during other requests, with ${site}`,
-    head: ['request', 'longest block, CPU ms', 'longest allocation, ms', 'baseline, ms', 'CPU in all, ms'],
-    rows: measured.map(({ name, block, wait, baseline, cpu }) => [
+    head: ['request', 'longest block, CPU ms', 'of which GC, %', 'longest allocation, ms', 'baseline, ms', 'CPU in all, ms'],
+    rows: measured.map(({ name, block, gc, wait, baseline, cpu }) => [
       name,
-      ...[block, wait, baseline, cpu].map((value) => formatNumber(value, 0)),
+      ...[block, 100 * gc, wait, baseline, cpu].map((value) => formatNumber(value, 0)),
     ]),
     notes: [
       `${slow.length} of ${measured.length} requests block the event loop for more than ${GOAL_MS} ms. Each was sent once.`,

@@ -9,6 +9,8 @@ import type { SiteServer } from './site.ts';
 export interface Wait {
   /** The longest turn of the server's event loop, in CPU milliseconds. */
   readonly block: number;
+  /** The share of that turn that the garbage collector took, 0 to 1. */
+  readonly gc: number;
   /** The longest allocation, in milliseconds. It includes waits for locks, for the disk, and for a processor. */
   readonly wait: number;
   /** The longest allocation just before, with nothing else running. */
@@ -103,7 +105,8 @@ export class Meter {
     await server.ask('block');
     const before = cpuMicroseconds(server.pid);
     const wait = await this.#longestDuring(work());
-    return { block: await server.ask('block'), wait, baseline, cpu: (cpuMicroseconds(server.pid) - before) / 1000 };
+    const [block, gc] = [await server.ask('block'), await server.ask('gc')];
+    return { block, gc, wait, baseline, cpu: (cpuMicroseconds(server.pid) - before) / 1000 };
   }
 
   /** Allocates until some work has ended. @returns the milliseconds of the longest allocation */
