@@ -30,8 +30,8 @@ export interface Found {
   readonly hasMore: boolean;
 }
 
-/** Steps that a part of the records takes: it has 64 KiB. */
-const PART = 250;
+/** Steps that a part of the records takes: it has 64 KiB, and the first search makes its filter. */
+const PART = 1000;
 /** Steps that it takes to read an allocation. */
 const READ = 4;
 /** To go through a network takes as long as to try this many, and one more for so many of its allocations. */
