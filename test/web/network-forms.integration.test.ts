@@ -9,7 +9,7 @@ describe('the forms for networks', () => {
   it('keep what somebody else has changed while they were open', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.172.0.0/24', name: 'edited' });
-    const { page } = await open(`#/networks/${id}`);
+    const { page } = await open(`#/networks/${id}?tab=settings`);
     const { form, press, shows } = networkPage(page);
     await press('Edit');
     await form.fill({ Description: 'mine' });
@@ -23,7 +23,7 @@ describe('the forms for networks', () => {
   it('set and clear the VLAN, labels, and DNS servers', async () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: '10.141.0.0/24', labels: { note: 'a, b', old: '1' } });
-    const { page } = await open(`#/networks/${id}`);
+    const { page } = await open(`#/networks/${id}?tab=settings`);
     const { form, press, act, shows } = networkPage(page);
     const edit = async (fields: Readonly<Record<string, string>>) => {
       await act('Edit', 'Save', fields);
