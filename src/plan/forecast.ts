@@ -54,23 +54,29 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const growth = slope / WEEK;
   const last = (weeks.at(-1) ?? 0) + ((WEEK - 1) / 2) * growth;
   const [walk, drift, daily] = [deviation(weeks, slope), driftOf(weeks, slope), dailyDeviation(levels, weeks)];
+  const allocatedAt = (days: number) => Math.max(0, last + growth * days);
   const at = (days: number): Expected => {
-    const allocated = Math.max(0, last + growth * days);
+    const allocated = allocatedAt(days);
     const ahead = days / WEEK;
     const error = WIDTH * Math.hypot(daily, walk * Math.sqrt(ahead), drift * ahead);
     return { allocated, low: Math.max(0, allocated - error), high: allocated + error };
   };
-  const firstDay = (isReached: (expected: Expected) => boolean): number => {
-    for (let day = 0; day <= HORIZON_DAYS; day++) if (isReached(at(day))) return day;
+  const firstDay = (isReached: (day: number) => boolean): number => {
+    for (let day = 0; day <= HORIZON_DAYS; day++) if (isReached(day)) return day;
     return Infinity;
   };
   const reaches = (level: number): Reached => {
     // Weekly medians take days to notice a jump.
     if ((levels.at(-1) ?? 0) >= level) return { earliest: 0, expected: 0, latest: 0 };
+    // The bounds take far longer, and a ranking of all networks does not read them.
     return {
-      earliest: firstDay(({ high }) => high >= level),
-      expected: firstDay(({ allocated }) => allocated >= level),
-      latest: firstDay(({ low }) => low >= level),
+      get earliest() {
+        return firstDay((day) => at(day).high >= level);
+      },
+      expected: firstDay((day) => allocatedAt(day) >= level),
+      get latest() {
+        return firstDay((day) => at(day).low >= level);
+      },
     };
   };
   return { growth, at, reaches };
@@ -102,7 +108,8 @@ function bestWindow(weeks: readonly number[]): number {
 /** Addresses a week. */
 function slopeOf(weeks: readonly number[], window: number): number {
   const recent = weeks.slice(-window);
-  const slopes = recent.flatMap((level, i) => recent.slice(i + 1).map((later, j) => (later - level) / (j + 1)));
+  const slopes: number[] = [];
+  recent.forEach((level, i) => recent.slice(i + 1).forEach((later, j) => slopes.push((later - level) / (j + 1))));
   return median(slopes);
 }
 
@@ -129,7 +136,7 @@ function rootMeanSquare(values: readonly number[]): number {
 }
 
 function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
+  const sorted = Float64Array.from(values).sort();
   const middle = (sorted.length - 1) / 2;
   return ((sorted[Math.floor(middle)] ?? 0) + (sorted[Math.ceil(middle)] ?? 0)) / 2;
 }
