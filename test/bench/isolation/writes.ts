@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { BULK_LIMIT, CARVE_LIMIT, PLAN_LIMIT } from '../../../src/api/limits.ts';
+import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/limits.ts';
 import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import type { Door } from '../connection.ts';
@@ -50,6 +50,7 @@ export function writesOf(share: number): Samples {
     ...importSamples(part),
     ...hostSamples(part, makeNetwork),
     ...discoverySamples(part),
+    ...driftSamples(part),
     ...settingSamples(part),
   };
 }
@@ -188,6 +189,11 @@ function importSamples(part: Part): Samples {
           networks: list(part(IMPORT_NETWORKS), (n) => ({ cidr: `${address(0x1500_0000, 256 * n)}/24` })),
         }),
       },
+      { name: 'an export', body: () => exportOf(part(IMPORT_NETWORKS), IMPORT_LIMIT / IMPORT_NETWORKS) },
+      {
+        name: 'unknown names at the limit',
+        body: () => ({ allocations: list(part(60), (n) => ({ ...row(IMPORT_LIMIT + 1 + n), ...unknownNames(MAX_NAMES - 3) })) }),
+      },
       {
         name: 'unknown names',
         body: () => ({ allocations: [{ ...row(IMPORT_LIMIT), ...unknownNames(part(600_000)) }] }),
@@ -195,6 +201,22 @@ function importSamples(part: Part): Samples {
       },
       { name: 'too many rows', body: () => ({ allocations: list(part(2_700_000), () => ({})) }), isRefused: true },
     ],
+  };
+}
+
+/** @param each allocations in each network */
+function exportOf(count: number, each: number): object {
+  const time = '2026-01-01T00:00:00Z';
+  const ip = (network: number, offset: number) => address(0x1600_0000, 256 * network + offset);
+  const settings = { excluded: [], strategy: 'lowest', created_at: time, updated_at: time };
+  return {
+    format: 'ippool',
+    version: 1,
+    networks: list(count, (n) => ({ id: `restored-${n}`, cidr: `${ip(n, 0)}/24`, ...settings })),
+    allocations: list(count * each, (n) => {
+      const network = Math.floor(n / each);
+      return { network: `restored-${network}`, ip: ip(network, 2 + (n % each)), vm_id: `restored-vm-${n}`, allocated_at: time };
+    }),
   };
 }
 
@@ -255,11 +277,66 @@ function discoverySamples(part: Part): Samples {
   };
 }
 
+/** Each sample pushes a provider of its own, with a /8 from 40.0.0.0 on whose subnets ippool does not have. */
+function driftSamples(part: Part): Samples {
+  let count = 0;
+  let [provider, observation, base] = ['', '', 0];
+  const pushed = async (door: Door) => {
+    [provider, base] = [`cloud-${count}`, (40 + count++) * 2 ** 24];
+    const network = { kind: 'network', id: provider, cidrs: [`${address(base, 0)}/8`] };
+    const subnets = list(part(1000), (n) => {
+      return { kind: 'subnet', id: `subnet-${n}`, network: provider, cidrs: [`${address(base, 256 * n)}/24`] };
+    });
+    const listings = [[network], subnets].map((resources) => ({ kind: resources[0]?.kind, complete: true, resources }));
+    await door.post('/discovery/observations', { provider, listings });
+    return { provider };
+  };
+  const observed = (kind: string) => async (door: Door) => {
+    await pushed(door);
+    const path = `/discovery/resources?provider=${provider}&kind=${kind}&limit=1`;
+    [{ key: observation }] = await call<[{ key: string }]>(door, 'GET', path);
+    return { provider };
+  };
+  let network = '';
+  const unlinked = async (door: Door) => {
+    await observed('subnet')(door);
+    network = (await call(door, 'POST', '/networks', { cidr: `${address(base, 0)}/24` })).id;
+    return { network };
+  };
+  const linked = async (door: Door) => {
+    await unlinked(door);
+    await door.post('/drift/links', { observation, network });
+    return { network };
+  };
+  const drifted = async (door: Door) => {
+    await pushed(door);
+    const [{ id }] = await call<[{ id: string }]>(door, 'GET', `/drift?provider=${provider}&limit=1`);
+    return { drift: id };
+  };
+  const ignoring = { reason: 'known', until: '2099-01-01' };
+  const ignored = async (door: Door) => {
+    const { drift } = await drifted(door);
+    await door.post(`/drift/items/${drift}/ignore`, ignoring);
+    return { drift };
+  };
+  const cleanUp = (door: Door) => door.call('DELETE', `/providers/${provider}`);
+  return {
+    'POST /api/v1/drift/remedies': [{ prepare: pushed, body: () => ({ remedy: 'import', dry_run: false }), cleanUp }],
+    'POST /api/v1/drift/links': [{ prepare: unlinked, body: () => ({ observation, network }), cleanUp }],
+    'DELETE /api/v1/drift/links/{network}': [{ prepare: linked, cleanUp }],
+    'POST /api/v1/drift/vrfs': [{ prepare: observed('network'), body: () => ({ observation, vrf: 'green' }), cleanUp }],
+    'POST /api/v1/drift/items/{drift}/ignore': [{ prepare: drifted, body: () => ignoring, cleanUp }],
+    'DELETE /api/v1/drift/items/{drift}/ignore': [{ prepare: ignored, cleanUp }],
+    'POST /api/v1/providers/{provider}/cancel': [{ prepare: pushed, cleanUp }],
+    'POST /api/v1/providers/{provider}/limits': [{ prepare: pushed, body: () => ({ changes_per_hour: 10 }), cleanUp }],
+  };
+}
+
 /** Operations that add or remove one small object. */
 function settingSamples(part: Part): Samples {
   const kinds = [
     { path: '/accounts', parameter: 'account', key: 'onprem:bench', body: { key: 'onprem:bench' } },
-    { path: '/policies', parameter: 'policy', key: 'bench', body: { name: 'bench', provider: 'bench' } },
+    { path: '/policies', parameter: 'policy', key: 'bench', body: { name: 'bench', provider: 'bench', expires_seconds: 3600 } },
     {
       path: '/drift/rules',
       parameter: 'rule',
