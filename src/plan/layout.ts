@@ -94,7 +94,7 @@ export function* layOut(options: LayoutOptions): Steps<Layout> {
   const isUnplaced = !container && wanted.every(({ cidr }) => !cidr);
   const around = isUnplaced ? pool.tree.parent({ kind: 'network', vrf, cidr: DEFAULT_SPACE }) : undefined;
   if (around) refuseInactive(around);
-  yield* fill({ cidr: isUnplaced ? DEFAULT_SPACE : container?.cidr, container }, outline(wanted, family));
+  yield* fill({ cidr: isUnplaced ? DEFAULT_SPACE : container?.cidr, container }, yield* outline(wanted, family));
   return layout;
 }
 

@@ -1,5 +1,9 @@
+import type { Steps } from '../collections/steps.ts';
 import { BITS, type Family } from '../net/address.ts';
 import { invalid, lengthOfNetwork, readable, type Requirement } from './requirement.ts';
+
+/** The cost of visiting a requirement; see {@link Steps}. */
+const VISIT = 6;
 
 /** A requirement with its size, and with what lies in it. */
 export interface Part<R extends Requirement = Requirement> {
@@ -16,7 +20,7 @@ export interface Part<R extends Requirement = Requirement> {
  * @returns those that lie in no container of the plan
  * @throws PoolError `invalid_request` for a ref that is missing, repeated, or leads in a circle, and for an unknown size
  */
-export function outline<R extends Requirement>(requirements: readonly R[], family: Family): Part<R>[] {
+export function* outline<R extends Requirement>(requirements: readonly R[], family: Family): Steps<Part<R>[]> {
   const byRef = new Map<string, R>();
   const inside = new Map<string | undefined, R[]>();
   for (const requirement of requirements) {
@@ -28,12 +32,19 @@ export function outline<R extends Requirement>(requirements: readonly R[], famil
     const siblings = inside.get(parent);
     if (siblings) siblings.push(requirement);
     else inside.set(parent, [requirement]);
+    yield VISIT;
   }
   let placed = 0;
-  const partOf = (requirement: R, depth: number): Part<R> => {
+  const partsIn = function* (ref: string | undefined, depth: number): Steps<Part<R>[]> {
+    const parts: Part<R>[] = [];
+    for (const requirement of inside.get(ref) ?? []) parts.push(yield* partOf(requirement, depth));
+    return parts;
+  };
+  const partOf = function* (requirement: R, depth: number): Steps<Part<R>> {
     placed++;
+    yield VISIT;
     if (depth > BITS[family]) throw invalid(requirement, 'parent_ref', 'the containers are nested too deeply');
-    const parts = (inside.get(requirement.ref) ?? []).map((each) => partOf(each, depth + 1));
+    const parts = yield* partsIn(requirement.ref, depth + 1);
     const priority = requirement.priority ?? parts.reduce((most, part) => Math.max(most, part.priority), 1);
     const lengthOf = requirement.kind === 'network' ? lengthOfNetwork : lengthOfContainer;
     const prefixLength = lengthOf(requirement, family, parts);
@@ -48,7 +59,7 @@ export function outline<R extends Requirement>(requirements: readonly R[], famil
     if (requirement.cidr && parent && !parent.cidr)
       throw invalid(parent, 'cidr', `it is required, because its child ${requirement.ref} has a cidr`);
   }
-  const roots = (inside.get(undefined) ?? []).map((each) => partOf(each, 0));
+  const roots = yield* partsIn(undefined, 0);
   if (placed === requirements.length) return roots;
   const [lost] = requirements.filter((each) => leadsInCircle(each, byRef));
   throw invalid(lost ?? { ref: '' }, 'parent_ref', 'the parent_ref chain forms a cycle');

@@ -5,8 +5,8 @@ import { FreeBlocks } from '../pool/tree/free-blocks.ts';
 import { outline, type Part } from './outline.ts';
 import { invalid, type Requirement } from './requirement.ts';
 
-/** The costs of outlining and of placing a requirement; see {@link Steps}. */
-const [OUTLINE, PLACE] = [4, 20] as const;
+/** The cost of placing a requirement; see {@link Steps}. */
+const PLACE = 20;
 
 export const PLAN_STRATEGIES = ['priority', 'size', 'balanced'] as const;
 /**
@@ -75,7 +75,7 @@ export function* place<R extends Requirement>(
   strategy: PlanStrategy,
 ): Steps<Placement<R>> {
   const placement: Placement<R> = { placed: [], unplaced: [], shortages: [] };
-  const parts = outline(requirements, family);
+  const parts = yield* outline(requirements, family);
   const unplaceable = cidr ? undefined : parts.find(({ requirement }) => !requirement.cidr);
   if (unplaceable)
     throw invalid(
@@ -83,7 +83,6 @@ export function* place<R extends Requirement>(
       'cidr',
       'it is required, because the plan has no container to allocate from',
     );
-  yield requirements.length * OUTLINE;
   yield* placeIn({ free: yield* free.copy(), cidr, findOccupied, parts, parent: undefined, strategy, placement });
   return placement;
 }

@@ -63,9 +63,10 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
     const text = 'count is invalid: a list can have at most 10000 addresses across all networks';
     throw new PoolError('invalid_request', text, { field: 'count' });
   }
-  return networks.flatMap((network) =>
-    Array.from({ length: count }, (_, index) => requestOf(body, network, ONE, ownerOf(body, key, index))),
-  );
+  return networks.flatMap((network) => {
+    const first = requestOf(body, network, ONE, ownerOf(body, key, 0));
+    return Array.from({ length: count }, (_, index) => ({ ...first, owner: ownerOf(body, key, index) }));
+  });
 }
 
 /** Converts a body that selects a network by what it has. @param key see {@link requestsOf} */

@@ -143,6 +143,7 @@ export class AllocationTable {
   contentsOf({ first, last }: Span): Contents {
     const records = this.#records;
     const mayHavePrefixes = this.#amount.prefixes > 0n;
+    const hasOnlySingles = !mayHavePrefixes && this.#addresses === BigInt(this.count);
     const amount = new Amount();
     let [singles, others, addresses] = [0, 0, 0n];
     for (let from = first; from <= last;) {
@@ -151,7 +152,9 @@ export class AllocationTable {
       if (begin === undefined || end === undefined) break;
       from = records.last(end) + 1n;
       const isInside = (record: number) => records.offset(record) >= first && records.offset(record) <= last;
-      for (const record of isInside(begin) && isInside(end) ? batch : batch.filter(isInside)) {
+      const inside = isInside(begin) && isInside(end) ? batch : batch.filter(isInside);
+      if (hasOnlySingles) singles += inside.length;
+      for (const record of hasOnlySingles ? NONE : inside) {
         if (!records.isRange(record) && !(mayHavePrefixes && records.isPrefix(record))) {
           singles++;
           continue;
