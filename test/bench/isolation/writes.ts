@@ -192,7 +192,9 @@ function importSamples(part: Part): Samples {
       { name: 'an export', body: () => exportOf(part(IMPORT_NETWORKS), IMPORT_LIMIT / IMPORT_NETWORKS) },
       {
         name: 'unknown names at the limit',
-        body: () => ({ allocations: list(part(60), (n) => ({ ...row(IMPORT_LIMIT + 1 + n), ...unknownNames(MAX_NAMES - 3) })) }),
+        body: () => ({
+          allocations: list(part(60), (n) => ({ ...row(IMPORT_LIMIT + 1 + n), ...unknownNames(MAX_NAMES - 3) })),
+        }),
       },
       {
         name: 'unknown names',
@@ -215,7 +217,12 @@ function exportOf(count: number, each: number): object {
     networks: list(count, (n) => ({ id: `restored-${n}`, cidr: `${ip(n, 0)}/24`, ...settings })),
     allocations: list(count * each, (n) => {
       const network = Math.floor(n / each);
-      return { network: `restored-${network}`, ip: ip(network, 2 + (n % each)), vm_id: `restored-vm-${n}`, allocated_at: time };
+      return {
+        network: `restored-${network}`,
+        ip: ip(network, 2 + (n % each)),
+        vm_id: `restored-vm-${n}`,
+        allocated_at: time,
+      };
     }),
   };
 }
@@ -336,7 +343,12 @@ function driftSamples(part: Part): Samples {
 function settingSamples(part: Part): Samples {
   const kinds = [
     { path: '/accounts', parameter: 'account', key: 'onprem:bench', body: { key: 'onprem:bench' } },
-    { path: '/policies', parameter: 'policy', key: 'bench', body: { name: 'bench', provider: 'bench', expires_seconds: 3600 } },
+    {
+      path: '/policies',
+      parameter: 'policy',
+      key: 'bench',
+      body: { name: 'bench', provider: 'bench', expires_seconds: 3600 },
+    },
     {
       path: '/drift/rules',
       parameter: 'rule',

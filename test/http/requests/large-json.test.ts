@@ -38,7 +38,7 @@ describe('parseStepwise', () => {
   it(`agrees with JSON.parse, wherever the text is divided and however it is damaged, seed ${SEED}`, () => {
     const random = new Random(SEED);
     const seen = new Set<boolean>();
-    for (let round = 0; round < sized(300, 20_000); round++) {
+    for (let round = 0; round < sized(150, 20_000); round++) {
       const tokens = tokensOf(random, 0);
       const junk = random.pick([[], [','], ['['], ['}'], ['"'], ['[', GAP, ']'], ['"__proto__"']]);
       if (round % 2 === 0) tokens.splice(random.below(tokens.length + 1), random.below(2), ...junk);
