@@ -8,7 +8,7 @@ export const VM_SORT_FIELDS = ['name', 'host'] as const;
 export const ADDRESS_STATES = ['free', 'allocated', 'cooling', 'reserved', 'excluded'] as const;
 
 /** A field, with a `-` before it for descending order. */
-export type Order<Field extends string> = Field | `-${Field}`;
+type Order<Field extends string> = Field | `-${Field}`;
 
 /** Each field in ascending and in descending order. */
 export function ordersOf<Field extends string>(fields: readonly Field[]): Order<Field>[] {

@@ -71,5 +71,7 @@ const every = (step: number, count: number) => Array.from({ length: Math.ceil(co
 
 /** The part of an address that differs within a map in rows: `.2.32`, or `:ab20`. */
 function endOf(address: string): string {
-  return address.includes(':') ? `:${address.split(':').at(-1) || '0'}` : address.replace(/^\d+\.\d+/, '');
+  return address.includes(':')
+    ? address.slice(address.lastIndexOf(':')).padEnd(2, '0')
+    : address.replace(/^\d+\.\d+/, '');
 }

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { Page } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
-import { Command, Problem } from '../parts.tsx';
+import { Command, Pending, Problem } from '../parts.tsx';
 import type { Route } from '../route.ts';
 import type { Concerns } from '../store.ts';
 import type { Column } from './column.ts';
@@ -119,7 +119,7 @@ export function Table<Row>(props: TableProps<Row>) {
       </div>
       {props.note}
       <ActiveFilters filters={filters} query={route.query} />
-      <Problem error={error} />
+      {isSlow && !value ? <Pending error={error} /> : <Problem error={error} />}
       {isEndless && command}
       {(back ?? value?.start) !== undefined && (
         <button type="button" class="more" onClick={back}>

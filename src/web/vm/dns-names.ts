@@ -1,22 +1,14 @@
 import type { Vm } from '../../client/client.ts';
-import { isHostName } from '../../net/host-name.ts';
+import { dnsName, qualifiedName } from '../../net/host-name.ts';
 
-/** The DNS names of a VM, each with its addresses. A name is the host name in the domain of the address's network. */
+/** The DNS names of a VM, each with its addresses. A range has none. */
 export function dnsNamesOf({ hostname: ofVm, nics }: Vm): Map<string, string[]> {
+  const addresses = nics.flatMap((nic) => nic.addresses);
+  const domains = new Set(addresses.flatMap(({ domain }) => dnsName(domain) ?? []));
   const names = new Map<string, string[]>();
-  for (const { ip, end_ip, hostname = ofVm, domain } of nics.flatMap(({ addresses }) => addresses)) {
-    const name = end_ip === undefined && hostname !== null ? nameIn(hostname, domain) : undefined;
+  for (const { ip, end_ip, hostname = ofVm, domain } of addresses) {
+    const name = end_ip === undefined ? qualifiedName(hostname ?? undefined, domain, domains) : undefined;
     if (name !== undefined) names.set(name, [...(names.get(name) ?? []), ip]);
   }
   return names;
 }
-
-/** Without a domain, only a single label is served, because any other name could be one on the internet. */
-function nameIn(hostname: string, domain: string | undefined): string | undefined {
-  const [host, zone] = [plain(hostname), plain(domain ?? '')];
-  if (zone === '' && host.includes('.')) return undefined;
-  const name = zone === '' || host.endsWith(`.${zone}`) ? host : `${host}.${zone}`;
-  return isHostName(name) && name !== 'localhost' ? name : undefined;
-}
-
-const plain = (name: string) => name.toLowerCase().replace(/\.$/, '');
