@@ -183,8 +183,16 @@ export function LocalTable<Row extends object>({ rows, ...props }: LocalTablePro
 
 type Load<Row> = (request: RowsRequest) => Promise<Page<Row>>;
 
-/** @returns the rows, where they and the second page begin, and where the list goes on */
-async function twoPages<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor' | 'limit'>, cursor?: string) {
+/** The rows, where they and the second page begin, and where the list goes on. */
+type Shown<Row> = { readonly rows: readonly Row[]; readonly start: string | undefined } & (
+  { readonly next: undefined } | { readonly middle: string; readonly next: string | undefined }
+);
+
+async function twoPages<Row>(
+  load: Load<Row>,
+  request: Omit<RowsRequest, 'cursor' | 'limit'>,
+  cursor?: string,
+): Promise<Shown<Row>> {
   const { rows, next: middle } = await load({ ...request, cursor, limit: PAGE });
   if (middle === undefined) return { rows, start: cursor, next: undefined };
   const second = await load({ ...request, cursor: middle, limit: PAGE });
@@ -192,7 +200,11 @@ async function twoPages<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor
 }
 
 /** As {@link twoPages}, without a place in the middle. */
-async function onePage<Row>(load: Load<Row>, request: Omit<RowsRequest, 'cursor' | 'limit'>, cursor?: string) {
+async function onePage<Row>(
+  load: Load<Row>,
+  request: Omit<RowsRequest, 'cursor' | 'limit'>,
+  cursor?: string,
+): Promise<Shown<Row>> {
   const { rows, next } = await load({ ...request, cursor, limit: 2 * PAGE });
   return next === undefined ? { rows, start: cursor, next } : { rows, start: cursor, middle: next, next };
 }
