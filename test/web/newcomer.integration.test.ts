@@ -63,12 +63,12 @@ describe('a newcomer who does not begin on the overview', () => {
   it('may begin a reservation with the network, and sees what is free there', async () => {
     const { page } = await (await sampleSite()).open('#/networks?reserve=1');
     const { form, shows } = networkPage(page);
-    await form.dialog.getByRole('combobox').selectOption('net_management?tab=map');
+    await form.dialog.getByRole('combobox').selectOption('net_management');
     await shows(/Free: 10\.30\.0\./);
   });
 
   it('types into the first field that still needs a value', async () => {
-    const { page } = await (await sampleSite()).open('#/networks/net_management');
+    const { page } = await (await sampleSite()).open('#/networks/net_management?tab=map');
     const { choose } = networkPage(page);
     await choose('Reserve');
     await page.locator('label:has(:focus)', { hasText: 'Reason' }).waitFor();
