@@ -141,6 +141,7 @@ export function readsOf(share: number): Samples {
     ],
     'GET /api/v1/check': queries('', 'network=all'),
     'GET /api/v1/export': queries('', 'vrf=default', 'network=net-0'),
+    'GET /api/v1/backup': [{ query: 'history=false' }],
     'GET /api/v1/accounts/{account}': [
       {
         prepare: async (door) => ({ account: await member(door, 'key', 'POST', '/accounts', { key: 'aws:1' }) }),
@@ -156,6 +157,9 @@ export function readsOf(share: number): Samples {
     'GET /api/v1/drift': [{ ...observed, query: PAGE }],
     'GET /api/v1/drift/summary': [observed],
     'GET /api/v1/drift/items/{drift}': [ofObserved('drift', 'id', '/drift?limit=1')],
+    'GET /netbox/api/ipam/prefixes/': queries('limit=1000', 'q=none'),
+    'GET /netbox/api/ipam/ip-addresses/': queries('limit=1000', 'dns_name=none'),
+    'GET /ovn/v1/status': [{}],
     'POST /api/v1/jobs/{job}/run': JOB_NAMES.map((job) => ({ name: job, path: { job } })),
     'POST /api/v1/recommendations/{recommendation}/dismiss': [
       {

@@ -35,13 +35,17 @@ export interface NamedSample {
   readonly sample: Sample;
 }
 
-/** Requests to every operation of the OpenAPI document. Reads come first and deletions last, so that each finds the whole site. */
+/**
+ * Requests to every operation of the OpenAPI document, and to the routes of other products that have samples. Reads come first and
+ * deletions last, so that each finds the whole site.
+ */
 export function requestsOf(samples: Samples): NamedSample[] {
   const { paths } = openApiDocument('') as { paths: Record<string, object> };
   const operations = ['get', 'post', 'put', 'patch', 'delete'].flatMap((method) =>
     Object.entries(paths).flatMap(([path, item]) => (method in item ? `${method.toUpperCase()} ${path}` : [])),
   );
-  return operations.flatMap((operation) =>
+  const others = Object.keys(samples).filter((operation) => !operations.includes(operation));
+  return [...others, ...operations].flatMap((operation) =>
     (samples[operation] ?? [{}]).map((sample) => {
       return { name: sample.name === undefined ? operation : `${operation}, ${sample.name}`, operation, sample };
     }),

@@ -42,7 +42,14 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
   const { heapMiB, compacts, build } = site;
   const data = servers.makeFolder();
   const bytes = await writeJournal(data, site);
-  const args = ['--network', HOOKS, '--compact-bytes', String(compacts ? bytes + BEFORE_COMPACTION : 2 ** 40)];
+  const args = [
+    '--network',
+    HOOKS,
+    '--netbox',
+    '--ovn',
+    '--compact-bytes',
+    String(compacts ? bytes + BEFORE_COMPACTION : 2 ** 40),
+  ];
   const nodeArgs = ['--expose-gc', ...(heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`])];
   const start = async (): Promise<SiteServer> => {
     const server = await servers.start('ippool', { args, pin: false, data, probe: PROBE, nodeArgs, build });
