@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { invalid, vmIdField } from '../../api/fields.ts';
 import { parseMac } from '../../net/mac.ts';
-import type { Attachment } from '../../service/vms/attachment-labels.ts';
+import type { Attachment } from '../../pool/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';
 import { type Config, networksOf } from './config.ts';
 

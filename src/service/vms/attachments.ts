@@ -6,7 +6,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { type Attachment, attachmentKeysOf, labelsWith, labelsWithout } from './attachment-labels.ts';
+import { type Attachment, attachmentKeysOf, labelsWith, labelsWithout } from '../../pool/attachment.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { Vm, VmAddress, VmFinder } from './vm.ts';

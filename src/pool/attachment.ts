@@ -1,6 +1,6 @@
-import { PoolError } from '../../errors.ts';
-import { isOnHost } from '../../pool/decide/host.ts';
-import type { Attributes } from '../../pool/events.ts';
+import { PoolError } from '../errors.ts';
+import { isOnHost } from './decide/host.ts';
+import type { Attributes } from './events.ts';
 
 // An allocation has one label for each attachment that uses it, so that both change in one commit.
 
