@@ -20,7 +20,7 @@ export interface RateLimitOptions {
 }
 
 /** Never refused by a limit of a caller's own: an address that cannot be released is lost. */
-const RELEASE = /release/;
+const RELEASE = /release|^DELETE .*\/vms\//;
 
 /** Limits how many requests each caller may send. The hot path and the router ask it before they read a body. */
 export class RateLimits {
