@@ -12,38 +12,61 @@ export interface Attachment {
   readonly key: string;
   /** For people; at most 255 characters. */
   readonly description: string;
-  /** Whether other attachments of the VM may use the address at the same time, as during a live migration. */
-  readonly isShared: boolean;
+  /** The name of a guest whose attachments may use the address at the same time, as during a live migration. */
+  readonly guest: string | undefined;
 }
 
 type Labels = Readonly<Record<string, string>>;
 
 /** Marks an allocation that an attachment has made. Any other outlives its attachments. */
 const ALLOCATED = 'ippool/cni';
+/** The guest whose attachments share the address. */
+const GUEST = `${ALLOCATED}-guest`;
 const PREFIX = `${ALLOCATED}.`;
 
 export function attachmentKeysOf({ meta }: Attributes): string[] {
   return Object.keys(meta?.labels ?? {}).flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : []));
 }
 
-/** @param current undefined for a new allocation @throws PoolError `host_mismatch` if the address is in use elsewhere */
+/** @param current undefined for a new allocation @throws PoolError `host_mismatch` or `mac_taken` if the address is in use elsewhere */
 export function labelsWith(attachment: Attachment, current: Attributes | undefined): Labels {
   if (current) refuseSecondUser(attachment, current);
+  const { key, description, guest } = attachment;
   const labels = current ? current.meta?.labels : { [ALLOCATED]: 'allocated' };
-  return { ...labels, [PREFIX + attachment.key]: attachment.description };
+  return { ...labels, [PREFIX + key]: description, ...(guest !== undefined && { [GUEST]: guest }) };
 }
 
-/** Undefined: nothing needs the allocation without these attachments. */
+/** Undefined: nothing needs the allocation without these attachments. One with a host is for that hypervisor to release. */
 export function labelsWithout(keys: readonly string[], current: Attributes): Labels | undefined {
-  const labels = current.meta?.labels ?? {};
-  if (ALLOCATED in labels && attachmentKeysOf(current).every((key) => keys.includes(key))) return undefined;
-  return Object.fromEntries(Object.entries(labels).filter(([name]) => !keys.some((key) => name === PREFIX + key)));
+  const isLast = attachmentKeysOf(current).every((key) => keys.includes(key));
+  if (!isLast) return omit(current, (name) => keys.some((key) => name === PREFIX + key));
+  const isOurs = current.meta?.labels?.[ALLOCATED] !== undefined && current.host === undefined;
+  return isOurs ? undefined : labelsDetached(current);
 }
 
-function refuseSecondUser({ vmId, host, key, isShared }: Attachment, current: Attributes): void {
-  if (isShared) return;
+/** For an allocation that goes to another VM, which the attachments of the previous one must not release. */
+export function labelsDetached(current: Attributes): Labels {
+  return omit(current, (name) => name === ALLOCATED || name === GUEST || name.startsWith(PREFIX));
+}
+
+/** For an allocation that a declaration lists: it outlives its attachments, even if one of them has made it. */
+export function labelsDeclared(current: Attributes = {}): Labels {
+  return omit(current, (name) => name === ALLOCATED);
+}
+
+function omit({ meta }: Attributes, isOmitted: (name: string) => boolean): Labels {
+  return Object.fromEntries(Object.entries(meta?.labels ?? {}).filter(([name]) => !isOmitted(name)));
+}
+
+function refuseSecondUser({ vmId, host, key, guest }: Attachment, current: Attributes): void {
+  const labels = current.meta?.labels ?? {};
   const other = attachmentKeysOf(current).find((each) => each !== key);
-  const user = other === undefined ? undefined : current.meta?.labels?.[PREFIX + other];
+  const user = other === undefined ? undefined : labels[PREFIX + other];
+  if (guest !== undefined) {
+    if (user === undefined || labels[GUEST] === guest) return;
+    const text = `Another guest with the MAC of ${vmId} runs on ${user}: give each guest its own MAC`;
+    throw new PoolError('mac_taken', text, { vm_id: vmId });
+  }
   const place = user ?? (isOnHost(current, host) ? undefined : current.host);
   if (place === undefined) return;
   const text = `The address of ${vmId} is in use on ${place}: stop it there, or run ippool vm delete ${vmId} if it no longer runs`;

@@ -6,7 +6,7 @@ import type { Scope } from '../../service/core/scope.ts';
 import type { Attachments } from '../../service/vms/attachments.ts';
 import type { Server } from '../server.ts';
 import { Call } from './call.ts';
-import { checkConfig, networksOf, requireVersion } from './config.ts';
+import { checkConfig, networksOf, requireValidRoutes, requireVersion } from './config.ts';
 import { errorView, requireSameResult, resultView } from './responses.ts';
 
 const PREFIX = '/cni/v1';
@@ -21,17 +21,22 @@ export const CNI_BODY_LIMIT = 1024 * 1024;
 export function cniApi(attachments: Attachments, server: Server) {
   const router = new Router({ sensitive: true });
   /** @param operation of our own API, whose permission and rate limit apply */
-  const command = (name: string, operation: OperationId, run: (scope: Scope, call: Call) => Promise<unknown>) =>
+  const command = (
+    name: string,
+    operation: OperationId,
+    run: (scope: Scope, call: Call, ctx: Context) => Promise<unknown>,
+  ) =>
     router.post(`${PREFIX}/${name}`, async (ctx) => {
       const scope = await server.admit(ctx, operation);
       if (scope.host !== undefined)
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
-      const result = await run(scope, await callOf(ctx, server));
+      const result = await run(scope, await callOf(ctx, server), ctx);
       if (result === undefined) ctx.status = 204;
       else ctx.body = result;
     });
 
   command('ADD', 'PUT /api/v1/vms/{vm_id}', async (scope, call) => {
+    requireValidRoutes(call.config);
     return resultView(call.config, await attachments.attach(scope, call.attachment(), call.nic()));
   });
   command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.attachment()));
@@ -41,9 +46,10 @@ export function cniApi(attachments: Attachments, server: Server) {
   command('STATUS', 'GET /api/v1/vms', async (scope, { config }) => {
     await attachments.requireRoom(scope, networksOf(config));
   });
-  command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call) => {
+  command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
     const isStale = call.staleness();
-    if (isStale) await attachments.collect(scope, networksOf(call.config), isStale);
+    // Once the plugin has given up waiting, its runtime starts containers that the list does not have.
+    if (isStale) await attachments.collect(scope, networksOf(call.config), (key) => isStale(key) && ctx.writable);
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);

@@ -40,12 +40,12 @@ export class Call {
       host,
       key: this.#keyOf(containerId, ifname),
       description: `${host} (${ifname} of ${containerId})`,
-      isShared: guest !== undefined,
+      guest: guest?.name,
     };
   }
 
   nic(): DeclaredNic {
-    const { ipam, runtimeConfig, args } = this.config;
+    const { runtimeConfig, args } = this.config;
     const requests = [runtimeConfig?.ips, args?.cni?.ips, this.#args.get('IP')?.split(',').filter(Boolean)];
     const guest = this.#kubeVirtGuest();
     return {
@@ -54,7 +54,6 @@ export class Call {
       name: guest ? 'eth0' : this.#environment.ifname,
       mac: guest?.mac,
       ips: requests.find((ips) => ips?.length)?.map((ip) => ip.replace(/\/\d+$/, '')),
-      pool: ipam.pool,
     };
   }
 
@@ -68,14 +67,14 @@ export class Call {
   }
 
   /**
-   * KubeVirt makes a new pod for each start and migration of a guest. The name of that pod does not identify the guest, because
-   * long names are cut. Its MAC does.
+   * KubeVirt makes a new pod for each start and migration of a guest. The names of these pods differ only in their last five
+   * characters. The rest tells a clone from its original, but does not identify the guest, because long names are cut. Its MAC does.
    */
-  #kubeVirtGuest(): { readonly vmId: string; readonly mac: string } | undefined {
-    const namespace = this.#args.get('K8S_POD_NAMESPACE');
+  #kubeVirtGuest(): { readonly vmId: string; readonly mac: string; readonly name: string } | undefined {
+    const [namespace, pod] = [this.#args.get('K8S_POD_NAMESPACE'), this.#args.get('K8S_POD_NAME')];
     const mac = parseMac(this.config.runtimeConfig?.mac ?? this.#args.get('MAC') ?? '');
-    if (!this.#args.get('K8S_POD_NAME')?.startsWith('virt-launcher-') || !namespace || !mac) return undefined;
-    return { vmId: vmIdField('CNI_ARGS', `${namespace}.${mac}`), mac };
+    if (!pod?.startsWith('virt-launcher-') || !namespace || !mac) return undefined;
+    return { vmId: vmIdField('CNI_ARGS', `${namespace}.${mac}`), mac, name: pod.slice(0, -5).slice(0, 255) };
   }
 
   #host(): string {

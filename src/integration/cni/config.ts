@@ -1,5 +1,5 @@
 import * as Type from 'typebox';
-import { invalid } from '../../api/fields.ts';
+import { addressField, cidrField, invalid } from '../../api/fields.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import type { AttachedNetworks } from '../../service/vms/attachments.ts';
@@ -72,11 +72,19 @@ export function requireVersion({ cniVersion }: Config): void {
   if (!VERSIONS.includes(cniVersion)) throw invalid('cniVersion', `it must be one of ${VERSIONS.join(', ')}`);
 }
 
+/** The plugin that calls ours would refuse such a route only after the allocation. @throws PoolError `invalid_request` */
+export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
+  for (const [index, { dst, gw }] of routes.entries()) {
+    cidrField(`ipam.routes[${index}].dst`, dst);
+    if (gw !== undefined) addressField(`ipam.routes[${index}].gw`, gw);
+  }
+}
+
 /** @throws PoolError `invalid_request` for an unknown setting, because a misspelled `network` would select the wrong one */
 export function networksOf({ ipam }: Config): AttachedNetworks {
   const known = Object.keys(Ipam.properties);
   const unknown = Object.keys(ipam).find((name) => !known.includes(name));
-  if (unknown === undefined) return { networks: [ipam.network ?? 'default'].flat(), vrf: ipam.vrf };
+  if (unknown === undefined) return { networks: [ipam.network ?? 'default'].flat(), vrf: ipam.vrf, pool: ipam.pool };
   const field = `ipam.${unknown.slice(0, 64)}`;
   throw new PoolError('invalid_request', `${field} is not supported: use ${known.join(', ')}`, { unsupported: field });
 }

@@ -1,5 +1,6 @@
 import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
+import { labelsDetached } from '../attachment.ts';
 import { unmarkDeclared } from '../declaration.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
@@ -55,9 +56,10 @@ export function decideAdopt(
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
   const undeclared = merge(allocation.attributes, { meta: unmarkDeclared(allocation.attributes) });
+  const detached = isSameVm(vm_id, owner.vm_id) ? {} : { meta: { labels: labelsDetached(undeclared) } };
   // The new owner exists, even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null };
-  const after = merge(undeclared, change);
+  const after = merge(merge(undeclared, detached), change);
   // A floating address without a MAC of its own leaves that of the NIC with the previous VM, and the failover succeeds.
   const losesMac =
     attributes.floating === true &&

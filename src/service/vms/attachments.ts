@@ -1,22 +1,29 @@
 import { invalid, PoolError } from '../../errors.ts';
+import { type Attachment, attachmentKeysOf, labelsWith, labelsWithout } from '../../pool/attachment.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
+import type { PoolEvent } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Forwarding } from '../allocations/forwarding.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { type Attachment, attachmentKeysOf, labelsWith, labelsWithout } from '../../pool/attachment.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { Vm, VmAddress, VmFinder } from './vm.ts';
 
 /** The networks of a configuration. */
-export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf'>;
+export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
+
+/** A restart detaches and attaches, so an address is sticky for this long in a network that has no such setting. */
+const RESTART_MS = 3_600_000;
 
 interface AttachmentsOptions {
   readonly finder: VmFinder;
   readonly vmChanges: VmChanges;
+  readonly forwarding: Forwarding;
   readonly listing: Listing;
   readonly transactions: Transactions;
 }
@@ -36,14 +43,10 @@ export class Attachments {
       vmId,
       nics: [{ ...nic, position: this.#positionOf(scope, vmId, nic.name) }],
       labelsOf: (current) => labelsWith(attachment, current),
+      check: refuseFleeting,
     });
-    const { vm, declared } = await this.#options.vmChanges.add(scope, declaration, {});
-    // A runtime never asks again, so it would go on using an address that has gone to another VM.
-    const fleeting = declared.find(({ allocation: { attributes } }) => attributes.floating ?? attributes.expires_at);
-    if (!fleeting) return addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined);
-    await this.detach(scope, attachment);
-    const ip = fleeting.network.ipAt(fleeting.allocation.offset);
-    throw invalid('ipam.network', `${ip} would expire or float, which CNI cannot follow: use a pool without a TTL`);
+    const { vm } = await this.#options.vmChanges.add(scope, declaration, {});
+    return addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined);
   }
 
   /** Releases the addresses of an attachment, unless another one uses them. An unknown attachment is no error. */
@@ -51,11 +54,12 @@ export class Attachments {
     return this.#detach(scope, vmId, (each) => each === key);
   }
 
-  /** Detaches every attachment in some networks whose key is stale. @throws PoolError `network_not_found` */
-  async collect(scope: Scope, { networks, vrf }: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
+  /** Detaches every stale attachment in some networks and their successors. @throws PoolError `network_not_found` */
+  async collect(scope: Scope, attached: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
     const vmIds = new Set<string>();
-    for (const network of networks) {
-      for await (const slice of this.#options.listing.list(scope, { network, vrf })) {
+    const named = await this.#resolve(scope, attached);
+    for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
+      for await (const slice of this.#options.listing.list(scope, { network: id })) {
         for (const { allocation } of slice)
           if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
       }
@@ -73,13 +77,27 @@ export class Attachments {
   }
 
   /** @throws PoolError `network_not_found`, `network_draining`, or `pool_exhausted`, if a new NIC would get no address */
-  async requireRoom(scope: Scope, { networks, vrf }: AttachedNetworks): Promise<void> {
-    for (const text of networks) {
-      const { available, cidrText, settings } = await this.#options.transactions.resolveNetwork(scope, text, vrf);
+  async requireRoom(scope: Scope, attached: AttachedNetworks): Promise<void> {
+    const { pool } = attached;
+    const networks = (await this.#resolve(scope, attached)).map((network) => this.#successorOf(scope, network));
+    if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
+      throw invalid('ipam.pool', `none of the networks has a pool named ${pool}`);
+    for (const { available, cidrText, settings, pools, free } of networks) {
       if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
-      if (available === 0n)
-        throw new PoolError('pool_exhausted', `${cidrText} is full: release addresses, or resize it`);
+      const region = (pool === undefined ? undefined : pools?.named(pool)) ?? pools?.usual;
+      const isRegionFull = region?.spans.every(({ first, last }) => (free.next(first) ?? last + 1n) > last);
+      if (available === 0n || isRegionFull)
+        throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
     }
+  }
+
+  #resolve(scope: Scope, { networks, vrf }: AttachedNetworks): Promise<Network[]> {
+    return Promise.all(networks.map((text) => this.#options.transactions.resolveNetwork(scope, text, vrf)));
+  }
+
+  /** Where a new VM gets its address: in this network, or in the one that a renumbering leads to. */
+  #successorOf(scope: Scope, { id }: Network): Network {
+    return this.#options.forwarding.resolve(scope, { network: id, owner: { vm_id: '', nic: '' } }).network;
   }
 
   async #detach(scope: Scope, vmId: string, isGone: (key: string) => boolean): Promise<void> {
@@ -96,7 +114,7 @@ export class Attachments {
         const labels = labelsWithout(goneOf(located), allocation.attributes);
         return labels
           ? decideUpdate(network, allocation, { meta: { labels } }, origin)
-          : decideRelease(network, allocation, 'released', origin);
+          : decideRelease(network, allocation, 'released', origin).map(keptForRestart);
       });
       return { events, result: undefined };
     });
@@ -108,6 +126,17 @@ export class Attachments {
     const positions = new Map(all.map(({ allocation }) => [allocation.nic, declaredPosition(allocation.attributes)]));
     return positions.get(name) ?? Math.max(-1, ...[...positions.values()].map((position) => position ?? -1)) + 1;
   }
+}
+
+/** A runtime never asks again, so it would go on using an address that has gone to another VM. */
+function refuseFleeting({ network, allocation: { offset, attributes } }: LocatedAllocation): void {
+  if (!attributes.floating && attributes.expires_at === undefined) return;
+  const ip = network.ipAt(offset);
+  throw invalid('ipam.network', `${ip} would expire or float, which CNI cannot follow: use a pool without a TTL`);
+}
+
+function keptForRestart(event: PoolEvent): PoolEvent {
+  return event.type === 'ip_released' ? { ...event, sticky_until: event.sticky_until ?? event.at + RESTART_MS } : event;
 }
 
 function addressesOf({ nics }: Vm, key: string): VmAddress[] {

@@ -1,5 +1,6 @@
 import type { HostReport } from '../../pool/decide/host.ts';
 import type { Attributes } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { VmReference } from './vm.ts';
 
 /** All NICs that a VM should have. */
@@ -15,6 +16,8 @@ export interface Declaration extends VmReference {
   readonly ttl?: number | undefined;
   /** The labels of a listed address, given its attributes unless it is new. It may throw to refuse. Undefined: unchanged. */
   readonly labelsOf?: (current: Attributes | undefined) => Readonly<Record<string, string>>;
+  /** Sees each listed address as it would be committed. It throws to refuse the declaration. */
+  readonly check?: (address: LocatedAllocation) => void;
 }
 
 export interface DeclaredNic {

@@ -1,5 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { attachmentKeysOf, labelsDeclared } from '../../pool/attachment.ts';
 import { decideRename } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
@@ -53,12 +54,18 @@ export class Draft {
   addNic(slots: readonly Slot[], mac: string | undefined): void {
     for (const slot of slots) {
       const result = slot.current ? this.#keep(slot, slot.current, mac) : this.#allocate(slot, mac);
+      this.#options.declaration.check?.(result);
       this.declared.push(result);
       if (mac === 'auto') mac = result.allocation.attributes.mac ?? mac;
     }
   }
 
+  /** Releases an allocation that is not listed, unless a container runtime has attached it and goes on using it. */
   release(located: LocatedAllocation): void {
+    if (attachmentKeysOf(located.allocation.attributes).length > 0) {
+      this.leave(located);
+      return;
+    }
     this.#add(decideRelease(located.network, located.allocation, 'released', this.#options.origin));
     this.released.push(located);
   }
@@ -119,8 +126,8 @@ export class Draft {
   }
 
   #metaOf(current: Attributes | undefined, position: number): MetadataChange {
-    const labels = this.#options.declaration.labelsOf?.(current);
-    return markDeclared(labels ? { meta: { labels } } : (current ?? {}), position);
+    const { labelsOf = labelsDeclared } = this.#options.declaration;
+    return markDeclared({ meta: { labels: labelsOf(current) } }, position);
   }
 
   #hostChange(): AttributesSpec {

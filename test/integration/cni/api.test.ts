@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
+import { TokenTable } from '../../../src/access/token-table.ts';
+import { anonymous } from '../../../src/http/access.ts';
+import { localCounter } from '../../../src/http/limits/counter.ts';
+import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
+import type { AppOptions } from '../../support/app.ts';
 import { MAC, nic, startVmSite } from '../../http/vms/site.ts';
 
 interface Caller {
@@ -11,8 +17,8 @@ interface Caller {
   readonly config?: object;
 }
 
-async function start() {
-  const site = await startVmSite({ sticky_seconds: 3600 });
+async function start(options: AppOptions = {}) {
+  const site = await startVmSite(options);
   const call = async (
     command: string,
     { id = 'c1', host = 'a', ifname = 'eth0', args = '', ipam, config }: Caller = {},
@@ -31,10 +37,10 @@ async function start() {
   return { ...site, addNetwork: site.add, call, add, allocated: () => site.ips('') };
 }
 
-const launcher = (id: string, host: string, mac = MAC): Caller => ({
+const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller => ({
   id,
   host,
-  args: `IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=virt-launcher-web-${id};MAC=${mac}`,
+  args: `IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=virt-launcher-${guest}-${id.padStart(5, 'x')};MAC=${mac}`,
 });
 
 describe('the CNI routes', () => {
@@ -94,6 +100,71 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(launcher('p4', 'a')), address);
   });
 
+  it('refuse a second KubeVirt guest with the MAC of a running one', async () => {
+    const site = await start();
+    await site.add(launcher('p1', 'a'));
+    const clone = launcher('p2', 'b', MAC, 'clone');
+    assert.equal((await site.call('ADD', clone)).details, 'mac_taken');
+    await site.call('DEL', clone);
+    assert.equal(await site.call('CHECK', launcher('p1', 'a')), 'ok');
+    await site.call('DEL', launcher('p1', 'a'));
+    await site.add(clone);
+  });
+
+  it('keep an attached address that a declaration omits', async () => {
+    const site = await start();
+    await site.add({ ifname: 'eth1' });
+    assert.deepEqual((await site.declare('c1', [nic('eth0', { networks: ['wan'] })])).released, []);
+    assert.equal(await site.call('CHECK', { ifname: 'eth1' }), 'ok');
+    await site.call('DEL', { ifname: 'eth1' });
+    assert.deepEqual(await site.allocated(), ['10.2.0.2']);
+  });
+
+  for (const [what, path, body] of [
+    ['a declaration', 'vms/c1', { nics: [nic('eth0')] }],
+    ['a hypervisor', 'allocations', { network: 'lan', vm_id: 'c1', nic: 'eth0', host: 'b' }],
+  ] as const) {
+    it(`leave an address allocated that ${what} has taken over`, async () => {
+      const site = await start();
+      await site.add();
+      await site.api['nics' in body ? 'put' : 'post'](`/api/v1/${path}`).send(body).expect(200);
+      await site.call('DEL');
+      assert.deepEqual(await site.allocated(), ['10.1.0.2']);
+    });
+  }
+
+  it('do not collect an address that was moved to another VM', async () => {
+    const site = await start();
+    await site.add();
+    const [{ id }] = (await site.get('/allocations')).body;
+    assert.equal((await site.patch(`/allocations/${id}`, { vm_id: 'db', force: true })).status, 200);
+    await site.call('GC', { config: { 'cni.dev/valid-attachments': [] } });
+    assert.deepEqual(await site.ips('?vm_id=db'), ['10.1.0.2']);
+    assert.equal(await site.add({ id: 'db', host: 'b' }), '10.1.0.2/24');
+  });
+
+  it('stop collecting when the plugin has given up, because its list may be outdated', async (t) => {
+    const site = await start();
+    await site.add();
+    let closed: Promise<unknown>;
+    site.koa().middleware.unshift((ctx, next) => {
+      closed = once(ctx.res, 'close');
+      return next();
+    });
+    const request = site.api.post('/cni/v1/GC').set('CNI-Host', 'a');
+    const collect = site.attachments.collect.bind(site.attachments);
+    const collected = new Promise((resolve) => {
+      t.mock.method(site.attachments, 'collect', async (...words) => {
+        request.abort();
+        await closed;
+        resolve(await collect(...words));
+      });
+    });
+    const config = { cniVersion: '1.1.0', name: 'vms', ipam: { network: 'lan' }, 'cni.dev/valid-attachments': [] };
+    await Promise.allSettled([request.send(config), collected]);
+    assert.deepEqual(await site.allocated(), ['10.1.0.2']);
+  });
+
   it('use the address of a declared VM, and leave the VM as it was', async () => {
     const site = await start();
     await site.declare('c1', [nic('eth0', { networks: ['wan'] }), nic('eth1', { ips: ['10.1.0.50'] })]);
@@ -147,6 +218,29 @@ describe('the CNI routes', () => {
     assert.deepEqual(await site.allocated(), []);
   });
 
+  it('stay available during a renumbering, and collect in the new network', async () => {
+    const site = await start();
+    await site.add({ id: 'before' });
+    await site.post('/networks/lan/renumbering', { to: 'wan' });
+    site.pass(10_000);
+    await site.renumberingJob.run();
+    assert.equal(await site.add(), '10.2.0.3/24');
+    assert.equal(await site.call('STATUS'), 'ok');
+    await site.call('GC', { config: { 'cni.dev/valid-attachments': [] } });
+    assert.deepEqual(await site.allocated(), []);
+  });
+
+  it('report a full pool', async () => {
+    const site = await start();
+    await site.patch('/networks/lan', { pools: [{ name: 'one', range: '10.1.0.9-10.1.0.9' }] });
+    const ipam = { pool: 'one' };
+    assert.equal(await site.call('STATUS', { ipam }), 'ok');
+    await site.add({ ipam });
+    assert.equal((await site.call('STATUS', { ipam })).code, 50);
+    assert.equal((await site.call('STATUS', { ipam: { pool: 'typo' } })).code, 7);
+    assert.equal(await site.call('STATUS'), 'ok');
+  });
+
   it('report a full network', async () => {
     const site = await start();
     await site.addNetwork('10.3.0.0/30', { name: 'tiny', gateway: 'first' });
@@ -169,12 +263,30 @@ describe('the CNI routes', () => {
       [{ ipam: { network: ['lan', 'typo'] } }, 7],
       [{ ipam: { network: 5 } }, 7],
       [{ ipam: { network: 'wan', pool: 'ci' } }, 7],
+      [{ ipam: { routes: [{ dst: 'default' }] } }, 7],
+      [{ ipam: { routes: [{ dst: '0.0.0.0/0', gw: 'router' }] } }, 7],
       [{ host: 'localhost' }, 7],
       [{ args: 'IP=10.8.0.1' }, 101],
     ];
+    const before = site.feed.position;
     for (const [caller, code] of cases)
       assert.equal((await site.call('ADD', caller)).code, code, JSON.stringify(caller));
-    assert.deepEqual(await site.allocated(), []);
+    assert.equal(site.feed.position, before);
+  });
+
+  it("count ADD against a token's rate limit, and never refuse DEL", async () => {
+    const tokens = new TokenTable();
+    tokens.requestQuotasOf = () => [{ caller: 'token:hv1', requests: 1 }];
+    let role: string | undefined = undefined;
+    const site = await start({
+      identify: (request, id) => ({ ...anonymous(request, id), role }),
+      limits: new RateLimits({ quotas: {}, counter: localCounter({}), proxies: [], tokens }),
+    });
+    role = 'allocator';
+    await site.add();
+    const { code, details } = await site.call('ADD', { id: 'c2' });
+    assert.deepEqual([code, details], [11, 'rate_limited']);
+    assert.equal(await site.call('DEL'), 'ok');
   });
 
   it('keep a limited token to its networks', async () => {
