@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { invalid, macField } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
@@ -6,6 +5,7 @@ import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AllocationRequest } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 import { type Network, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';
@@ -13,13 +13,13 @@ import { only } from './errors.ts';
 import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor, STRIDE, vrfId } from './ids.ts';
 import type { Page } from './page.ts';
-import { type IpRange, preferPosted, type Prefixes } from './prefixes.ts';
+import { impliedOf, type IpRange, isPosted, type Prefixes } from './prefixes.ts';
 import { type AddressBody, type Host, hostField, vrfIdOf } from './requests.ts';
 
 /** The start of the VM IDs that this API makes. */
 const VM_PREFIX = 'netbox:';
-/** Networks or probes between two turns of the event loop: about a millisecond of work. */
-const SLICE = 250;
+/** The cost of visiting a network, and of reading an allocation; see {@link TimeSlicer.isDue}. */
+const [VISIT, READ] = [16, 32] as const;
 
 /** Where addresses are allocated: in a range, or in what a prefix has outside its ranges. */
 export type Source = Pick<IpRange, 'network'> & Partial<IpRange>;
@@ -45,12 +45,12 @@ export class Addresses {
   async get(scope: Scope, id: number): Promise<IpAddress> {
     const firstIn = (network: Network) => nextOffsetFor(id, network, network.assignable.space.first);
     const found: IpAddress[] = [];
-    let steps = 0;
+    const slicer = new TimeSlicer();
     for (const network of await this.#prefixes.where(scope, (each) => firstIn(each) <= each.assignable.space.last)) {
       const { last } = network.assignable.space;
       found.push(...gatewayAddresses(network).filter((gateway) => idOf(gateway) === id));
       for (let first = firstIn(network); first <= last;) {
-        if (++steps % SLICE === 0) await nextTurn();
+        if (slicer.isDue(READ)) await slicer.pause();
         const allocation = network.within({ first, last });
         if (!allocation) break;
         const address = allocatedAddress({ network, allocation });
@@ -64,13 +64,16 @@ export class Addresses {
   /** Fills a page. A network that matches as a whole is read only as far as the page needs, and counted otherwise. */
   async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: Page<IpAddress>): Promise<void> {
     const networks = await this.#prefixes.where(scope, (network) => matchIn(network) !== false);
-    for (const [index, network] of (isExact ? preferPosted(networks) : networks).entries()) {
-      if (index % SLICE === SLICE - 1) await nextTurn();
+    const slicer = new TimeSlicer();
+    for (const network of isExact && networks.some(isPosted) ? [impliedOf(networks)] : networks) {
       const match = matchIn(network);
       const matching = (all: IpAddress[]) => (match === true ? all : all.filter((each) => match && match(each)));
       page.add(matching(gatewayAddresses(network)));
       const end = page.count + network.count;
-      if (network.count > 0 && (match !== true || page.wantsAnyBefore(end))) {
+      const isRead = network.count > 0 && (match !== true || page.wantsAnyBefore(end));
+      // A list pauses only within a large network, so the work of small ones adds up.
+      if (slicer.isDue(VISIT + (isRead ? READ * network.count : 0))) await slicer.pause();
+      if (isRead) {
         for await (const slice of this.#cases.listing.list(scope, { ...hints, network: network.id })) {
           page.add(matching(slice.map(allocatedAddress)));
           if (match === true && page.isFull) break;
@@ -83,8 +86,9 @@ export class Addresses {
   /** Finds the network of each address. */
   async place(scope: Scope, bodies: readonly AddressBody[]): Promise<(Placed & { readonly host: Host })[]> {
     const placed = [];
+    const slicer = new TimeSlicer();
     for (const body of bodies) {
-      if (placed.length > 0) await nextTurn();
+      if (placed.length > 0) await slicer.pause();
       const host = hostField('address', body.address);
       placed.push({ body, host, network: await this.#prefixes.around(scope, 'address', host, vrfIdOf(body)) });
     }

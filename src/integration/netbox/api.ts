@@ -13,7 +13,7 @@ import { Addresses, freeIn, macOf, type Source } from './addresses.ts';
 import { errors, only } from './errors.ts';
 import { addressQuery, prefixTest, rangeTest, refuseFilters, vrfTest } from './filters.ts';
 import { vrfId } from './ids.ts';
-import { Page, wholeField } from './page.ts';
+import { Page, showAll, wholeField } from './page.ts';
 import { type IpRange, isPosted, Prefixes, rangesOf } from './prefixes.ts';
 import { checkAddress, checkAddresses, checkPrefix, checkRange } from './requests.ts';
 import { addressView, availableView, optionsView, prefixView, rangeView, vrfView } from './views.ts';
@@ -30,6 +30,7 @@ const AS = {
   deleteNetwork: 'DELETE /api/v1/networks/{network}',
   readAddresses: 'GET /api/v1/allocations',
   allocate: 'POST /api/v1/allocations',
+  allocateMany: 'POST /api/v1/allocations/bulk',
   release: 'POST /api/v1/allocations/{id}/release',
 } as const satisfies Record<string, OperationId>;
 
@@ -56,7 +57,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   const prefixes = new Prefixes(cases, tenants);
   const addresses = new Addresses(cases, prefixes);
   const router = new Router({ sensitive: true });
-  /** @param run returns the body, if there is one */
+  /** @param run returns the body, if there is one; a string is JSON */
   const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
     router.register(PREFIX + path, [method], async (ctx) => {
       const scope = await server.admit(ctx, operation);
@@ -69,8 +70,15 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       await store.barrier(); // a client forgets an address that is not found, even if another node has only just added it
       const body = await run({ ctx, scope, url, id, root });
       ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
+      ctx.type = 'json';
       ctx.body = body;
     });
+
+  const readAddresses = async ({ ctx }: Call) => {
+    const body = await server.readBody(ctx, checkAddresses);
+    if (body.items.length > 1) await server.admit(ctx, AS.allocateMany);
+    return body;
+  };
 
   // pynetbox asks for the version without a token.
   router.get(PREFIX, (ctx) => {
@@ -129,20 +137,14 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       refuseFilters(url.searchParams);
       if (url.searchParams.has('offset')) throw invalid('offset', 'this list has no pages: use limit');
       const source = await sourceOf(call);
-      return freeIn(source, new Page(url).limit).map((offset) => availableView(root, source.network, offset));
+      return showAll(freeIn(source, new Page(url).limit), (offset) => availableView(root, source.network, offset));
     });
     route('POST', `/ipam/${kind}/:id/available-ips`, AS.allocate, async (call) => {
-      const { items, isList } = await server.readBody(call.ctx, checkAddresses);
+      const { items, isList } = await readAddresses(call);
       const source = await sourceOf(call);
+      const wanted = items.map((body) => ({ ...source, body }));
       try {
-        return addedView(
-          call,
-          await addresses.add(
-            call.scope,
-            items.map((body) => ({ ...source, body })),
-          ),
-          isList,
-        );
+        return await addedView(call, await addresses.add(call.scope, wanted), isList);
       } catch (error) {
         // An error ends Proxmox's search, but after an empty response it tries its next range.
         const isFull = error instanceof PoolError && error.code === 'pool_exhausted';
@@ -161,7 +163,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     return page.view((address) => addressView(root, address));
   });
   route('POST', '/ipam/ip-addresses', AS.allocate, async (call) => {
-    const { items, isList } = await server.readBody(call.ctx, checkAddresses);
+    const { items, isList } = await readAddresses(call);
     const wanted = await addresses.place(call.scope, items);
     const [first] = wanted;
     if (isList || first?.body.description !== GATEWAY || !isPosted(first.network))
@@ -199,9 +201,9 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   return { prefix: PREFIX, errorHandler: errors(server), routes: withVersion };
 }
 
-function addedView({ root }: Call, added: readonly IpAddress[], isList: boolean): unknown {
-  const views = added.map((address) => addressView(root, address));
-  return isList ? views : views[0];
+async function addedView({ root }: Call, added: readonly IpAddress[], isList: boolean): Promise<unknown> {
+  const show = (address: IpAddress) => addressView(root, address);
+  return isList ? await showAll(added, show) : added.map(show)[0];
 }
 
 /** The URLs as the client knows them. It follows our links with its token, so behind a proxy these must keep HTTPS. */

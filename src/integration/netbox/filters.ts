@@ -9,7 +9,7 @@ import type { IpAddress } from './address.ts';
 import { prefixId, vrfId } from './ids.ts';
 import { wholeField } from './page.ts';
 import { type IpRange, isPosted } from './prefixes.ts';
-import { type Host, hostField } from './requests.ts';
+import { type Host, hostField, ROLES, STATUSES } from './requests.ts';
 import { prefixStatusOf } from './views.ts';
 
 // The filters of lists. As in NetBox, a row must match every filter, and one of the values of a filter that is repeated.
@@ -21,14 +21,26 @@ type Match = boolean | Test<IpAddress>;
 type Filters<T> = Readonly<Record<string, (text: string) => T>>;
 
 const MAX_VALUES = 100;
+const PREFIX_STATUSES = ['active', 'reserved', 'deprecated'] as const;
 
 const has = (text: string | undefined, part: string) => (text ?? '').toLowerCase().includes(part.toLowerCase());
 
+/** Refuses a value that no row can have: a client would conclude from the empty list that nothing exists. */
+const oneOf =
+  <T>(field: string, choices: readonly string[], filter: (text: string) => T) =>
+  (text: string) => {
+    if (!choices.includes(text)) throw invalid(field, `it must be one of ${choices.join(', ')}`);
+    return filter(text);
+  };
+
 const BY_NETWORK = {
-  family: (text) => {
-    if (text !== '4' && text !== '6') throw invalid('family', 'it must be 4 or 6');
-    return ({ cidr }) => cidr.family === Number(text);
-  },
+  family: oneOf(
+    'family',
+    ['4', '6'],
+    (text) =>
+      ({ cidr }: Network) =>
+        cidr.family === Number(text),
+  ),
   vrf_id: (text) => {
     const id = text === 'null' ? vrfId(DEFAULT_VRF) : wholeField('vrf_id', text);
     let last = { vrf: '', isMatch: false }; // networks come in the order of their VRFs, and an ID costs a hash
@@ -58,7 +70,7 @@ const PREFIX_FILTERS: Filters<Test<Network>> = {
     return ({ cidr }) => contains(outer, cidr);
   },
   description: (text) => (network) => network.settings.description === text,
-  status: (text) => (network) => prefixStatusOf(network) === text,
+  status: oneOf('status', PREFIX_STATUSES, (text) => (network: Network) => prefixStatusOf(network) === text),
   q: (text) => {
     const address = parseAddress(text);
     // Proxmox refuses to add a subnet that it finds this way, so it must not find a network before it has posted it.
@@ -104,8 +116,8 @@ const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   dns_name__ic: (text) => () => (row) => has(row.dnsName, text),
   description: (text) => () => (row) => row.description === text,
   description__ic: (text) => () => (row) => has(row.description, text),
-  status: (text) => () => (row) => row.status === text,
-  role: (text) => () => (row) => row.role === text,
+  status: oneOf('status', Object.keys(STATUSES), (text) => () => (row: IpAddress) => row.status === text),
+  role: oneOf('role', Object.keys(ROLES), (text) => () => (row: IpAddress) => row.role === text),
   q: (text) => {
     // In NetBox, 10.0.0.10 also finds 10.0.0.100. Proxmox deletes the first result.
     if (parseAddress(text.split('/')[0] ?? '')) return byHost(hostField('q', text));

@@ -1,8 +1,12 @@
 import { invalid } from '../../api/fields.ts';
+import { mapStepwise } from '../../collections/steps.ts';
+import { TimeSlicer } from '../../service/core/time-slicer.ts';
 
 /** NetBox's defaults. */
 const PAGE_SIZE = 50;
 const MAX_PAGE_SIZE = 1000;
+/** The cost of showing a row, whose IDs are hashes; see {@link TimeSlicer.isDue}. */
+const SHOW = 200;
 
 /** The part of a list that a request asks for with `limit` and `offset`, and the length of the whole list. */
 export class Page<T> {
@@ -38,7 +42,8 @@ export class Page<T> {
     return this;
   }
 
-  view(show: (row: T) => object): object {
+  /** The response, as JSON. */
+  async view(show: (row: T) => object): Promise<string> {
     const { count, limit } = this;
     const link = (offset: number) => {
       const url = new URL(this.#url);
@@ -48,8 +53,15 @@ export class Page<T> {
     };
     const next = this.#offset + limit < count ? link(this.#offset + limit) : null;
     const previous = this.#offset > 0 ? link(Math.max(0, this.#offset - limit)) : null;
-    return { count, next, previous, results: this.#rows.map(show) };
+    const head = JSON.stringify({ count, next, previous }).slice(0, -1);
+    return `${head},"results":${await showAll(this.#rows, show)}}`;
   }
+}
+
+/** A list as JSON. Other requests are served meanwhile. */
+export async function showAll<T>(rows: readonly T[], show: (row: T) => object): Promise<string> {
+  const texts = await new TimeSlicer().run(mapStepwise(rows, SHOW, (row) => JSON.stringify(show(row))));
+  return `[${texts.join(',')}]`;
 }
 
 /** @throws PoolError `invalid_request` */

@@ -16,6 +16,8 @@ import { type Host, hostField, type PrefixBody, type RangeBody, vrfIdOf } from '
 const POSTED = 'ippool/netbox';
 /** The reason of the reservation that keeps a replaced gateway from being allocated until its client deletes it. */
 const PREVIOUS_GATEWAY = 'Previous gateway (NetBox API)';
+/** The start of the names of the pools that clients have posted. */
+const POOL_PREFIX = 'netbox-';
 /** The limit of our own API. */
 const MAX_POOLS = 64;
 
@@ -51,18 +53,17 @@ export class Prefixes {
 
   /** The network of an address that a client writes. @throws PoolError `invalid_request`, `ambiguous_vrf` */
   async around(scope: Scope, field: string, host: Host, vrf: number | undefined): Promise<Network> {
-    const network = await this.#choose(scope, vrf, ({ cidr }) => contains(cidr, host));
-    if (!network) throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
+    const found = await this.#inVrf(scope, vrf, ({ cidr }) => contains(cidr, host));
+    if (found.length === 0)
+      throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
+    const network = impliedOf(found);
     if ((host.prefixLength ?? network.cidr.prefixLength) === network.cidr.prefixLength) return network;
     throw invalid(field, `it must have the length of its prefix, ${network.cidrText}`);
   }
 
-  /** Without a VRF, a request means a network that was posted, or else the one in the global table, or else the only one. */
-  async #choose(scope: Scope, vrf: number | undefined, test: (network: Network) => boolean) {
-    const found = await this.where(scope, (each) => test(each) && (vrf === undefined || vrfId(each.vrf) === vrf));
-    const [first, second] = preferPosted(found);
-    if (!second || first?.vrf === DEFAULT_VRF) return first;
-    throw new PoolError('ambiguous_vrf', 'Several VRFs have such a prefix: set vrf', { field: 'vrf' });
+  /** @param vrf undefined: in any */
+  #inVrf(scope: Scope, vrf: number | undefined, test: (network: Network) => boolean): Promise<Network[]> {
+    return this.where(scope, (each) => test(each) && (vrf === undefined || vrfId(each.vrf) === vrf));
   }
 
   /** The names of the VRFs that have a visible network, or belong to the caller's tenant. The global table is not one of them. */
@@ -84,8 +85,9 @@ export class Prefixes {
     const cidr = cidrField('prefix', body.prefix);
     const [text, id] = [formatCidr(cidr), vrfIdOf(body)];
     const description = body.description || undefined;
-    const existing = await this.#choose(scope, id, ({ cidrText }) => cidrText === text);
-    if (existing) {
+    const found = await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
+    if (found.length > 0) {
+      const existing = found.find(isGlobal) ?? impliedOf(found);
       return this.#update(scope, existing, () => {
         if (isPosted(existing))
           throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
@@ -95,7 +97,7 @@ export class Prefixes {
     const own = this.#ownVrfs(scope);
     const usual = own.length === 1 ? own[0] : DEFAULT_VRF;
     const vrf = id === undefined ? usual : (await this.vrfs(scope)).find((name) => vrfId(name) === id);
-    if (vrf === undefined) throw invalid('vrf', 'no VRF has this ID');
+    if (vrf === undefined) throw invalid('vrf', 'there is no such VRF');
     return this.#cases.networks.add(scope, {
       cidr,
       vrf,
@@ -105,8 +107,9 @@ export class Prefixes {
     });
   }
 
-  /** Deletes a network without addresses. One that was adopted stays, because others may rely on it. */
+  /** Deletes a network that a client has created, if it has no addresses. One that was adopted stays, because others may rely on it. */
   async remove(scope: Scope, network: Network): Promise<void> {
+    requirePosted(network, 'delete it with ippool network delete');
     if (!isAdopted(network)) return this.#cases.deletions.delete(scope, { network: network.id });
     await this.#update(scope, network, () => {
       const { [POSTED]: _, ...labels } = network.settings.meta?.labels ?? {};
@@ -137,7 +140,7 @@ export class Prefixes {
       if (same().length > 0) return {};
       const pools = [
         ...poolSpecsOf(network),
-        { name: `netbox-${rangeId(network, formatRange(range)).toString(36)}`, range },
+        { name: POOL_PREFIX + rangeId(network, formatRange(range)).toString(36), range },
       ];
       if (pools.length <= MAX_POOLS) return { pools };
       throw invalid('start_address', `a prefix can have at most ${MAX_POOLS} ranges`);
@@ -145,7 +148,12 @@ export class Prefixes {
     return only(same());
   }
 
+  /** A pool that no client has created stays, with its quota. In a posted network that is no error, or Proxmox could not delete its subnet. */
   async removeRange(scope: Scope, { network, pool }: IpRange): Promise<void> {
+    if (!pool.settings.name.startsWith(POOL_PREFIX)) {
+      requirePosted(network, 'change its pools with ippool network update');
+      return;
+    }
     await this.#update(scope, network, () => ({
       pools: poolSpecsOf(network).filter(({ name }) => name !== pool.settings.name),
     }));
@@ -176,10 +184,7 @@ export class Prefixes {
 
   /** An adopted network keeps its current gateway, because the address of its router must not become free. */
   async removeGateway(scope: Scope, network: Network, offset: bigint): Promise<void> {
-    if (!isPosted(network)) {
-      const text = `${network.ipAt(offset)} is the gateway of ${network.cidrText}: change it with ippool network update`;
-      throw new PoolError('network_in_use', text);
-    }
+    requirePosted(network, 'change its gateway with ippool network update');
     const reservation = previousGatewaysOf(network).get(offset);
     if (reservation !== undefined) await this.#cases.reservations.remove(scope, network.id, reservation);
     const isRemoved = () => network.gateway === network.origin + offset && !isAdopted(network);
@@ -209,9 +214,29 @@ function isAdopted({ settings }: Network): boolean {
   return settings.meta?.labels?.[POSTED] === 'adopted';
 }
 
-/** Proxmox names no VRF and acts on the first result, which must not be from a network with the same addresses elsewhere. */
-export function preferPosted(networks: Network[]): Network[] {
-  return networks.some(isPosted) ? networks.filter(isPosted) : networks;
+function isGlobal({ vrf }: Network): boolean {
+  return vrf === DEFAULT_VRF;
+}
+
+/** @throws PoolError `network_in_use` */
+function requirePosted(network: Network, remedy: string): void {
+  if (isPosted(network)) return;
+  throw new PoolError('network_in_use', `${network.cidrText} was not added through the NetBox API: ${remedy}`);
+}
+
+/**
+ * Which of some networks with the same addresses a request without a VRF means. Proxmox means the one that it has posted, and other
+ * clients mean the global table. An address that is recorded in the wrong one would be allocated again in the right one.
+ *
+ * @throws PoolError `ambiguous_vrf` if the two differ, or neither decides
+ */
+export function impliedOf(networks: readonly Network[]): Network {
+  const candidates = networks.some(isPosted) ? networks.filter(isPosted) : networks;
+  const global = networks.find(isGlobal);
+  const [first, second] = global ? candidates.filter(isGlobal) : candidates;
+  if (first && !second) return first;
+  const text = 'Several VRFs have such a prefix: name the VRF, or use a token that sees only one of them';
+  throw new PoolError('ambiguous_vrf', text, { field: 'vrf' });
 }
 
 export function rangesOf(network: Network): IpRange[] {

@@ -5,6 +5,7 @@ import { Description } from '../../api/schemas/networks.ts';
 import { type Checked, checker } from '../../api/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
+import { vrfId } from './ids.ts';
 
 /** The choices of an address, with their labels. */
 export const STATUSES = {
@@ -36,9 +37,11 @@ const oneOf = (names: readonly string[]) =>
 const IP_RULE = 'an address such as 10.1.0.5/24';
 const Ip = Type.String({ description: IP_RULE });
 const Id = Type.Integer({ minimum: 0 });
+const Vrf = Type.Object({ id: Type.Optional(Id), name: optional(Type.String()) });
+const VRF_RULE = 'the ID of a VRF, or an object with its id or name';
 const COMMON = {
   description: optional(Description),
-  vrf: optional(Type.Union([Id, Type.Object({ id: Type.Optional(Id) })], { description: 'the ID of a VRF' })),
+  vrf: optional(Type.Union([Id, Vrf], { description: VRF_RULE })),
 } as const;
 
 const AddressBody = Type.Object(
@@ -107,10 +110,14 @@ function isEmpty(value: unknown): boolean {
   return !value || (typeof value === 'object' && Object.keys(value).length === 0);
 }
 
-/** The ID of the VRF that a body names. Terraform sends an object without an ID for none. */
+/** The ID of the VRF that a body names. Terraform sends an object of empty values for none. @throws PoolError `invalid_request` */
 export function vrfIdOf({ vrf }: Pick<AddressBody, 'vrf'>): number | undefined {
-  const id = typeof vrf === 'number' ? vrf : vrf?.id;
-  return id === 0 ? undefined : id;
+  if (typeof vrf === 'number') return vrf || undefined;
+  if (!vrf || Object.values(vrf).every(isEmpty)) return undefined;
+  const named = vrf.name ? vrfId(vrf.name) : undefined;
+  const id = vrf.id || named;
+  if (id !== undefined && id === (named ?? id)) return id;
+  throw invalid('vrf', `it must be ${VRF_RULE}`);
 }
 
 /** An address, with the prefix length that may follow it. */

@@ -19,8 +19,15 @@ export function prefixView(root: string, network: Network): object {
     prefix: cidrText,
     status: choiceOf(STATUSES, prefixStatusOf(network)),
     description: settings.description ?? '',
-    ...{ role: null, vlan: null, scope_type: null, scope_id: null, scope: null, is_pool: false, mark_utilized: false },
-    ...{ children: 0, _depth: 0 },
+    role: null,
+    vlan: null,
+    scope_type: null,
+    scope_id: null,
+    scope: null,
+    is_pool: false,
+    mark_utilized: false,
+    children: 0,
+    _depth: 0,
     ...tailOf(created_at, updated_at),
   };
 }
@@ -34,7 +41,9 @@ export function rangeView(root: string, { network, pool }: IpRange): object {
     size: Math.min(Number(pool.last - pool.first + 1n), Number.MAX_SAFE_INTEGER),
     status: choiceOf(STATUSES, 'active'),
     description: purpose,
-    ...{ role: null, mark_populated: false, mark_utilized: false },
+    role: null,
+    mark_populated: false,
+    mark_utilized: false,
     ...tailOf(network.created_at, network.updated_at),
   };
 }
@@ -48,13 +57,11 @@ export function addressView(root: string, row: IpAddress): object {
     role: choiceOf(ROLES, row.role),
     dns_name: row.dnsName,
     description: row.description,
-    ...{
-      assigned_object_type: null,
-      assigned_object_id: null,
-      assigned_object: null,
-      nat_inside: null,
-      nat_outside: [],
-    },
+    assigned_object_type: null,
+    assigned_object_id: null,
+    assigned_object: null,
+    nat_inside: null,
+    nat_outside: [],
     ...tailOf(row.since, row.since),
   };
 }

@@ -1,9 +1,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { TokenTable } from '../../../src/access/token-table.ts';
+import { localCounter } from '../../../src/http/limits/counter.ts';
+import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { addressId, prefixId, rangeId, vrfId } from '../../../src/integration/netbox/ids.ts';
+import { Page } from '../../../src/integration/netbox/page.ts';
 import { startNetbox } from './site.ts';
 
 const SCOPE = { actor: 'test', requestId: 'test' };
+
+/** Finds the most work that is done in one turn of the event loop. */
+function turnMeter() {
+  let current = 0;
+  const meter = {
+    most: 0,
+    add(work: number) {
+      if (current === 0) setImmediate(() => (current = 0));
+      meter.most = Math.max(meter.most, (current += work));
+    },
+  };
+  return meter;
+}
 
 describe('the NetBox API', () => {
   it("answers the requests of Terraform's netbox_available_ip_address", async () => {
@@ -183,6 +200,76 @@ describe('the NetBox API', () => {
     assert.ok(Math.max(...slices) <= 250);
   });
 
+  it('lets other requests run during a search of many small networks', async (t) => {
+    const { netbox, add, give, listing } = await startNetbox();
+    for (let n = 0; n < 8; n++) await give({ network: (await add(`10.1.${n}.0/24`)).id, count: 60, contiguous: false });
+    const [list, meter] = [listing.list.bind(listing), turnMeter()];
+    t.mock.method(listing, 'list', async function* (...words) {
+      for await (const slice of list(...words)) {
+        meter.add(slice.length);
+        yield slice;
+      }
+    });
+    assert.equal((await netbox.expect(200, 'GET', '/ip-addresses/?status=active&limit=1')).count, 481);
+    assert.ok(meter.most <= 250, `${meter.most} addresses in one turn`);
+  });
+
+  it('lets other requests run while it renders a large page', async () => {
+    const meter = turnMeter();
+    const page = new Page(new URL('http://localhost/?limit=0')).add(Array.from({ length: 1000 }, () => 1));
+    await page.view((work) => meter.add(work));
+    assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
+  });
+
+  it('never guesses the VRF of an address', async () => {
+    const { netbox, add } = await startNetbox();
+    await add('172.16.0.0/24', { vrf: 'blue' });
+    const address = '172.16.0.9/24';
+    assert.equal((await netbox.create('/ip-addresses/', { address, vrf: { name: 'blue' } })).vrf?.name, 'blue');
+    for (const vrf of [{ name: 'red' }, { rd: '65000:1' }, { id: vrfId('blue'), name: 'red' }])
+      await netbox.expect(400, 'POST', '/ip-addresses/', { address: '172.16.0.10/24', vrf });
+    await netbox.create('/prefixes/', { prefix: '172.16.0.0/24', vrf: vrfId('blue') });
+    assert.ok((await netbox.expect(400, 'POST', '/ip-addresses/', { address: '172.16.0.10/24' })).vrf);
+    await netbox.create('/prefixes/', { prefix: '172.16.0.0/24' });
+    assert.equal((await netbox.create('/ip-addresses/', { address: '172.16.0.10/24' })).vrf, null);
+    // Proxmox would delete the address of the other VRF.
+    assert.deepEqual(await netbox.addresses('q=172.16.0.9'), []);
+  });
+
+  it('deletes only the networks and pools that it has created', async () => {
+    const { netbox, add, get } = await startNetbox();
+    const before = await add('10.1.0.0/24', { pools: [{ name: 'ci', range: '10.1.0.5-10.1.0.6', max_addresses: 1 }] });
+    const prefix = `/prefixes/${await netbox.prefixId('10.1.0.0/24')}/`;
+    const range = `/ip-ranges/${(await netbox.list('/ip-ranges/'))[0].id}/`;
+    await netbox.expect(409, 'DELETE', range);
+    await netbox.create('/prefixes/', { prefix: '10.1.0.0/24' });
+    await netbox.create('/ip-ranges/', { start_address: '10.1.0.5', end_address: '10.1.0.6' });
+    await netbox.expect(204, 'DELETE', range);
+    await netbox.expect(204, 'DELETE', prefix);
+    await netbox.expect(409, 'DELETE', prefix);
+    assert.deepEqual((await get(`/networks/${before.id}`)).body, before);
+  });
+
+  it('applies the rate limits of our own API, and none to a release', async () => {
+    const hourly = (requests: number) => ({ requests, seconds: 3600 });
+    const quotas = { allocate: hourly(4), bulk: hourly(1), network: hourly(2), login: hourly(1) };
+    const tokens = new TokenTable();
+    const limits = new RateLimits({ quotas, counter: localCounter(quotas), proxies: [], tokens });
+    const { api, clientWith } = await startNetbox({ tokens, limits });
+    const netbox = clientWith((await api.post('/api/v1/tokens').send({ name: 'root', role: 'admin' })).body.secret);
+    await netbox.create('/ip-ranges/', { start_address: '172.16.0.5', end_address: '172.16.0.6' });
+    const available = `/prefixes/${(await netbox.create('/prefixes/', { prefix: '10.1.0.0/24' })).id}/available-ips/`;
+    await netbox.expect(429, 'POST', '/ip-addresses/', { address: '10.1.0.254', description: 'gateway' });
+    await netbox.create(available, [{}, {}]);
+    await netbox.expect(429, 'POST', '/ip-addresses/', [{ address: '10.1.0.8' }, { address: '10.1.0.9' }]);
+    const [{ id }] = await netbox.create(available, [{}]);
+    const refused = await netbox.send('POST', available, {});
+    assert.deepEqual([refused.status, Object.keys(refused.body)], [429, ['detail']]);
+    assert.ok(Number(refused.get('Retry-After')) > 0);
+    await netbox.expect(204, 'DELETE', `/ip-addresses/${id}/`);
+    for (const status of [403, 429]) await clientWith('wrong').expect(status, 'GET', '/prefixes/');
+  });
+
   it('refuses bad input in the format of NetBox, and changes nothing', async () => {
     const { netbox, add, feed } = await startNetbox();
     await add('10.1.0.0/29', { pools: [{ name: 'short', range: '10.1.0.5-10.1.0.6', ttl: 60 }] });
@@ -197,6 +284,9 @@ describe('the NetBox API', () => {
       [400, 'a\r\nb', 'GET', '/ip-ranges/?a%0D%0Ab=1'],
       [400, 'address', 'GET', '/ip-addresses/?address='],
       [400, 'parent', 'GET', '/ip-addresses/?parent=10.1.0.1/24'],
+      [400, 'status', 'GET', '/ip-addresses/?status=Active'],
+      [400, 'role', 'GET', '/ip-addresses/?role=web'],
+      [400, 'status', 'GET', '/prefixes/?status=dhcp'],
       [400, 'limit', 'GET', '/prefixes/?limit=-1'],
       [400, 'id', 'GET', '/ip-addresses/9007199254740993/'],
       [400, 'status', 'DELETE', `${own}?status=reserved`],
