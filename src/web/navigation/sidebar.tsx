@@ -64,7 +64,7 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
         )}
       </nav>
       <div class="who">
-        <span class="text">
+        <span class="text" title={`role ${session.role ?? ''}`}>
           {session.actor} <small>{session.role}</small>
         </span>
         {session.csrf_token !== null && (
