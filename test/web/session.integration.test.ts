@@ -79,7 +79,7 @@ describe('a session with a token', () => {
       await visit(hash);
       await page.locator(selector).first().waitFor();
       const actions = page.getByRole('button', {
-        name: /^(?:Add|Allocate|Carve|Delete|Edit|Ignore|Release|Remedy|Reserve)/,
+        name: /^(?:Add|Allocate|Carve|Delete|Edit|Ignore|Release|Remedy|Reserve)\b/,
       });
       assert.deepEqual(await actions.allInnerTexts(), [], hash);
       assert.equal(await page.getByRole('checkbox').count(), 0, hash);
