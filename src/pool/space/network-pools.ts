@@ -1,8 +1,7 @@
 import { type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { parseRange } from '../../net/range.ts';
 import type { Allocation } from '../allocation.ts';
-import type { Contents } from '../table/allocation-table.ts';
-import type { Amount } from '../table/amount.ts';
+import type { Amount, Contents } from '../table/amount.ts';
 import { Assignable } from './assignable.ts';
 import type { NetworkShape } from '../network-shape.ts';
 import type { PoolSettings } from '../pool-settings.ts';

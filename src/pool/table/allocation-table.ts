@@ -1,5 +1,5 @@
 import { type Allocation, ownerKey } from '../allocation.ts';
-import { Amount } from './amount.ts';
+import { Amount, type Contents } from './amount.ts';
 import type { Owner } from '../events.ts';
 import type { NetworkPools } from '../space/network-pools.ts';
 import { SnapshotView } from './snapshot-view.ts';
@@ -16,16 +16,6 @@ import { HashIndex } from '../../collections/hash-index.ts';
 import type { VmIndex } from './vm-index.ts';
 
 type Leases = Omit<LeaseExpiry, 'change'>;
-
-/** What the allocations that begin in a span amount to. */
-export interface Contents {
-  /** A range counts as one. */
-  readonly count: number;
-  /** Those of delegated prefixes included. */
-  readonly addresses: bigint;
-  /** What counts against quotas. */
-  readonly amount: Amount;
-}
 
 const NONE: readonly never[] = [];
 const NO_LEASES: Leases = new LeaseExpiry(

@@ -24,3 +24,13 @@ export class Amount {
     this.missing += sign * missing;
   }
 }
+
+/** What the allocations that begin in a span amount to. */
+export interface Contents {
+  /** A range counts as one. */
+  readonly count: number;
+  /** Those of delegated prefixes included. */
+  readonly addresses: bigint;
+  /** What counts against quotas. */
+  readonly amount: Amount;
+}
