@@ -12,7 +12,7 @@ const CUT_OFF = `[...document.querySelectorAll('main *:not(.hidden)')]
   .map((each) => each.textContent)`;
 
 describe('what the console shows first', () => {
-  it('is that a network is full, in every list, and its VLAN, site, and description in the tree', async () => {
+  it('is that a network is full, in every list, and its VLAN, site, and description in the tree', async (t) => {
     const { client, open } = await consoleSite();
     const details = { vlan: 182, site: 'fra2', description: 'the last rack' };
     const { id: network } = await client.networks.add({ cidr: '10.182.0.0/29', name: 'brim-full', ...details });
@@ -24,6 +24,7 @@ describe('what the console shows first', () => {
       ['brim-roomy', 2],
     ] as const)
       await client.allocations.create({ network: name, vm_id: 'filler', count });
+    t.after(() => client.vms.delete('filler')); // other tests count the full networks of this site
     const { page, problems } = await open('#/networks?text=brim');
     const { row, visit, heading } = tablePage(page);
     assert.match(await row('brim-full').innerText(), /182\s+fra2\s+the last rack/);
