@@ -21,7 +21,7 @@ import { localVmOf } from './nics.ts';
  */
 
 /**
- * How long after `migrate` a `prepare` counts as part of that migration. libvirt may have to create disks between the two, and
+ * How long after the end of `migrate` a `prepare` counts as part of that migration. libvirt may have to create disks between the two, and
  * calls no hook if it fails there.
  */
 const MIGRATION_MS = 30_000;
@@ -48,13 +48,19 @@ export class HookCalls {
     this.#agent = agent;
   }
 
-  migrate(domain: DomainDefinition): Promise<Served | undefined> {
-    this.#migrations.set(domain.uuid, { name: domain.name, isOffline: false });
-    // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
-    return this.#serve(domain, (vm) => this.#agent.receive(vm)).catch((error: unknown) => {
+  async migrate(domain: DomainDefinition): Promise<Served | undefined> {
+    const migration = { name: domain.name, isOffline: false };
+    this.#migrations.set(domain.uuid, migration);
+    try {
+      // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
+      const served = await this.#serve(domain, (vm) => this.#agent.receive(vm));
+      // The wait for the service and dnsmasq may have outlasted the entry.
+      this.#migrations.set(domain.uuid, migration);
+      return served;
+    } catch (error) {
       this.#migrations.delete(domain.uuid);
       throw error;
-    });
+    }
   }
 
   prepare(domain: DomainDefinition): Promise<Served | undefined> {

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Agent } from '../../../src/agent/agent.ts';
+import { HookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
+import { macOf, uuidOf } from './xml.ts';
+
+const DOMAIN = {
+  uuid: uuidOf(1),
+  name: 'vm1',
+  interfaces: [{ mac: macOf(1), network: 'lan', bridge: undefined, ips: [] }],
+};
+
+describe('the hook calls of an incoming migration', () => {
+  for (const [pauseMs, expected] of [
+    [29_000, ['receive', 'receive']],
+    [30_000, ['receive', 'stopped', 'start']],
+  ] as const) {
+    it(`do not count the wait for a busy dnsmasq towards a pause of ${pauseMs} ms before prepare`, async (t) => {
+      t.mock.timers.enable({ apis: ['setTimeout'] });
+      const calls: string[] = [];
+      const slow = (name: string) => async () => {
+        calls.push(name);
+        await Promise.resolve();
+        t.mock.timers.tick(44_000);
+      };
+      const hooks = new HookCalls({
+        settings: { bindings: [{ libvirt_network: 'lan' }] },
+        get: () => ({ state: 'incoming' }),
+        receive: slow('receive'),
+        stopped: slow('stopped'),
+        start: slow('start'),
+      } as unknown as Agent);
+      await hooks.migrate(DOMAIN);
+      t.mock.timers.tick(pauseMs);
+      await hooks.prepare(DOMAIN);
+      assert.deepEqual(calls, expected);
+    });
+  }
+});
