@@ -7,6 +7,8 @@ import { encodeRecord, type Response, sized, uint } from './message.ts';
 const FUDGE = 300;
 const [BADSIG, BADKEY, BADTIME] = [16, 17, 18] as const;
 const CLASS_ANY = 255;
+/** How many unsigned messages may follow a signed one; RFC 8945, section 5.3.1. */
+const MAX_UNSIGNED = 99;
 
 /** Signs one request, and verifies the messages of its response, as in RFC 8945. */
 export class Signer {
@@ -40,7 +42,7 @@ export class Signer {
   verify(message: Buffer, { code, signature }: Response, isLast: boolean): string | undefined {
     const { name } = this.#key;
     if (!signature) {
-      if (!this.#hasVerified || isLast)
+      if (!this.#hasVerified || isLast || this.#covered.length > MAX_UNSIGNED)
         return `responded with ${code} and without a signature. Check that it is the primary server, and that it has the key ${name}`;
       this.#covered.push(message);
       return undefined;

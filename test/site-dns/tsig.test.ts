@@ -55,6 +55,13 @@ describe('the signature of a DNS response', () => {
     assert.match(String(verify([...TRANSFER.slice(0, 2), Buffer.alloc(12)])), /without a signature/);
   });
 
+  it('is required at least on every hundredth message', () => {
+    const withUnsigned = (length: number) =>
+      String(verify(TRANSFER.toSpliced(1, 0, ...Array.from({ length }, () => Buffer.alloc(12)))));
+    assert.match(withUnsigned(99), /invalid signature/);
+    assert.match(withUnsigned(100), /without a signature/);
+  });
+
   it('reveals clocks that differ', () => {
     assert.match(String(verify([BAD_TIME], { signedAt: EARLIER, receivedAt: EARLIER })), /BADTIME/);
     assert.match(String(verify(TRANSFER, { receivedAt: NOW + 301_000 })), /BADTIME/);
