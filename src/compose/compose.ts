@@ -223,6 +223,7 @@ async function build(
     (await import('./site-dns.ts')).siteDnsOf(config.siteDns, {
       pool,
       renumberings: states.plans.renumberings,
+      tenants: tokens.tenants,
       barrier: () => store.barrier(),
       isLeader: tell.isLeader,
       log,

@@ -4,7 +4,7 @@ import { parseKey } from '../site-dns/key.ts';
 import { DnsServer } from '../site-dns/server.ts';
 import { SiteDns, type SiteDnsOptions } from '../site-dns/site-dns.ts';
 
-type Parts = Pick<SiteDnsOptions, 'pool' | 'renumberings' | 'barrier' | 'isLeader' | 'log'>;
+type Parts = Pick<SiteDnsOptions, 'pool' | 'renumberings' | 'tenants' | 'barrier' | 'isLeader' | 'log'>;
 
 /** @throws PoolError `usage` if the key file is unreadable or invalid */
 export function siteDnsOf({ host, port, keyFile, ...settings }: SiteDnsSettings, parts: Parts): SiteDns {

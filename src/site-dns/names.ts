@@ -22,8 +22,9 @@ const STEPS = 100;
 export interface NamesOptions {
   readonly pool: AddressSpace;
   readonly renumberings: RenumberingTable;
+  readonly tenants: { nameOf(network: Network): string | undefined };
   readonly vrf: string;
-  readonly zones: readonly Pick<Zone, 'name' | 'add' | 'remove'>[];
+  readonly zones: readonly Pick<Zone, 'name' | 'claim' | 'add' | 'remove'>[];
   readonly slicer: TimeSlicer;
 }
 
@@ -60,6 +61,12 @@ export class Names {
       await (this.#settling ??= this.#work().finally(() => (this.#settling = undefined)));
   }
 
+  /** The tenant whose network contains an address, if any. */
+  tenantAt(ip: string): string | undefined {
+    const network = this.#networkAt(ip);
+    return network && this.#options.tenants.nameOf(network);
+  }
+
   async #work(): Promise<void> {
     const { slicer } = this.#options;
     const addresses = this.#needsScan ? this.#all() : this.#changedBy(this.#events);
@@ -77,6 +84,9 @@ export class Names {
     const networks = pool.inVrf(vrf);
     const named = networks.filter((network) => domainOf(network) !== undefined);
     this.#domains = new Set(named.flatMap((network) => dnsName(domainOf(network)) ?? []));
+    for (const domain of this.#domains) this.#claim(domain);
+    for (const { cidr } of named)
+      this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
     // It looks up only the partners of a renumbering, and does so for every address.
     this.#served = new ServedNetworks(
       networks.filter(({ id }) => renumberings.partners.has(id)),
@@ -116,9 +126,18 @@ export class Names {
     this.#zoneOf(reverse)?.add(reverse, 'PTR', name);
   }
 
-  #nameAt(ip: string): string | undefined {
+  /** Claims the zones that can have names in a domain. */
+  #claim(domain: string): void {
+    for (const zone of this.#zones) if (isWithin(domain, zone.name) || isWithin(zone.name, domain)) zone.claim();
+  }
+
+  #networkAt(ip: string): Network | undefined {
     // eslint-disable-next-line ippool/no-unfiltered-lookup -- as above
-    const [network] = this.#options.pool.networksAt(ip, this.#options.vrf);
+    return this.#options.pool.networksAt(ip, this.#options.vrf)[0];
+  }
+
+  #nameAt(ip: string): string | undefined {
+    const network = this.#networkAt(ip);
     const offset = network?.offsetOf(ip);
     const allocation = offset === undefined ? undefined : network?.byOffset(offset);
     const domain = network && domainOf(network);
@@ -128,16 +147,22 @@ export class Names {
   }
 
   #zoneOf(name: string): NamesOptions['zones'][number] | undefined {
-    return this.#zones.find((zone) => `.${name}`.endsWith(`.${zone.name}`));
+    return this.#zones.find((zone) => isWithin(name, zone.name));
   }
+}
+
+function isWithin(name: string, domain: string): boolean {
+  return `.${name}`.endsWith(`.${domain}`);
 }
 
 function domainOf({ settings }: Network): string | undefined {
   return settings.meta?.domain;
 }
 
-function reverseName({ family, value }: Address): string {
+/** @param prefixLength for the smallest reverse domain that contains a network */
+function reverseName({ family, value }: Address, prefixLength = Infinity): string {
   const [count, bits, radix, suffix] = family === 4 ? [4, 8, 10, 'in-addr.arpa'] : [32, 4, 16, 'ip6.arpa'];
   const labels = Array.from({ length: count }, (_, index) => BigInt.asUintN(bits, value >> BigInt(index * bits)));
-  return [...labels.map((label) => label.toString(radix)), suffix].join('.');
+  const fixed = labels.slice(Math.max(0, count - Math.floor(prefixLength / bits)));
+  return [...fixed.map((label) => label.toString(radix)), suffix].join('.');
 }

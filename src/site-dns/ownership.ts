@@ -31,11 +31,22 @@ export interface NameState {
   readonly hiddenBy: string | undefined;
 }
 
+export interface Site {
+  /** Marks the records of this installation. */
+  readonly owner: string;
+  /** The tenant of an address; undefined: it has none. */
+  readonly tenantAt: (ip: string) => string | undefined;
+}
+
+export function isMarker({ type, data }: DnsRecord, owner: string): boolean {
+  return type === 'TXT' && data.startsWith(txtData(MARK + owner));
+}
+
 /** Decides how to change one name. The prerequisites make the server refuse the update if `existing` is out of date. */
-export function planName({ name, wanted, existing, hiddenBy }: NameState, owner: string): Plan {
+export function planName({ name, wanted, existing, hiddenBy }: NameState, { owner, tenantAt }: Site): Plan {
   const markerOf = ({ data }: DnsRecord) => txtData(MARK + owner, data);
   const texts = existing.filter(({ type }) => type === 'TXT');
-  const markers = texts.filter(({ data }) => data.startsWith(txtData(MARK + owner)));
+  const markers = texts.filter((record) => isMarker(record, owner));
   const own = existing.filter((record) => isText(record.type) && markers.some(({ data }) => data === markerOf(record)));
   const kept = own.filter(({ data }) => wanted.has(data));
   const removed = [
@@ -43,9 +54,12 @@ export function planName({ name, wanted, existing, hiddenBy }: NameState, owner:
     ...markers.filter(({ data }) => !kept.some((record) => markerOf(record) === data)),
   ];
   const missing: DnsRecord[] = [];
+  const holders = wanted.size > 1 ? holdersOf(wanted, own, tenantAt) : undefined;
+  let excluded: string | undefined;
   for (const [data, type] of wanted) {
-    if (!existing.some((record) => record.type === type && record.data === data))
-      missing.push({ name, type, ttl: TTL, data });
+    if (existing.some((record) => record.type === type && record.data === data)) continue;
+    if (holders && !holders.includes(tenantAt(data))) excluded ??= takenText(name, holders[0], data);
+    else missing.push({ name, type, ttl: TTL, data });
     if (missing.length > MAX_ADDRESSES) break;
   }
   const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record));
@@ -59,8 +73,21 @@ export function planName({ name, wanted, existing, hiddenBy }: NameState, owner:
     prerequisites: (added.length > 0 ? DECISIVE : ['TXT' as const]).flatMap((type) => unchanged(name, type, existing)),
     changes: [...removed.map((record): DnsRecord => ({ ...record, class: 'NONE', ttl: 0 })), ...added],
     result: [...existing.filter((record) => !removed.includes(record)), ...added],
-    problem: conflict ?? (fitting.length < missing.length ? crowded : undefined),
+    problem: conflict ?? excluded ?? (fitting.length < missing.length ? crowded : undefined),
   };
+}
+
+/** The tenants that may add addresses to a name: those whose records it has, while they still use it, or else the first that wants it. */
+function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: Site['tenantAt']): (string | undefined)[] {
+  const present = own.map(({ data }) => tenantAt(data));
+  if (present.length > 0) for (const ip of wanted.keys()) if (present.includes(tenantAt(ip))) return present;
+  const [first = ''] = wanted.keys();
+  return [tenantAt(first)];
+}
+
+function takenText(name: string, tenant: string | undefined, ip: string): string {
+  const holder = tenant === undefined ? 'a VM without a tenant' : `the tenant ${tenant}`;
+  return `${name} belongs to ${holder}, so ${ip} is left out. Give that address another host name`;
 }
 
 function conflictOf(name: string, foreign: readonly DnsRecord[], hiddenBy: string | undefined): string | undefined {

@@ -14,7 +14,7 @@ const FINISH_MS = 1000;
 
 export interface SiteDnsOptions
   extends
-    Pick<NamesOptions, 'pool' | 'renumberings' | 'vrf'>,
+    Pick<NamesOptions, 'pool' | 'renumberings' | 'tenants' | 'vrf'>,
     Pick<ZoneOptions, 'owner' | 'barrier' | 'clock' | 'log'> {
   readonly server: ZoneOptions['server'] & Pick<DnsServer, 'address'>;
   readonly zones: readonly string[];
@@ -93,7 +93,8 @@ export class SiteDns {
     const scheduler = new Scheduler();
     const slicer = () => new TimeSlicer(scheduler, () => signal.aborted);
     const settle = () => names.settle();
-    const zones = list.map((name) => new Zone(name, { ...this.#options, settle, signal, slicer: slicer() }));
+    const tenantAt = (ip: string) => names.tenantAt(ip);
+    const zones = list.map((name) => new Zone(name, { ...this.#options, settle, tenantAt, signal, slicer: slicer() }));
     const names: Names = new Names({ ...this.#options, zones, slicer: slicer() });
     log.info(`updating ${list.join(', ')} on the DNS server ${server.address} as the owner ${owner}`);
     return { names, zones, end };

@@ -2,7 +2,7 @@ import type { DnsZone } from '../api/schemas/dns.ts';
 import { backoffMs } from '../retry.ts';
 import type { TimeSlicer } from '../service/core/time-slicer.ts';
 import type { DnsRecord } from './message.ts';
-import { type Plan, planName } from './ownership.ts';
+import { isMarker, type Plan, planName, type Site } from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
 /** The longest time until the next comparison: after an error, while a name has a problem, and otherwise; milliseconds. */
@@ -13,9 +13,8 @@ const MAX_LISTED = 20;
 /** For the time slicer: the cost of decoding a record or planning a name. */
 const STEPS = 50;
 
-export interface ZoneOptions {
+export interface ZoneOptions extends Site {
   readonly server: Pick<DnsServer, 'transfer' | 'probe' | 'update'>;
-  readonly owner: string;
   /** Resolves when the wanted records reflect this node's pool. */
   readonly settle: () => Promise<void>;
   /** Resolves when this node's pool has all changes of the cluster. */
@@ -41,6 +40,7 @@ export class Zone {
   readonly #pending = new Map<string, number>();
   readonly #problems = new Map<string, string>();
   #error: string | undefined;
+  #isClaimed = false;
   /** The time of the oldest change that only a comparison can deliver. */
   #behindSince: number | undefined;
   /** The time of the oldest change in the update that is under way. */
@@ -69,6 +69,11 @@ export class Zone {
       failed_names: this.#problems.size,
       problems,
     };
+  }
+
+  /** Notes that a network can have names in this zone. Until then the pool may be the wrong one, so no record is removed. */
+  claim(): void {
+    this.#isClaimed = true;
   }
 
   add(name: string, type: 'A' | 'AAAA' | 'PTR', data: string): void {
@@ -132,18 +137,24 @@ export class Zone {
 
   /** Transfers the zone, and queues the names that differ. */
   async #compare(): Promise<void> {
-    const { server, slicer, signal, barrier, settle } = this.#options;
+    const { server, slicer, signal, barrier, settle, owner } = this.#options;
     await server.probe(this.name, signal);
     const copy = new Map<string, DnsRecord[]>();
+    let hasMarkers = false;
     for await (const records of server.transfer(this.name, signal)) {
       for (const record of records) {
         if (copy.get(record.name)?.push(record) === undefined) copy.set(record.name, [record]);
+        hasMarkers ||= isMarker(record, owner);
         if (slicer.isDue(STEPS)) await slicer.pause();
       }
     }
     // The pool must be at least as new as the copy. Otherwise a node that lags would undo the updates of its successor.
     await barrier();
     await settle();
+    if (hasMarkers && !this.#isClaimed) {
+      const cause = `It has records of the owner ${owner}, but no network with a domain belongs to it, so they are kept`;
+      throw new Error(`${cause}. Check --data and --dns-vrf. If the records are obsolete, delete them`);
+    }
     this.#copy = copy;
     for (const names of [this.#wanted, copy, this.#problems]) {
       for (const name of names.keys()) {
@@ -208,7 +219,7 @@ export class Zone {
   #plan(name: string): Plan {
     const wanted = this.#wanted.get(name) ?? new Map<never, never>();
     const state = { name, wanted, existing: this.#copy?.get(name) ?? [], hiddenBy: this.#cutAbove(name) };
-    return planName(state, this.#options.owner);
+    return planName(state, this.#options);
   }
 
   /** The delegation or DNAME between a name and the top of the zone. */

@@ -120,6 +120,20 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(FORWARD, marked('c', 'A', '10.88.0.4'));
   });
 
+  it('remove nothing after a start with an empty data folder, and everything when the domain is cleared', async (t) => {
+    const site = await Site.running(t, { [FORWARD]: OPEN });
+    await site.serve(FORWARD);
+    await site.call('PATCH /networks/default', DOMAIN);
+    await site.allocate('a', 'a');
+    await site.expect(FORWARD, marked('a', 'A', '10.88.0.2'));
+    await site.serve(FORWARD, {}, 8081);
+    await site.host.machine.until("grep 'so they are kept' 8081.log");
+    assert.deepEqual(await site.records(FORWARD), marked('a', 'A', '10.88.0.2'));
+    await site.host.run('ippool network update default --domain none');
+    await site.expect(FORWARD);
+    await site.host.run('! curl -s 127.0.0.1:8080/api/v1/networks/default | grep \'"domain":"\'');
+  });
+
   it('leave the records of administrators and of other installations alone', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN, [REVERSE]: OPEN });
     const foreign = ['alias CNAME mail.vm.test.', 'mail A 192.0.2.1', 'same A 10.88.0.4', 'sub NS ns.site.test.'];

@@ -1,6 +1,7 @@
 // The order and the timing of the work, which a real server cannot show. bind.integration.test.ts has the rest.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { TenantTable } from '../../src/access/tenant-table.ts';
 import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
@@ -22,11 +23,17 @@ function recordsOf(index: number): DnsRecord[] {
   ];
 }
 
-function setUp() {
+function networkAdded(network: string, cidr: string, meta: { domain?: string }): PoolEvent {
+  return { type: 'network_added', cidr, excluded: [], strategy: 'lowest', meta, ...COMMON, network };
+}
+
+function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'default', zone = 'vm.test' } = {}) {
   const pool = new AddressSpace();
+  const tenants = new TenantTable();
   const state = {
     zone: [] as DnsRecord[],
     sent: [] as string[],
+    changes: [] as string[],
     transfers: 0,
     now: 0,
     isLeader: true,
@@ -43,8 +50,11 @@ function setUp() {
     },
     async update(_zone: string, updates: readonly Update[]) {
       const code = await answer('NOERROR');
-      for (const { type, name, class: kind } of updates.flatMap(({ changes }) => changes))
-        if (type === 'A') state.sent.push(`${kind === 'NONE' ? '-' : '+'}${name}`);
+      for (const { type, name, data, class: kind } of updates.flatMap(({ changes }) => changes)) {
+        const sign = kind === 'NONE' ? '-' : '+';
+        if (type === 'A') state.sent.push(sign + name);
+        if (type !== 'TXT') state.changes.push(sign + data);
+      }
       return code;
     },
   };
@@ -53,21 +63,14 @@ function setUp() {
     dns.add({ events, position: '', source: 'live' });
   };
   const dns = new SiteDns({
-    ...{ pool, server, renumberings: new RenumberingTable(), vrf: 'default', zones: ['vm.test'], owner: 'site1' },
+    ...{ pool, server, renumberings: new RenumberingTable(), tenants, vrf, zones: [zone], owner: 'site1' },
     isLeader: () => state.isLeader,
     barrier: () => Promise.resolve(apply(...state.atBarrier.splice(0))),
     clock: () => state.now,
     log: { info: () => undefined, warn: () => undefined },
   });
-  apply({
-    type: 'network_added',
-    cidr: '10.0.0.0/16',
-    excluded: [],
-    strategy: 'lowest',
-    meta: { domain: 'vm.test' },
-    ...COMMON,
-  });
-  return { dns, state, apply };
+  apply(networkAdded('default', '10.0.0.0/16', meta));
+  return { dns, state, apply, tenants };
 }
 
 describe('SiteDns', () => {
@@ -130,6 +133,70 @@ describe('SiteDns', () => {
     await dns.sync();
     assert.deepEqual([dns.status.zones[0]?.lag_seconds, dns.status.zones[0]?.error], [0, null]);
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
+  });
+
+  const WRONG_POOLS = {
+    'an empty data folder': { meta: {} },
+    'the data of another site': { meta: { domain: 'other.test' } },
+    'a misspelled VRF': { vrf: 'defautl' },
+  };
+  for (const [name, options] of Object.entries(WRONG_POOLS)) {
+    it(`keeps the records of a zone, and says why, with ${name}`, async () => {
+      const { dns, state } = setUp(options);
+      state.zone = [1, 2].flatMap(recordsOf);
+      await dns.sync();
+      assert.deepEqual(state.sent, []);
+      assert.match(String(dns.status.zones[0]?.error), /Check --data and --dns-vrf/);
+    });
+  }
+
+  it('removes the records that it has kept once a network has the domain', async () => {
+    const { dns, state, apply } = setUp({ meta: {} });
+    state.zone = recordsOf(1);
+    await dns.sync();
+    apply(networkAdded('lab', '10.1.0.0/24', { domain: 'lab.vm.test' }));
+    state.now = 15_000;
+    await dns.sync();
+    assert.deepEqual([state.sent, dns.status.zones[0]?.error], [['-vm1.vm.test'], null]);
+  });
+
+  for (const [zone, changes] of [
+    ['10.in-addr.arpa', ['-old.vm.test']],
+    ['7.0.10.in-addr.arpa', ['-old.vm.test']],
+    ['1.10.in-addr.arpa', []],
+  ] as const) {
+    it(`removes the last PTR record only in a zone that overlaps a network: ${zone}`, async () => {
+      const { dns, state } = setUp({ zone });
+      const name = `${'1.'.repeat(6 - zone.split('.').length)}${zone}`;
+      state.zone = [
+        { name, type: 'PTR', ttl: 60, data: 'old.vm.test' },
+        { name, type: 'TXT', ttl: 60, data: txtData('ippool-owner=site1', 'old.vm.test') },
+      ];
+      await dns.sync();
+      assert.deepEqual(state.changes, changes);
+    });
+  }
+
+  it('keeps a name for the tenant that has it, across a restart and a new address, until that tenant releases it', async () => {
+    const { dns, state, apply, tenants } = setUp();
+    apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
+    tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
+    const inLab = (type: 'ip_allocated' | 'ip_released', ip: string) =>
+      ({ type, ip, vm_id: ip, nic: '', hostname: 'vm1', ...COMMON, network: 'lab' }) as const;
+    apply(allocated(1), inLab('ip_allocated', '10.1.0.5'));
+    state.zone = [
+      { name: 'vm1.vm.test', type: 'A', ttl: 60, data: '10.1.0.5' },
+      { name: 'vm1.vm.test', type: 'TXT', ttl: 60, data: txtData('ippool-owner=site1', '10.1.0.5') },
+    ];
+    await dns.sync();
+    assert.deepEqual(state.changes, []);
+    assert.match(String(dns.status.zones[0]?.problems), /^vm1\.vm\.test belongs to the tenant acme.*10\.0\.0\.1/);
+    apply(inLab('ip_released', '10.1.0.5'), inLab('ip_allocated', '10.1.0.6'));
+    await dns.sync();
+    assert.deepEqual(state.changes.splice(0), ['-10.1.0.5', '+10.1.0.6']);
+    apply(inLab('ip_released', '10.1.0.6'));
+    await dns.sync();
+    assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
   it('sends the last changes when it is closed', async () => {
