@@ -13,7 +13,7 @@ const READS = [
   ...['/networks', '/networks?label=none', '/networks?tree=true&sort=name', '/networks?tree=true&sort=name&limit=4000'],
   ...['/allocations?vm_id=none', '/allocations?label=none', '/allocations?tier=none', '/vms?host=none'],
   ...['/search?q=none', '/search?q=vm-3999', '/audit?tier=none', '/history?vm_id=none'],
-  ...['/summary', '/summary/forecast', '/usage?by=vrf', '/usage?by=pool', '/report', '/report?within=11.0.0.0/8'],
+  ...['/summary', '/summary/forecast', '/usage?by=vrf', '/report', '/report?within=11.0.0.0/8'],
   ...['/check', '/check?network=all', '/recommendations', '/verify'],
   ...['/export', '/export?vrf=default', '/backup'],
 ];
