@@ -201,7 +201,8 @@ export class Transport {
     };
     let response: FetchResponse;
     try {
-      const send = () => this.#fetch(`${this.#base}${path}${searchOf(query)}`, init);
+      const fetch = this.#fetch; // browsers refuse to call it as a method of another object
+      const send = () => fetch(`${this.#base}${path}${searchOf(query)}`, init);
       response = await send().catch((error: unknown) => {
         // The server may close an idle connection just when it is used again.
         if (method === 'GET' && isClosed(error)) return send();

@@ -255,3 +255,12 @@ describe('client: streams', () => {
     assert.equal(state.cancelled, true);
   });
 });
+
+it('calls fetch as a plain function, as browsers require', async (t) => {
+  const send = t.mock.method(globalThis, 'fetch');
+  await new Client({ server: server.url }).networks.get('default');
+  assert.deepEqual(
+    send.mock.calls.map((call) => call.this),
+    [undefined],
+  );
+});

@@ -73,7 +73,7 @@ export class VmChanges {
 
   /**
    * Allocates what a declaration lists and the VM lacks, and releases what only an earlier declaration listed. It never releases
-   * a floating address, or one that is being renumbered, and it is refused if it would release one during a migration.
+   * a floating or attached address, or one that is being renumbered, and it is refused if it would release one during a migration.
    *
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
