@@ -19,7 +19,7 @@ libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 l
 
 short_form() {
   install_packages busybox-static chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps \
-    redis-tools shellcheck systemd util-linux
+    python3 redis-tools shellcheck systemd util-linux
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
@@ -30,27 +30,26 @@ short_form() {
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
   cached guest-kernel unpack_kernel
   cached chroot-virtinst make_chroot virtinst
+  cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
+    libnghttp2-14 libprotobuf-c1 libuv1 libxml2
+  cached ansible unpack ansible-core python3-jinja2 python3-markupsafe python3-packaging python3-resolvelib python3-yaml \
+    python3-cryptography python3-cffi-backend libyaml-0-2
+  cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \
+    python3-charset-normalizer python3-chardet python3-six
   cached nodejs-org-24 unpack_node 24
 }
 
 full_form() {
-  install_packages bsdutils buildah docker-compose fish golang-go man-db mandoc perl-base python3 slowhttptest \
-    strace zsh
+  install_packages bsdutils buildah docker-compose fish golang-go man-db mandoc perl-base slowhttptest strace zsh
   cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
-  cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
-    libnghttp2-14 libprotobuf-c1 libuv1 libxml2
   cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   has helm || cached helm from_conda_forge kubernetes-helm=4.1.3
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
-  cached ansible unpack ansible-core python3-jinja2 python3-markupsafe python3-packaging python3-resolvelib python3-yaml \
-    python3-cryptography python3-cffi-backend libyaml-0-2
-  cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \
-    python3-charset-normalizer python3-chardet python3-six
   # The supported versions besides 15, which Debian has.
   for version in 13.23 14.23 16.14 17.10 18.6; do
     cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
