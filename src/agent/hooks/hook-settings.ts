@@ -17,6 +17,12 @@ export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' 
   ].join('\n');
 }
 
+/** Whether an installed file has these settings. Its heading does not count. */
+export function matchesHookSettings(text: string, settings: Pick<AgentSettings, 'socket' | 'bindings'>): boolean {
+  const withoutHeading = (each: string) => each.replace(/^#.*\n/, '');
+  return withoutHeading(text) === withoutHeading(hookSettings(settings));
+}
+
 /** The hook searches the XML for a name, so the name must be escaped exactly as libvirt does it. */
 function asInXml(name: string): string {
   return name.replaceAll(/[&<>"']/g, (character) => `&${ENTITIES[character] ?? ''};`);

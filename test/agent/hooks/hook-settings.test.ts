@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { hookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
+
+const settingsOf = (...names: string[]) => ({
+  socket: '/run/agent.sock',
+  bindings: names.map((name) => ({ libvirt_network: name, dnsmasq: '/var/lib/dnsmasq' })),
+});
+
+describe('an installed hook.conf', () => {
+  it('matches whatever its heading says', () => {
+    const text = hookSettings(settingsOf('lan')).replace(/^#.*/, '# Settings of the libvirt hook.');
+    assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
+  });
+
+  it('does not match other networks, even if their names look like comments', () => {
+    const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
+    assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);
+  });
+});
