@@ -64,9 +64,8 @@ case $verb in
     hook post-start || true
     ;;
   stop)
-    # The target of an aborted migration calls no hook.
-    [ $# -eq 0 ] || { kill_qemu && exit; }
-    hook pre-stop || true
+    # The target of an aborted migration calls only post-stop.
+    if [ $# -eq 0 ]; then hook pre-stop || true; else file=/etc/pve/nodes/$2/qemu-server/$vmid.conf; fi
     kill_qemu
     hook post-stop || true
     ;;
