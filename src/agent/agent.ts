@@ -6,10 +6,10 @@ import { AddressBook } from './address-book.ts';
 import { Follower } from './follower.ts';
 import { Reconciler } from './reconciler.ts';
 import { Records } from './records.ts';
-import { isRenewalDue, type VmRecord, type VmState, withEntries } from './record.ts';
+import { isRenewalDue, type Place, type VmRecord, type VmState, withEntries } from './record.ts';
 import { Reporter } from './reporter.ts';
 import { Segment } from './segment.ts';
-import type { AgentSettings } from './settings.ts';
+import type { AgentSettings, Binding } from './settings.ts';
 import { type LocalNic, type LocalVm, type Served, Starts } from './starts.ts';
 import { StateFolder } from './state-folder.ts';
 
@@ -190,6 +190,11 @@ export class Agent {
 
   list(): KnownVm[] {
     return this.#records.all.map((record) => this.#knownVm(record));
+  }
+
+  /** Whether an address is in the networks of a binding. */
+  isInBinding(binding: Binding, place: Place): boolean {
+    return this.#book.segments.some((segment) => segment.binding === binding && segment.includes(place));
   }
 
   status(): AgentStatus {

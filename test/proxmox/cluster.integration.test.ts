@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
-import { assertFails, create, HOOK, macOf, makeNode, reconciled } from './node.ts';
+import { assertFails, create, HOOK, macOf, makeNode, members, reconciled } from './node.ts';
 
 const ADMIN = 'a'.repeat(40);
 const SERVER = 'http://10.1.0.11:8080';
@@ -86,10 +86,10 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
   });
 
   it('takes a VM from a host outside the cluster only by force', async () => {
-    await pve2.run(`qm stop 100; mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server; qm list
-      mv /etc/pve/nodes/pve2 /etc/pve/nodes/other`);
+    await pve2.run(`qm stop 100; mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server; qm list`);
+    await pve1.run(`echo '${members('pve1', ['pve1'])}' > /etc/pve/.members`);
     await assertFails(pve1, 'qm start 100', /belong to host pve2.* 100 force/);
-    await pve1.run(`${HOOK} 100 force; qm start 100; mv /etc/pve/nodes/other /etc/pve/nodes/pve2`);
+    await pve1.run(`${HOOK} 100 force; qm start 100; echo '${members('pve1', ['pve1', 'pve2'])}' > /etc/pve/.members`);
     await settled('pve1');
   });
 
@@ -112,7 +112,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
     for (const [damage, complaint, repair] of [
       ['umount /etc/pve', /Cannot read the VMs/, 'mount --bind pve /etc/pve'],
       ['chmod 555 cluster/nodes; qm destroy 100', /no quorum/, `${restore}; chmod 755 cluster/nodes`],
-      [`echo 'lock: restore' > ${fileOf(100)}; qm list`, /until VM 100 is unlocked/, restore],
+      [`echo 'lock: restore' > ${fileOf(100)}; qm list`, /until VM 100, .* is restored/, restore],
     ] as const) {
       await pve1.run(damage);
       assert.match((await reconciled(pve1)) ?? '', complaint);

@@ -6,6 +6,11 @@ const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock 
 
 export const macOf = (vmid: number, nic = 0) => `BC:24:11:0${String(vmid)[0]}:${String(vmid).slice(1)}:0${nic}`;
 
+/** The text of /etc/pve/.members. */
+export function members(nodename: string, nodes: string[]): string {
+  return JSON.stringify({ nodename, nodelist: Object.fromEntries(nodes.map((name) => [name, { online: 1 }])) });
+}
+
 /** A host with stand-ins for qm, pvesm, and /etc/pve. @param peer a node whose cluster it joins */
 export function makeNode(name: string, peer?: Hypervisor): Promise<Hypervisor> {
   return Hypervisor.makeBare(name, async (node) => {
@@ -13,7 +18,8 @@ export function makeNode(name: string, peer?: Hypervisor): Promise<Hypervisor> {
     node.write('bin/pvesm', '#!/bin/sh\n[ "$1" = path ] && echo "/var/lib/vz/${2#local:}"\n');
     await node.run(`chmod +x bin/pvesm; ln -s /usr/local/lib/node_modules/ippool/test/proxmox/qm.sh bin/qm
     mkdir -p ${shared}/nodes/${name}/{qemu-server,lxc} pve /etc/pve
-    ln -s ${shared}/nodes ${shared}/.vmlist nodes/${name}/{qemu-server,lxc} pve/; ln -s nodes/${name} pve/local
+    ln -s ${shared}/nodes ${shared}/.vmlist nodes/${name}/{qemu-server,lxc} pve/
+    echo '${members(name, ['pve1', 'pve2'])}' > pve/.members
     echo '{"starttime": 1}' > pve/.version; mount --bind pve /etc/pve; qm list`);
   });
 }

@@ -1,4 +1,4 @@
-import { readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseConfig, type VmConfig } from './config.ts';
 
@@ -6,6 +6,7 @@ import { parseConfig, type VmConfig } from './config.ts';
 export interface Cluster {
   /** The name of this node. */
   readonly node: string;
+  /** Its members. A node that has been removed is not one, although its folder stays in /etc/pve/nodes. */
   readonly nodes: readonly string[];
   /** Without quorum, other nodes may have changed any VM. */
   readonly isQuorate: boolean;
@@ -20,6 +21,12 @@ export interface Process {
 
 interface VmList {
   readonly ids?: Readonly<Record<string, { readonly node: string; readonly type: string; readonly version: number }>>;
+}
+
+interface Members {
+  readonly nodename: string;
+  /** Missing on a single node. */
+  readonly nodelist?: Readonly<Record<string, unknown>>;
 }
 
 const ATTEMPTS = 5;
@@ -56,7 +63,9 @@ export class ProxmoxFiles {
       const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
       // After a crash the file stays, and another process may get its number.
       if (!args.includes(`/qemu-server/${name}\0`)) continue;
-      const uuid = /\0-smbios\0type=1[^\0]*,uuid=([\da-f-]{36})/i.exec(args)?.[1]?.toLowerCase();
+      // Other fields hold users' text, in which commas are doubled.
+      const fields = /\0-smbios\0type=1([^\0]*)/.exec(args)?.[1]?.replaceAll(',,', '') ?? '';
+      const uuid = /,uuid=([\da-f-]{36})/i.exec(fields)?.[1]?.toLowerCase();
       processes.push({ vmid: basename(name, '.pid'), uuid });
     }
     return processes;
@@ -78,7 +87,8 @@ export class ProxmoxFiles {
     }
     // Without quorum, pmxcfs shows its folders as read-only.
     const isQuorate = ((await stat(path('nodes'))).mode & 0o200) !== 0;
-    const [node, nodes] = [basename(await readlink(path('local'))), await readdir(path('nodes'))];
+    const { nodename: node, nodelist } = JSON.parse(await read('.members')) as Members;
+    const nodes = nodelist ? Object.keys(nodelist) : [node];
     // For a moment, the list lacks a VM that moves to another node.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
     this.#cache = vms;

@@ -38,6 +38,17 @@ export function uuidOf({ smbios1 = '' }: Options): string | undefined {
   return parseProperties(smbios1).uuid?.toLowerCase();
 }
 
+/**
+ * Whether a file may be about to get the UUID of a VM that exists. A restore replaces the file with `memory: 128` and a lock until it has
+ * finished, and only removes the lock if it fails. An editor empties a file before it writes it.
+ */
+export function isBlank({ options }: VmConfig): boolean {
+  if (uuidOf(options) !== undefined) return false;
+  return (
+    options.lock === 'create' || options.lock === 'restore' || Object.keys(options).every((key) => key === 'memory')
+  );
+}
+
 /** The NICs that get addresses from ippool. A node reaches VLAN 20 of vmbr0 as vmbr0.20 if that bridge is VLAN-aware, or else as vmbr0v20. */
 export function boundNics(options: Options, bindings: readonly Binding[]): BoundNic[] {
   const devices = Object.keys(options).filter((key) => /^net\d+$/.test(key));

@@ -1,4 +1,4 @@
-import { ApiError } from '../../client/client.ts';
+import { ApiError, type Vm } from '../../client/client.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
@@ -13,16 +13,17 @@ import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './c
  *     start, resume from disk, backup of a stopped VM    pre-start  post-start   (nothing follows if QEMU fails to start)
  *     stop                                               pre-stop   post-stop
  *     live migration, on the target                      pre-start  post-start   (the source has the file until the end)
+ *     aborted migration, on the target                   post-stop
  *     live migration, on the source                      nothing
  *     offline migration, recovery by HA                  nothing; the file moves, and an ordinary start may follow
  *     create, clone, restore, hot-plug, destroy          nothing
+ *     start during the backup of a stopped VM            nothing; the paused process of the backup resumes
  *
  * So a hook only allocates, and everything else is left to reconciler.ts.
  */
 
 /** How long after `pre-start` a VM counts as running without a process. */
 const START_MS = 120_000;
-const COMMAND = `$(pvesm path ${HOOKSCRIPT})`;
 
 /** A VM that gets addresses from ippool. */
 export interface Guest extends LocalVm {
@@ -52,24 +53,28 @@ export class HookCalls {
       options.template === '1' ? [] : boundNics(options, this.#agent.settings.bindings);
     const [id, nics] = [uuidOf(config.options), nicsOf(config)];
     if (nics.length === 0) return undefined;
-    if (id === undefined) throw new Error(`VM ${config.vmid} has no UUID. Give it one with: ${newUuid(config)}`);
+    if (id === undefined) throw new Error(`VM ${config.vmid} has no UUID. Give it one with: ${newUuid(config.vmid)}`);
     const twins = vms.filter((other) => other !== config && uuidOf(other.options) === id && nicsOf(other).length > 0);
     return { id, hostname: config.options.name ?? `vm${config.vmid}`, nics, config, twins };
   }
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
   preStart(guest: Guest, cluster: Cluster): Promise<Served> {
-    const { config, nics } = guest;
     return this.#asStart(guest, async () => {
-      const isIncoming = config.node !== cluster.node;
+      const isIncoming = guest.config.node !== cluster.node;
       const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster));
       if (served.failure !== undefined) throw new Error(served.failure);
-      const foreign = isIncoming ? undefined : foreignAddress(config, served.vm, nics);
-      if (foreign === undefined) return served;
-      throw new Error(
-        `${foreign}, which ippool has not allocated to this NIC. Correct it with: ${COMMAND} ${config.vmid} ipconfig`,
-      );
+      if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
+      return served;
     });
+  }
+
+  /** @throws Error if cloud-init gives the guest an address that is not its own */
+  refuseForeignAddress(guest: Guest, vm: Vm): void {
+    const foreign = foreignAddress(guest.config, this.#withDevices(vm, guest));
+    if (foreign === undefined) return;
+    const remedy = commandFor(guest, 'ipconfig');
+    throw new Error(`${foreign}, which ippool has not allocated to this NIC. Correct it with: ${remedy}`);
   }
 
   /** Allocates without a start. @returns the arguments of `qm set` */
@@ -80,7 +85,7 @@ export class HookCalls {
       isRunning ? this.#agent.addNic(guest) : this.start(guest, cluster),
     );
     await this.settle(guest);
-    return ipconfigArguments(vm, guest.nics);
+    return ipconfigArguments(this.#withDevices(vm, guest));
   }
 
   /** From here on, the VM's process tells whether it runs. */
@@ -108,13 +113,32 @@ export class HookCalls {
       return await agent.start(guest, { force });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
-      const [twin] = guest.twins;
-      if (twin) throw twinError(guest, twin);
       // The nodes of a cluster add the same domain, if any, to their names.
       const domain = agent.settings.host.slice(node.length);
       if (!isQuorate || !nodes.some((each) => each + domain === error.details.host)) throw error;
+      // #asStart has looked for the processes of the twins on this node.
+      const twin = guest.twins.find((each) => each.node !== node);
+      if (twin)
+        throw twinError(
+          guest,
+          twin,
+          `If VM ${twin.vmid} is stopped, run "${commandFor(guest, 'force')}" and start again`,
+        );
       return agent.start(guest, { force: true });
     }
+  }
+
+  /** A VM with its NICs named as in Proxmox. A NIC that has changed its bridge or VLAN may still have addresses in the former one. */
+  #withDevices(vm: Vm, guest: Guest): Vm {
+    const nics = guest.nics.flatMap(({ device, mac, binding }) =>
+      vm.nics
+        .filter((nic) => nic.mac === mac)
+        .map((nic) => {
+          const addresses = nic.addresses.filter((address) => this.#agent.isInBinding(binding, address));
+          return { ...nic, name: device, addresses };
+        }),
+    );
+    return { ...vm, nics };
   }
 
   /** Keeps twins from running on this node at once. The service does that between nodes. */
@@ -131,19 +155,24 @@ export class HookCalls {
         return await serve();
       } catch (error) {
         this.#starting.delete(id);
-        throw refusalOf(error, { force: `${COMMAND} ${config.vmid} force`, remove: 'destroy' });
+        throw refusalOf(error, { force: commandFor(guest, 'force'), remove: 'destroy' });
       }
     });
   }
 }
 
-function twinError({ config }: Guest, { vmid, node }: VmConfig): Error {
-  return new Error(
+/** @param workaround a sentence that is added to the remedy */
+export function twinError({ config }: Guest, { vmid, node }: VmConfig, workaround?: string): Error {
+  const text =
     `VM ${vmid} on ${node} has the same UUID as VM ${config.vmid}, and may be using its addresses. ` +
-      `Destroy one of the two, or give this one new MACs and a new UUID: ${newUuid(config)}`,
-  );
+    `Destroy one of the two, or give the copy new MACs and a new UUID with: ${newUuid('VMID')}`;
+  return new Error(workaround === undefined ? text : `${text}. ${workaround}`);
 }
 
-function newUuid({ vmid }: VmConfig): string {
+function commandFor({ config }: Guest, action: 'force' | 'ipconfig'): string {
+  return `$(pvesm path ${HOOKSCRIPT}) ${config.vmid} ${action}`;
+}
+
+function newUuid(vmid: string): string {
   return `qm set ${vmid} --smbios1 uuid=$(cat /proc/sys/kernel/random/uuid)`;
 }

@@ -1,9 +1,11 @@
 import { Mutex } from 'async-mutex';
+import { ApiError } from '../../client/client.ts';
 import type { Agent } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
+import { hasStaticAddress } from './cloud-init.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
-import { boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
-import type { HookCalls } from './hook-calls.ts';
+import { boundNics, HOOKSCRIPT, isBlank, uuidOf, type VmConfig } from './config.ts';
+import { type Guest, type HookCalls, twinError } from './hook-calls.ts';
 
 /** What Proxmox has with one UUID. */
 interface Observed {
@@ -12,6 +14,9 @@ interface Observed {
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
 }
+
+/** Each step is decided after the previous one has finished. */
+type Steps = Generator<() => Promise<unknown>>;
 
 /** Tells the agent what no hook reports: deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
 export class Reconciler {
@@ -59,21 +64,18 @@ export class Reconciler {
     return problems;
   }
 
-  *#deletion(id: string, { cluster, processes }: Observed): Generator<() => Promise<unknown>> {
+  *#deletion(id: string, { cluster, processes }: Observed): Steps {
     const state = this.#agent.get(id)?.state;
     // A VM that Proxmox has never had may be waiting for its file.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
     yield () => this.#agent.stopped(id);
-    // A restore empties the file of the VM that it overwrites, and writes the UUID again when it has finished.
-    const blank = cluster.vms.find(
-      ({ options }) => /^(?:create|restore)$/.test(options.lock ?? '') && !uuidOf(options),
-    );
-    if (blank) throw new Error(`Its addresses stay until VM ${blank.vmid} is unlocked, which may be a restore of it`);
+    const blank = cluster.vms.find(isBlank);
+    if (blank)
+      throw new Error(`Its addresses stay until VM ${blank.vmid}, which may be the same VM, is restored or destroyed`);
     yield () => this.#agent.release(id);
   }
 
-  /** Each step is decided after the previous one has finished. */
-  *#steps(id: string, { cluster, configs, processes }: Observed): Generator<() => Promise<unknown>> {
+  *#steps(id: string, { cluster, configs, processes }: Observed): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const known = agent.get(id);
@@ -84,27 +86,64 @@ export class Reconciler {
     const active = relevant.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
     // A migration to this node is under way, or one from this node is about to stop its process.
     if (active && active.node !== cluster.node) return;
+    const isOurs = known !== undefined || active?.options.hookscript === HOOKSCRIPT;
+    if (!isOurs) return;
 
-    if (active) {
-      if (!known && active.options.hookscript !== HOOKSCRIPT) return;
-      const guest = this.#hooks.guestOf(active, cluster);
-      if (known && known.state !== 'running') yield () => agent.running(id);
-      if (guest && !known) yield () => this.#hooks.start(guest, cluster);
-      const nics = guest?.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic)) ?? [];
-      if (guest && nics.length > 0) yield () => agent.addNic({ ...guest, nics });
-    } else if (known) {
-      if (known.state !== 'stopped') yield () => agent.stopped(id);
-      if (relevant.some(({ node }) => node !== cluster.node)) yield () => agent.departed(id);
-    }
+    if (active && known && known.state !== 'running') yield () => agent.running(id);
+    if (!active && known?.state !== 'stopped') yield () => agent.stopped(id);
+    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.departed(id);
 
     const [only, twin] = relevant;
-    if (!only || twin || only.node !== cluster.node || only.options.lock !== undefined) return;
-    const { name } = only.options;
-    if (name !== undefined) yield () => agent.rename(id, name);
-    // A guest that is rolled back to a snapshot with its memory resumes with the addresses that it had then.
-    const needed = [only.options, ...only.otherSections].flatMap((options) => boundNics(options, bindings));
+    if (only && !twin && only.node === cluster.node && only.options.lock === undefined) {
+      const { name } = only.options;
+      if (name !== undefined) yield () => agent.rename(id, name);
+      if (!active) yield* this.#newMacSteps(id, only, cluster);
+      // A running guest may keep its static address when its NIC is replaced or comes back.
+      if (!active || !hasStaticAddress(active))
+        for (const mac of this.#lostMacs(id, only)) yield () => agent.removeNic(id, mac);
+    }
+
+    const guest = active && this.#hooks.guestOf(active, cluster);
+    if (guest?.id !== id) return;
+    if (!known) yield () => this.#hooks.start(guest, cluster);
+    const nics = guest.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic));
+    if (nics.length > 0) yield () => agent.addNic({ ...guest, nics });
+    this.#checkRunning(guest, processes);
+  }
+
+  /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
+  *#newMacSteps(id: string, config: VmConfig, cluster: Cluster): Steps {
+    const agent = this.#agent;
     const served = agent.get(id)?.nics ?? [];
-    for (const mac of new Set(served.map((nic) => nic.mac)))
-      if (!served.some((nic) => nic.mac === mac && hasNic(needed, nic))) yield () => agent.removeNic(id, mac);
+    const lostMacs = this.#lostMacs(id, config);
+    const lost = served.filter(({ mac }) => lostMacs.includes(mac));
+    const guest = lost.length > 0 ? this.#hooks.guestOf(config, cluster) : undefined;
+    const added = guest?.nics.filter((nic) => !hasNic(served, nic)) ?? [];
+    if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
+    yield () =>
+      agent.start(guest).catch((error: unknown) => {
+        // Two VMs that have swapped their MACs would wait for each other.
+        if (!(error instanceof ApiError) || error.code !== 'mac_taken') throw error;
+      });
+    yield () => agent.stopped(id);
+  }
+
+  /** The served MACs that a VM has no use for. A guest that is rolled back to a snapshot with its memory resumes with its old addresses. */
+  #lostMacs(id: string, { options, otherSections }: VmConfig): string[] {
+    const needed = [options, ...otherSections].flatMap((each) => boundNics(each, this.#agent.settings.bindings));
+    const served = this.#agent.get(id)?.nics ?? [];
+    const macs = new Set(served.map(({ mac }) => mac));
+    return [...macs].filter((mac) => !served.some((nic) => nic.mac === mac && hasNic(needed, nic)));
+  }
+
+  /** A guest can run although `pre-start` has refused it, if it was resumed during a backup. @throws Error if it may share an address */
+  #checkRunning(guest: Guest, processes: readonly Process[]): void {
+    const isRunning = ({ vmid, options }: VmConfig) =>
+      options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
+    const vm = this.#agent.get(guest.id)?.vm;
+    if (!vm || !isRunning(guest.config)) return;
+    const twin = guest.twins.find(isRunning);
+    if (twin) throw twinError(guest, twin);
+    this.#hooks.refuseForeignAddress(guest, vm);
   }
 }

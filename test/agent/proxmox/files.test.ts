@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
-import { ProxmoxFiles } from '../../../src/agent/proxmox/cluster.ts';
+import { describe, it } from 'node:test';
 import { boundNics, parseConfig, uuidOf } from '../../../src/agent/proxmox/config.ts';
+import { Root } from './root.ts';
 
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 
@@ -35,42 +32,35 @@ describe('the configuration of a Proxmox VM', () => {
 });
 
 describe('the files of a Proxmox node', () => {
-  function makeRoot(t: TestContext) {
-    const root = mkdtempSync(join(tmpdir(), 'ippool-proxmox-'));
-    t.after(() => rmSync(root, { recursive: true }));
-    const write = (name: string, text: string) => {
-      mkdirSync(dirname(join(root, name)), { recursive: true });
-      writeFileSync(join(root, name), text);
-    };
-    const ids = { 100: { node: 'pve2', type: 'qemu', version: 1 }, 200: { node: 'pve1', type: 'lxc', version: 2 } };
-    write('etc/pve/.version', '{"starttime": 1}');
-    write('etc/pve/.vmlist', JSON.stringify({ version: 2, ids }));
-    symlinkSync('nodes/pve1', join(root, 'etc/pve/local'));
-    return { write, files: new ProxmoxFiles(root) };
-  }
-
   it('are not trusted if a listed VM cannot be read', async (t) => {
-    const { write, files } = makeRoot(t);
-    write('etc/pve/nodes/pve1/lxc/200.conf', '');
-    await assert.rejects(files.cluster(), /100\.conf/);
+    const root = new Root(t);
+    root.define(100, 'name: web\n', 'pve2');
+    root.remove('etc/pve/nodes/pve2/qemu-server/100.conf');
+    await assert.rejects(root.files.cluster(), /100\.conf/);
   });
 
   it('are read again after a restart of pmxcfs, which numbers the versions anew', async (t) => {
-    const { write, files } = makeRoot(t);
-    const names = async () => (await files.cluster()).vms.map(({ options }) => options.name);
-    write('etc/pve/nodes/pve2/qemu-server/100.conf', 'name: old\n');
+    const root = new Root(t);
+    const names = async () => (await root.files.cluster()).vms.map(({ options }) => options.name);
+    root.define(100, 'name: old\n', 'pve2');
     assert.deepEqual(await names(), ['old']);
-    write('etc/pve/nodes/pve2/qemu-server/100.conf', 'name: new\n');
-    write('etc/pve/.version', '{"starttime": 2}');
+    root.write('etc/pve/nodes/pve2/qemu-server/100.conf', 'name: new\n');
+    root.write('etc/pve/.version', '{"starttime": 2}');
     assert.deepEqual(await names(), ['new']);
   });
 
   it('show a VM as running only if the process of its pid file is its QEMU', async (t) => {
-    const { write, files } = makeRoot(t);
-    assert.deepEqual(await files.processes(), []);
-    for (const vmid of [100, 101, 102]) write(`run/qemu-server/${vmid}.pid`, `7${vmid}\n`);
-    const args = `kvm\0-pidfile\0/var/run/qemu-server/100.pid\0-smbios\0type=1,serial=a,uuid=${UUID}\0`;
-    for (const pid of [7100, 7101]) write(`proc/${pid}/cmdline`, args);
-    assert.deepEqual(await files.processes(), [{ vmid: '100', uuid: UUID }]);
+    const root = new Root(t);
+    assert.deepEqual(await root.files.processes(), []);
+    root.run(100, `serial=a,uuid=${UUID}`);
+    root.write('run/qemu-server/101.pid', '7100\n');
+    root.write('run/qemu-server/102.pid', '7102\n');
+    assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);
+  });
+
+  it('do not take the text of another SMBIOS field for the UUID', async (t) => {
+    const root = new Root(t);
+    root.run(100, `serial=a,,,uuid=${UUID},version=b,,uuid=${UUID.replace('a', 'b')}`);
+    assert.deepEqual(await root.files.processes(), [{ vmid: '100', uuid: UUID }]);
   });
 });

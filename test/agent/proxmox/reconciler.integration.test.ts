@@ -1,0 +1,160 @@
+// The agents of two Proxmox nodes in this process, with a real service. The tests write the files of Proxmox, and run each pass themselves.
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
+import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { startLan } from '../service.ts';
+import { Hypervisor, macOf } from '../site.ts';
+import { Root } from './root.ts';
+
+const IP = '10.9.0.2';
+const uuidOf = (number: number) => `abcdef00-0000-4000-8000-00000000000${number}`;
+
+function configOf({ uuid = 1, mac = 1, link = 'br0', more = '' } = {}): string {
+  return `hookscript: ${HOOKSCRIPT}\n${more}net0: virtio=${macOf(mac)},bridge=${link}\nsmbios1: uuid=${uuidOf(uuid)}\n`;
+}
+
+/** VM 100 has {@link IP}, and is stopped on pve1. The nodes serve br0 and its VLAN 20. */
+async function start(t: TestContext) {
+  const { url, admin, tokenOf } = await startLan(t);
+  await admin.networks.add({
+    name: 'vlan',
+    cidr: '10.20.0.0/29',
+    gateway: '10.20.0.1',
+    strategy: 'lowest',
+    unique_mac: true,
+  });
+  const nodeOf = async (name: string) => {
+    const host = new Hypervisor(t, name, url, { token: await tokenOf(name) });
+    const vlan = { bridge: 'br0.20', networks: ['vlan'], dnsmasq: `${host.settings.state_dir}-vlan` };
+    Object.assign(host.settings, { bindings: [...host.settings.bindings, vlan] });
+    const { agent } = await host.start();
+    const root = new Root(t, name);
+    const hooks = new HookCalls(agent, root.files);
+    const reconciler = new Reconciler(agent, hooks, root.files);
+    /** Allocates as a start does, but needs no dnsmasq. */
+    const ipconfig = async (vmid: string) => {
+      const cluster = await root.files.cluster();
+      const config = cluster.vms.find((vm) => vm.vmid === vmid) ?? assert.fail();
+      return hooks.ipconfig(hooks.guestOf(config, cluster) ?? assert.fail(), cluster);
+    };
+    return { root, ipconfig, pass: () => reconciler.pass() };
+  };
+  const pve1 = await nodeOf('pve1');
+  pve1.root.define(100, configOf());
+  await pve1.ipconfig('100');
+  await pve1.pass();
+  const addresses = async (uuid = 1) => {
+    const { nics } = await admin.vms.get(uuidOf(uuid));
+    return nics.flatMap(({ mac, addresses }) => addresses.map(({ ip }) => `${mac} ${ip}`));
+  };
+  return { pve1, nodeOf, addresses };
+}
+
+describe('a Proxmox VM whose file is blank', () => {
+  for (const [cause, text] of [
+    ['a restore over it has failed', 'memory: 128\n'],
+    ['an editor is writing it', ''],
+  ] as const) {
+    it(`keeps its address when ${cause}`, async (t) => {
+      const { pve1, addresses } = await start(t);
+      pve1.root.define(100, text);
+      assert.match((await pve1.pass()).join(), /VM 100/);
+      assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`]);
+    });
+  }
+});
+
+describe('a changed NIC of a Proxmox VM', () => {
+  it('keeps its address with a new MAC while the VM is stopped, and frees the old MAC', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.define(100, configOf({ mac: 2 }));
+    assert.deepEqual(await pve1.pass(), []);
+    pve1.root.define(101, configOf({ uuid: 2 }));
+    await pve1.ipconfig('101');
+    assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
+  });
+
+  it('lets two stopped VMs swap their MACs', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
+    await pve1.ipconfig('101');
+    pve1.root.define(100, configOf({ mac: 2 }));
+    pve1.root.define(101, configOf({ uuid: 2 }));
+    assert.deepEqual(await pve1.pass(), []);
+    await pve1.ipconfig('100');
+    assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
+  });
+
+  it('keeps the static address of a running guest until it stops', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.run(100, `uuid=${uuidOf(1)}`);
+    pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }));
+    await pve1.pass();
+    assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`, `${macOf(2)} 10.9.0.3`]);
+    pve1.root.stop(100);
+    await pve1.pass();
+    assert.deepEqual(await addresses(), [`${macOf(2)} 10.9.0.3`]);
+  });
+
+  it('gives up the address in the VLAN that a running guest has left', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.run(100, `uuid=${uuidOf(1)}`);
+    pve1.root.define(100, configOf({ link: 'br0,tag=20' }));
+    assert.deepEqual(await pve1.pass(), []);
+    assert.deepEqual(await addresses(), [`${macOf(1)} 10.20.0.2`]);
+  });
+
+  it('uses only the address in its present VLAN while a snapshot has the former one', async (t) => {
+    const { pve1 } = await start(t);
+    const moved = configOf({ link: 'br0,tag=20', more: `ipconfig0: ip=${IP}/29\n` });
+    pve1.root.define(100, `${moved}\n[before]\n${configOf()}`);
+    assert.match(await pve1.ipconfig('100'), /^--ipconfig0\nip=10\.20\.0\.2\/29,/);
+    pve1.root.run(100, `uuid=${uuidOf(1)}`);
+    assert.match((await pve1.pass()).join(), /ipconfig0 sets 10\.9\.0\.2/);
+  });
+});
+
+describe('a Proxmox VM that has moved to another node', () => {
+  it('starts beside a stopped copy there', async (t) => {
+    const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
+    for (const vmid of [100, 110]) root.define(vmid, configOf());
+    assert.match(await ipconfig('100'), /ip=10\.9\.0\.2\//);
+  });
+
+  it('needs force while a third node has a copy', async (t) => {
+    const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
+    root.define(100, configOf());
+    root.define(110, configOf(), 'pve3');
+    await assert.rejects(ipconfig('100'), /VM 110 on pve3 has the same UUID.* 100 force/);
+  });
+
+  it('is not taken from a node that has left the cluster, whose folder stays', async (t) => {
+    const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
+    root.define(100, configOf());
+    root.setMembers(['pve2', 'pve3']);
+    await assert.rejects(ipconfig('100'), /belong to host pve1/);
+  });
+});
+
+describe('a Proxmox VM that was resumed during its backup, without a hook', () => {
+  it('is reported if it runs beside its copy', async (t) => {
+    const { pve1 } = await start(t);
+    pve1.root.define(110, configOf({ more: 'lock: backup\n' }));
+    for (const vmid of [100, 110]) pve1.root.run(vmid, `uuid=${uuidOf(1)}`);
+    assert.deepEqual(await pve1.pass(), []);
+    pve1.root.define(110, configOf());
+    assert.match((await pve1.pass()).join(), /VM 110 on pve1 has the same UUID as VM 100/);
+  });
+
+  it("is reported if it has inherited another VM's static address", async (t) => {
+    const { pve1 } = await start(t);
+    const clone = configOf({ uuid: 2, mac: 2, more: `ipconfig0: ip=${IP}/29\n` });
+    pve1.root.define(101, `lock: backup\n${clone}`);
+    pve1.root.run(101, `uuid=${uuidOf(2)}`);
+    assert.deepEqual(await pve1.pass(), []);
+    pve1.root.define(101, clone);
+    assert.match((await pve1.pass()).join(), /^VM 101: ipconfig0 sets 10\.9\.0\.2, .* 101 ipconfig/);
+  });
+});

@@ -1,0 +1,55 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { ProxmoxFiles } from '../../../src/agent/proxmox/cluster.ts';
+
+const NODES = ['pve1', 'pve2', 'pve3'];
+
+/** The files that the agent reads on one node of a cluster, in a temporary folder. */
+export class Root {
+  readonly files: ProxmoxFiles;
+  readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-proxmox-'));
+  readonly #node: string;
+  readonly #ids: Record<number, object> = { 200: { node: 'pve1', type: 'lxc', version: 0 } };
+  #version = 0;
+
+  constructor(t: TestContext, node = 'pve1') {
+    t.after(() => rmSync(this.#folder, { recursive: true }));
+    this.files = new ProxmoxFiles(this.#folder);
+    this.#node = node;
+    for (const each of NODES) mkdirSync(join(this.#folder, 'etc/pve/nodes', each), { recursive: true });
+    this.write('etc/pve/.version', '{"starttime": 1}');
+    this.setMembers(NODES);
+  }
+
+  write(name: string, text: string): void {
+    mkdirSync(dirname(join(this.#folder, name)), { recursive: true });
+    writeFileSync(join(this.#folder, name), text);
+  }
+
+  remove(name: string): void {
+    rmSync(join(this.#folder, name));
+  }
+
+  setMembers(nodes: readonly string[]): void {
+    const nodelist = Object.fromEntries(nodes.map((name, index) => [name, { id: index + 1, online: 1 }]));
+    this.write('etc/pve/.members', JSON.stringify({ nodename: this.#node, nodelist }));
+  }
+
+  define(vmid: number, text: string, node = this.#node): void {
+    this.write(`etc/pve/nodes/${node}/qemu-server/${vmid}.conf`, text);
+    this.#ids[vmid] = { node, type: 'qemu', version: ++this.#version };
+    this.write('etc/pve/.vmlist', JSON.stringify({ version: this.#version, ids: this.#ids }));
+  }
+
+  /** @param smbios as QEMU gets it */
+  run(vmid: number, smbios: string): void {
+    this.write(`run/qemu-server/${vmid}.pid`, `7${vmid}\n`);
+    this.write(`proc/7${vmid}/cmdline`, `kvm\0-pidfile\0/var/run/qemu-server/${vmid}.pid\0-smbios\0type=1,${smbios}\0`);
+  }
+
+  stop(vmid: number): void {
+    this.remove(`run/qemu-server/${vmid}.pid`);
+  }
+}
