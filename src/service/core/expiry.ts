@@ -41,6 +41,13 @@ export class Expiry {
     return leases.hasExpired(now);
   }
 
+  /** The networks in which something may have expired. */
+  dueNetworks(): Iterable<Network> {
+    const { pool, now } = this.#options;
+    // eslint-disable-next-line ippool/no-unfiltered-lookup -- leases expire for all tenants, and no caller sees this list
+    return pool.timed.at(now());
+  }
+
   /** Expired allocations of these owners: as many as one commit takes. @param now milliseconds since 1970 */
   expiredOf({ networks, owners }: Affected, now: number): LocatedAllocation[] {
     const expired: LocatedAllocation[] = [];

@@ -174,7 +174,7 @@ export class Transactions {
       return this.#decideAndCommit(scope, this.#origin(scope, now), own, all, decide);
     };
     const committed = this.#run(scope, step, async (code) => {
-      const due = () => this.#pool.timed.at(this.now());
+      const due = () => this.#expiry.dueNetworks();
       for (const each of networksToSweep(code, all?.networks ?? [], due)) await this.settle(each);
     });
     if (!this.#onCommit) return committed;
@@ -252,7 +252,7 @@ export class Transactions {
   commitExclusive<T>(scope: Scope, id: () => string, decide: DecideExclusive<T>, draft?: Draft): Promise<T> {
     return this.#run(scope, async (isLate): Promise<Step<T>> => {
       const network = id();
-      for (const each of network === ALL ? this.#pool.timed.at(this.now()) : [this.#pool.find(network)]) {
+      for (const each of network === ALL ? this.#expiry.dueNetworks() : [this.#pool.find(network)]) {
         if (each && this.#expiry.hasExpired(each)) await this.sweep(each);
       }
       const access = await this.#inFlight.alone(network);
