@@ -126,7 +126,7 @@ export class Allocations {
       const results = new Map<RequestPart, AllocationResult>();
       for (const part of parts) {
         const decision = decideOne(part, mac, originNow(), parts.length);
-        if (parts.length > 1) hold(decision.events);
+        if (requests.length > 1) hold(decision.events);
         if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
         events.push(...decision.events);
         results.set(part, decision.result);

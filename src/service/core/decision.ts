@@ -1,4 +1,7 @@
 import { finish, type Steps } from '../../collections/steps.ts';
+import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { allocationAt } from '../../pool/event-records.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Network } from '../../pool/network.ts';
@@ -57,6 +60,28 @@ export type DecideStepwise<T, A> = (originNow: () => Origin, hold: Hold, affecte
 
 export function inOneStep<T, A>(decide: DecideStepwise<T, A>): Decide<T, A> {
   return (origin, hold, affected) => finish(decide(() => origin, hold, affected));
+}
+
+/**
+ * For a decision in steps, which may meet an allocation that another request has made since the owners were locked. Nothing keeps
+ * that one from changing before the commit.
+ *
+ * @throws PoolError `conflict` if an event changes an allocation of another owner, so that the next attempt locks that owner too
+ */
+export function refuseOtherOwners(
+  pool: AddressSpace,
+  events: readonly PoolEvent[],
+  locked: ReadonlySet<LockKey>,
+): void {
+  for (const event of events) {
+    if (event.type !== 'ip_updated' && event.type !== 'ip_adopted' && event.type !== 'ip_released') continue;
+    const network = pool.network(event.network);
+    const allocation = allocationAt(network, event);
+    const owner = allocation && ownerLockKey(network, allocation, allocation.offset);
+    if (owner === undefined || locked.has(owner)) continue;
+    const text = `Another request has just changed ${event.ip}: repeat this one`;
+    throw new PoolError('conflict', text, { ip: event.ip, network: network.id });
+  }
 }
 
 /** As {@link Decide}, with exclusive access to a network, or to all, which a long decision shares with others now and then. */

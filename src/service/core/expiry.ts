@@ -71,6 +71,13 @@ export class Expiry {
     return inFlight.track(networks, owners, commit(events), nothing);
   }
 
+  /** Releases everything of some owners that has expired by now. No other change of them may run. @throws PoolError as {@link release} */
+  async releaseAllOf(affected: Affected): Promise<void> {
+    const now = this.#options.now();
+    for (let some = this.expiredOf(affected, now); some.length > 0; some = this.expiredOf(affected, now))
+      await this.release(some, affected);
+  }
+
   /** Releases everything in a network that has expired by now. Concurrent calls share one sweep. @throws PoolError as {@link release} */
   sweep(network: Network): Promise<void> {
     const running = this.#sweeps.get(network) ?? this.#sweep(network).finally(() => this.#sweeps.delete(network));

@@ -17,6 +17,8 @@ import {
   type DecideStepwise,
   type Decision,
   hasEvents,
+  type Hold,
+  refuseOtherOwners,
 } from './decision.ts';
 import { Expiry } from './expiry.ts';
 import { refuseGrowth } from './heap-limit.ts';
@@ -188,6 +190,7 @@ export class Transactions {
    * As {@link commit}, for a change that may have thousands of parts. It then decides in slices, during which only the changes of its
    * own owners and quotas have to wait.
    *
+   * @param decide must hold the events of each step within that step
    * @param count how many parts it has
    */
   commitStepwise<T, A extends Affected>(
@@ -202,12 +205,17 @@ export class Transactions {
       () => ALL,
       async (origin, hold, access) => {
         const own = affected();
-        const { networks, owners } = this.#mirror.withPartners(own);
-        const reserved = { owners: new Set(owners) };
-        access.open(reserved, this.#quotas.lockKeysOf(scope, networks));
-        const decision = await this.inSlices(decide(() => this.#origin(scope), hold, own));
+        const all = this.#mirror.withPartners(own);
+        const owners = new Set(all.owners);
+        access.open({ owners }, this.#quotas.lockKeysOf(scope, all.networks));
+        await this.#expiry.releaseAllOf(all); // they may have expired during the wait for access
+        const holdOwn: Hold = (events) => {
+          refuseOtherOwners(this.#pool, events, owners);
+          hold(events);
+        };
+        const decision = await this.inSlices(decide(() => this.#origin(scope), holdOwn, own));
         const events = this.#mirror.withMirroredEvents(scope, decision.events, origin);
-        return { ...decision, events, concerns: networks.map(({ id }) => id) };
+        return { ...decision, events, concerns: all.networks.map(({ id }) => id) };
       },
     );
   }
