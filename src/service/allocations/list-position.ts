@@ -8,6 +8,10 @@ export interface ListPosition {
   readonly address: Address;
 }
 
+export function listPositionOf({ network: { vrf, cidr, origin }, allocation }: LocatedAllocation): ListPosition {
+  return { vrf, address: { family: cidr.family, value: origin + allocation.offset } };
+}
+
 /** The text of the position of an allocation. */
 export function formatListPosition({ network, allocation }: LocatedAllocation): string {
   const ip = network.ipAt(allocation.offset);

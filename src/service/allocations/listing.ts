@@ -14,7 +14,7 @@ import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerForHook } from '../../pool/declared-owner.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { type ListPosition, parseListPosition } from './list-position.ts';
+import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
 import { type ContentFilter, predicateOf } from './list-predicate.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
@@ -129,20 +129,42 @@ export class Listing {
       slice = [];
       await slicer.pause();
     };
-    for (const network of networks) {
+    const open = networks.toReversed();
+    let last: LocatedAllocation | undefined;
+    for (let network = open.pop(); network; network = open.pop()) {
       if (slicer.isDue(VISIT)) yield* pause();
-      const span = isWanted(network) && this.#mayMatch(network, filter) && spanOf(network, after, only, filter);
-      if (!span) continue;
-      for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
-        if (typeof step !== 'number') {
-          const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, after);
-          if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
-            slice.push({ network, allocation: step });
+      const position = last ? listPositionOf(last) : after;
+      // The only network of a list may be in another VRF by now.
+      const from = position && filter.network !== undefined ? { ...position, vrf: network.vrf } : position;
+      const isSearched = !this.#isGone(scope, network) && isWanted(network) && this.#mayMatch(network, filter);
+      const span = isSearched && spanOf(network, from, only, filter);
+      if (span) {
+        for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
+          if (typeof step !== 'number') {
+            const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, from);
+            if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
+              slice.push((last = { network, allocation: step }));
+          }
+          if (!slicer.isDue(typeof step === 'number' ? step / 2 : READ)) continue;
+          yield* pause();
+          if (this.#isGone(scope, network)) break;
         }
-        if (slicer.isDue(typeof step === 'number' ? step / 2 : READ)) yield* pause();
       }
+      if (this.#isGone(scope, network)) open.push(...this.#successorsOf(scope, network, filter).reverse());
     }
     yield slice;
+  }
+
+  /** Whether a network has been deleted, split, merged, or moved since a list began. */
+  #isGone(scope: Scope, network: Network): boolean {
+    return this.#visibility.find(scope, network.id) !== network;
+  }
+
+  /** Where a list continues: in the network with the same ID if it names one, or else in those that have the addresses now. */
+  #successorsOf(scope: Scope, { id, cidr, vrf }: Network, filter: ListFilter): Network[] {
+    const pool = this.#transactions.local();
+    const found = filter.network === undefined ? [...pool.allOverlapping(cidr, vrf)] : [pool.find(id) ?? []].flat();
+    return found.filter((each) => this.#visibility.canSee(scope, each));
   }
 
   /** Spares a list the networks whose counts say that they have no match. */

@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { settled } from '../../support/manual-store.ts';
-import { ipOf, isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
+import { ELSEWHERE, ipOf, isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
 
 type Service = Awaited<ReturnType<typeof startService>>;
 
 /** Enough requests to be decided in slices. */
 const MANY = 600;
+const COMMIT = { isDryRun: false };
 const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
 
 async function untilCommit({ store }: Service): Promise<void> {
@@ -60,5 +61,61 @@ describe('a list of allocations that is decided in slices', () => {
     pass(11_000);
     const [[first]] = await finished(service, Promise.all([all, added]));
     assert.deepEqual([first?.created, first?.allocation.attributes.expires_at], [true, undefined]);
+  });
+});
+
+describe('a read of networks that are replaced meanwhile', () => {
+  /** The networks `low` and `high` are the halves of 10.1.0.0/20. */
+  async function start() {
+    const service = await startService();
+    const ips: string[] = [];
+    for (const [network, third] of [
+      ['low', 0],
+      ['high', 8],
+    ] as const) {
+      await service.add(`10.1.${third}.0/21`, network);
+      for (const ip of many((n) => `10.1.${third + Math.floor(n / 100)}.${2 + (n % 100)}`)) {
+        service.store.deliver({ type: 'ip_allocated', ...ELSEWHERE, network, ip, vm_id: `vm-${ips.push(ip)}` });
+      }
+    }
+    return { service, ips };
+  }
+
+  const split = (network: string) => (service: Service) =>
+    service.reshaping.split(SCOPE, network, { prefixLength: 22 }, COMMIT);
+  const merge = (service: Service) => service.reshaping.merge(SCOPE, 'low', { prefixLength: 20 }, COMMIT);
+  const move = (service: Service) => service.reshaping.move(SCOPE, 'low', 'blue', COMMIT);
+
+  for (const [name, change, filter, count] of [
+    ['a split of the network that it is in', split('low'), {}, 2 * MANY],
+    ['a split of a later network', split('high'), {}, 2 * MANY],
+    ['a merge', merge, {}, 2 * MANY],
+    ['a split of the network that it names', split('low'), { network: 'low' }, 400],
+    ['a move of the network that it names', move, { network: 'low' }, MANY],
+  ] as const) {
+    it(`lists each allocation once in spite of ${name}`, async () => {
+      const { service, ips } = await start();
+      const listed: string[] = [];
+      for await (const slice of service.listing.list(SCOPE, filter)) {
+        if (listed.length === 0) await finished(service, change(service));
+        listed.push(...slice.map(ipOf));
+      }
+      assert.equal(listed.length, count);
+      assert.deepEqual(listed, ips.slice(0, count));
+    });
+  }
+
+  it('lists a network once that has grown into the place of a deleted one', async () => {
+    const { service, ips } = await start();
+    const listed: string[] = [];
+    for await (const slice of service.listing.list(SCOPE, {})) {
+      if (listed.length === 0) {
+        await finished(service, service.networks.update(SCOPE, 'low', { drain: true }));
+        await finished(service, service.networks.remove(SCOPE, 'low', true));
+        await finished(service, service.reshaping.resize(SCOPE, 'high', { cidr: parseCidr('10.1.0.0/20')! }, COMMIT));
+      }
+      listed.push(...slice.map(ipOf));
+    }
+    assert.deepEqual(listed.slice(listed.indexOf(ips[MANY]!)), ips.slice(MANY));
   });
 });
