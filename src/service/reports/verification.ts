@@ -152,7 +152,8 @@ export class Verification {
     const types = ['ip_allocated', 'ip_released', 'ip_adopted'];
     const { id } = network; // the history then skips the records of other networks
     for await (const { event } of this.#options.history.search({ ip: network.ipAt(offset), network: id, types })) {
-      const now = network.byOffset(offset);
+      // A network that was split, merged, or moved keeps outdated allocations for a while.
+      const now = this.#options.transactions.local().find(id) === network ? network.byOffset(offset) : undefined;
       const isSame = now?.allocated_at === allocated_at && isSameVm(now.vm_id, vm_id);
       // What came before the network in its present form may be about another one.
       if (!isSame || (event.at ?? 0) <= Math.max(network.updated_at, allocated_at - 1)) return undefined;

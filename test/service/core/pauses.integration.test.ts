@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
+import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, ipOf, isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
 
@@ -117,5 +118,23 @@ describe('a read of networks that are replaced meanwhile', () => {
       listed.push(...slice.map(ipOf));
     }
     assert.deepEqual(listed.slice(listed.indexOf(ips[MANY]!)), ips.slice(MANY));
+  });
+
+  it('does not take a release after a move for a contradiction of the history', async (t) => {
+    const { service, ips } = await start();
+    const { store, verification } = service;
+    const late = 540; // the last allocation that is compared with the history
+    const released = { type: 'ip_released', ...ELSEWHERE, at: NOW + 1, network: 'low', vrf: 'blue' };
+    t.mock.method(store.history, 'search', async function* ({ ip }) {
+      if (ip !== ips[late]) return;
+      void move(service);
+      await untilCommit(service);
+      service.commit().succeed();
+      const event = { ...released, ip, vm_id: `vm-${late + 1}` };
+      store.deliver(event);
+      yield { event };
+    });
+    assert.deepEqual((await verification.run(SCOPE)).conflicts, []);
+    assert.equal(service.pool.network('low').count, MANY - 1);
   });
 });
