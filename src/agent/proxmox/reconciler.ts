@@ -94,7 +94,9 @@ export class Reconciler {
     if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.departed(id);
 
     const [only, twin] = relevant;
-    if (only && !twin && only.node === cluster.node && only.options.lock === undefined) {
+    // While a VM is being restored, its copy on another bridge is the only VM with its UUID.
+    const mayBeCopy = bound.length === 0 && cluster.vms.some(isBlank);
+    if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
       const { name } = only.options;
       if (name !== undefined) yield () => agent.rename(id, name);
       if (!active) yield* this.#newMacSteps(id, only, cluster);

@@ -64,6 +64,27 @@ describe('a Proxmox VM whose file is blank', () => {
       assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`]);
     });
   }
+
+  it('keeps its address during a restore although a copy on another bridge has its UUID', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.define(110, configOf({ link: 'isolated' }));
+    pve1.root.define(100, 'memory: 128\nlock: create');
+    await pve1.pass();
+    assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`]);
+  });
+});
+
+describe('a Proxmox VM with a new UUID', () => {
+  it('cannot use its MAC until no snapshot has the old UUID', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
+    await pve1.pass();
+    await assert.rejects(pve1.ipconfig('100'), { code: 'mac_taken' });
+    pve1.root.define(100, configOf({ uuid: 2 }));
+    await pve1.pass();
+    await pve1.ipconfig('100');
+    assert.deepEqual(await addresses(2), [`${macOf(1)} ${IP}`]);
+  });
 });
 
 describe('a changed NIC of a Proxmox VM', () => {
