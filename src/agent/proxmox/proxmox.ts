@@ -77,7 +77,10 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
 
   const stop = new AbortController();
   const watch = async () => {
-    for (; !stop.signal.aborted; await sleep(POLL_MS, stop.signal)) await reconcile();
+    while (!stop.signal.aborted) {
+      await reconcile();
+      await sleep(POLL_MS, stop.signal);
+    }
   };
   const watching = watch();
   return {
