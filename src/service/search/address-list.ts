@@ -1,5 +1,7 @@
 import { clipSpans, type Span } from '../../collections/span.ts';
+import { PoolError } from '../../errors.ts';
 import { parseRange } from '../../net/range.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import { predicateOf } from '../allocations/list-predicate.ts';
@@ -64,7 +66,7 @@ export class AddressList {
    *
    * @param text the ID, name, or CIDR of the network
    * @param isAbandoned whether nobody waits for the result any more
-   * @throws PoolError `network_not_found`, `ambiguous_vrf`
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; `conflict` if the network is replaced meanwhile
    */
   async *list(
     scope: Scope,
@@ -78,7 +80,9 @@ export class AddressList {
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
     const runsFrom = (first: bigint) => this.#find(scope, network, first, query.text);
+    const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
+      refuseReplaced(pool, network);
       let slice: Keyed<ListedRun>[] = [];
       for (const run of runsFrom(first)) {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
@@ -89,6 +93,7 @@ export class AddressList {
         yield slice;
         slice = [];
         await slicer.pause();
+        refuseReplaced(pool, network);
       }
       yield slice;
     }
@@ -129,4 +134,11 @@ function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[]
   return (range ? [range] : readPartOfAddress(text))
     .filter(({ family }) => family === cidr.family)
     .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)]);
+}
+
+/** A network is emptied once it has left the pool, so all its addresses would look free. @throws PoolError `conflict` */
+function refuseReplaced(pool: AddressSpace, network: Network): void {
+  if (pool.find(network.id) === network) return;
+  const text = `Network ${network.id} was split, merged, moved, or deleted while it was listed: repeat the request`;
+  throw new PoolError('conflict', text, { network: network.id });
 }

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
-import { ELSEWHERE, ipOf, isPending, requestOf, SCOPE, startService } from '../../support/service.ts';
+import { ELSEWHERE, ipOf, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
 
 type Service = Awaited<ReturnType<typeof startService>>;
 
@@ -118,6 +118,14 @@ describe('a read of networks that are replaced meanwhile', () => {
       listed.push(...slice.map(ipOf));
     }
     assert.deepEqual(listed.slice(listed.indexOf(ips[MANY]!)), ips.slice(MANY));
+  });
+
+  it('ends a list of all addresses rather than show allocated ones as free', async () => {
+    const { service } = await start();
+    const slices = service.addressList.list(SCOPE, 'low', {});
+    await slices.next();
+    await finished(service, split('low')(service));
+    await rejects(slices.next(), 'conflict');
   });
 
   it('does not take a release after a move for a contradiction of the history', async (t) => {
