@@ -113,9 +113,9 @@ export class Reclaim {
     if (unsafe !== undefined && !dryRun) {
       throw new PoolError('unsafe_reconcile', unsafe, { field: 'live', checked, missing: missing.length });
     }
+    const slicer = new TimeSlicer();
     if (!dryRun) {
       const now = this.#transactions.now();
-      const slicer = new TimeSlicer();
       const due = await slicer.filter(missing, (one) => judge(one, request, now).due);
       const action = { ...releaseOf(request), size: due.length, digest: await digestOfAll(due, slicer) };
       const ips = await slicer.run(
@@ -132,7 +132,7 @@ export class Reclaim {
           ? await this.#note(scope, some, request)
           : some.map((one) => ({ ...judge(one, request, now), released: false }))),
       );
-      await new Promise(setImmediate);
+      await slicer.pause();
     }
     if (unsafe !== undefined) return { checked, missing: found, unsafe };
     for (let i = 0; i < back.length; i += this.#atOnce) await this.#clear(scope, back.slice(i, i + this.#atOnce));

@@ -48,8 +48,8 @@ export interface ImportResult extends ImportSummary {
   readonly withMac: readonly LocatedAllocation[];
 }
 
-/** Rows that are decided between two turns of the event loop: a few milliseconds of work. */
-const SLICE = 200;
+/** The cost of reading or deciding a row; see {@link TimeSlicer.isDue}. */
+const ROW = 20;
 
 interface Run<R> {
   readonly scope: Scope;
@@ -91,14 +91,17 @@ export class Imports {
   }
 
   async #run<R>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
-    const rows = await read(all);
+    const rows: R[] = [];
+    await new TimeSlicer().each(all, (row) => rows.push(row), ROW); // each is checked when it is read
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
     const { summary, removed } = await this.#commit(run, async (draft, access) => {
-      for (const [index, row] of rows.entries()) {
+      const slicer = new TimeSlicer();
+      for (const row of rows) {
         draft.add(row);
-        if (index % SLICE !== SLICE - 1) continue;
-        await (draft.reserved ? access.share(draft.reserved, nextTurn) : nextTurn());
+        if (!slicer.isDue(ROW)) continue;
+        const { reserved } = draft;
+        await (reserved ? access.share(reserved, () => slicer.pause()) : slicer.pause());
       }
       const { summary, removed, reserved } = draft;
       const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
@@ -146,15 +149,6 @@ export class Imports {
     return network && allocation ? [{ network, allocation }] : [];
   }
 }
-
-/** Reads rows in slices, because each is checked when it is read. */
-async function read<R>(all: Iterable<R>): Promise<R[]> {
-  const rows: R[] = [];
-  for (const row of all) if (rows.push(row) % SLICE === 0) await nextTurn();
-  return rows;
-}
-
-const nextTurn = () => new Promise(setImmediate);
 
 /** The error of a part, with how far the import has come. */
 function interrupted(error: unknown, imported: number, of: number): unknown {
