@@ -32,7 +32,7 @@ export class Connections {
 
   #closeOldest(newest: Socket): void {
     for (const socket of this.#open) {
-      if (socket !== newest && hasRequest(socket)) continue;
+      if (socket !== newest && pendingResponse(socket)) continue;
       this.#open.delete(socket);
       socket.destroy();
       return;
@@ -40,7 +40,12 @@ export class Connections {
   }
 }
 
-/** Whether a response is due. Node has no public way to ask. */
-function hasRequest(socket: Socket): boolean {
-  return Boolean((socket as { _httpMessage?: ServerResponse | null })._httpMessage);
+/** The response that is due on a connection. Node has no public way to ask. */
+export function pendingResponse(socket: Socket): ServerResponse | undefined {
+  return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
+}
+
+/** Whether the client has sent its whole request, and has taken everything that was written to it. */
+export function isWaitingForServer(socket: Socket): boolean {
+  return pendingResponse(socket)?.req.complete === true && socket.writableLength === 0;
 }

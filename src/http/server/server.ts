@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../errors.ts';
 import { browserHeaders } from '../browser.ts';
-import { Connections, MAX_CONNECTIONS } from './connections.ts';
+import { Connections, isWaitingForServer, MAX_CONNECTIONS, pendingResponse } from './connections.ts';
 import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
@@ -20,7 +20,7 @@ const LIMITS = {
 } as const;
 /** Connections that the kernel accepts while this process is busy, as when many VMs start at once. */
 const BACKLOG = 4096;
-/** A client that neither sends nor reads for this long is disconnected. */
+/** A client that neither sends nor reads for this long is disconnected, unless it is waiting for a response. */
 const STALLED_MS = 30_000;
 /** How long a shutdown waits for active requests. The whole shutdown takes at most 8 s. */
 const DRAIN_MS = 6_000;
@@ -89,7 +89,9 @@ function serverOf(
     refuse(socket, ids.next(), 405, 'Method Not Allowed', noProxyError()),
   );
   const connections = new Connections(server, secure ? 'secureConnection' : 'connection', mostConnections);
-  server.setTimeout(stalledMs);
+  server.setTimeout(stalledMs, (socket) => {
+    if (!isWaitingForServer(socket)) socket.destroy();
+  });
   server.on('clientError', (cause: ParseError, socket: Socket) => refuseUnreadable(cause, socket, ids));
   return { server, connections };
 }
@@ -129,7 +131,7 @@ function refuseUnreadable(cause: ParseError, socket: Socket, ids: RequestIds): v
     return;
   }
   // An earlier request on this connection must be responded to first, or the client would take this response for its own.
-  const earlier = (socket as { _httpMessage?: ServerResponse | null })._httpMessage;
+  const earlier = pendingResponse(socket);
   if (earlier?.req.complete) {
     earlier.once('finish', () => refuseUnreadable(cause, socket, ids));
     return;

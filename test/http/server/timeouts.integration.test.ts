@@ -69,3 +69,13 @@ describe('a client that does not read', () => {
     assert.equal(await (await fetch(server.url + LIST)).text(), whole);
   });
 });
+
+describe('a client that waits for a long report', () => {
+  it('stays connected', async (t) => {
+    const answer = ({ socket }: IncomingMessage, response: ServerResponse) =>
+      socket.once('timeout', () => setImmediate(() => response.end('done')));
+    const server = await listen(answer, '127.0.0.1', 0, { stalledMs: 1000 });
+    t.after(() => server.close());
+    assert.equal(await (await fetch(server.url)).text(), 'done');
+  });
+});
