@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { Semaphore } from 'async-mutex';
 import type { Recorded } from '../service/history/history.ts';
 import { backoffMs, sleep } from '../retry.ts';
@@ -64,6 +65,7 @@ export class Delivery {
 
   constructor(options: DeliveryOptions) {
     this.#options = options;
+    setMaxListeners(0, this.#abort.signal); // each network may be waiting for its next attempt
   }
 
   /** @returns resolves when there is room for more; undefined: at once */

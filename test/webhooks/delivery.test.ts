@@ -42,6 +42,20 @@ describe('a message that a webhook keeps refusing', () => {
   });
 });
 
+describe('a webhook that is down', () => {
+  it('causes no warning of Node.js, however many networks have messages for it', async (t) => {
+    const warn = t.mock.method(process, 'emitWarning', () => undefined);
+    const send = t.mock.fn(() => Promise.reject(new Error('refused')));
+    const delivery = new Delivery({ send, giveUp: () => Promise.resolve(), now: () => 0, random: () => 0.5 });
+    for (let n = 0; n < 20; n++)
+      void delivery.add([{ id: String(n), event: { type: 'ip_allocated', network: `net-${n}`, at: 0 } }]);
+    for (let step = 0; step < 500; step++) await Promise.resolve();
+    warn.mock.restore();
+    delivery.close();
+    assert.deepEqual([send.mock.callCount(), warn.mock.callCount()], [20, 0]);
+  });
+});
+
 describe('Retry-After', () => {
   it('is read as seconds or as a date', async (t) => {
     const now = Math.floor(Date.now() / 1000) * 1000;
