@@ -18,6 +18,7 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/proxmox/cluster.integration.test.ts',
     'test/integration/netbox/clients.integration.test.ts',
     'test/service/core/large-changes.integration.test.ts',
+    'test/service/core/pauses.integration.test.ts',
     'test/dnsmasq/load.integration.test.ts',
     'test/dnsmasq/dhcp.integration.test.ts',
     'test/compose/dnsmasq.integration.test.ts',
