@@ -5,14 +5,22 @@ export const HOOK_SETTINGS_PATH = '/etc/ippool/hook.conf';
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot', "'": 'apos' };
 
-/** The hook's settings, in shell syntax. They tell it which domains cannot start without the agent. */
-export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' | 'bindings'>): string {
+/** The one setting that an operator adds. */
+const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
+
+/**
+ * The hook's settings, in shell syntax. They tell it which domains cannot start without the agent.
+ *
+ * @param installed the text of the current file, whose time to wait is kept
+ */
+export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' | 'bindings'>, installed = ''): string {
   const names = (key: 'libvirt_network' | 'bridge') => bindings.flatMap((binding) => binding[key] ?? []);
   return [
     '# Settings of the hook, which ippool setup derives from those of the agent.',
     `IPPOOL_HOOK_SOCKET=${quoted(socket)}`,
     `IPPOOL_HOOK_NETWORKS=${quoted(names('libvirt_network').map(asInXml).join('\n'))}`,
     `IPPOOL_HOOK_BRIDGES=${quoted(names('bridge').map(asInXml).join('\n'))}`,
+    ...(WAIT.exec(installed) ?? []),
     '',
   ].join('\n');
 }
@@ -20,7 +28,7 @@ export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' 
 /** Whether an installed file has these settings. Its heading does not count. */
 export function matchesHookSettings(text: string, settings: Pick<AgentSettings, 'socket' | 'bindings'>): boolean {
   const withoutHeading = (each: string) => each.replace(/^#.*\n/, '');
-  return withoutHeading(text) === withoutHeading(hookSettings(settings));
+  return withoutHeading(text) === withoutHeading(hookSettings(settings, text));
 }
 
 /** The hook searches the XML for a name, so the name must be escaped exactly as libvirt does it. */

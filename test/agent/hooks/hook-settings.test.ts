@@ -13,6 +13,12 @@ describe('an installed hook.conf', () => {
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
   });
 
+  it('keeps the time to wait that an operator has added', () => {
+    const text = `${hookSettings(settingsOf('lan'))}IPPOOL_HOOK_WAIT=30\n`;
+    assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
+    assert.match(hookSettings(settingsOf('dmz'), text), /'dmz'\n.*\nIPPOOL_HOOK_WAIT=30\n$/);
+  });
+
   it('does not match other networks, even if their names look like comments', () => {
     const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
     assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);

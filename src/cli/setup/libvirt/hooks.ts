@@ -28,7 +28,7 @@ export function planHooks(settings: AgentSettings): Plan {
     reloadDaemons();
   };
   const steps = [
-    ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings)),
+    ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, textOf(HOOK_SETTINGS_PATH))),
     ...replaced.map((name) => moveStep(join(FOLDER, name), join(REPLACED, name))),
     ...(HOOK_PATHS.every(isCurrentHook) ? [] : [{ text: `Install ${HOOK_PATHS.join(' and ')}`, run: install }]),
   ];
