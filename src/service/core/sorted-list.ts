@@ -1,4 +1,4 @@
-import { TopK } from '../../collections/top-k.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 /** The place of an entry in a sorted list: its value, and a text that no other entry has. An empty value comes last in both orders. */
 export type SortKey = readonly [value: string | number, id: string];
@@ -15,8 +15,10 @@ export interface SortedPage {
   readonly limit?: number | undefined;
 }
 
-/** Entries that are sorted at once; that takes some milliseconds. */
+/** Entries that one pass over a list finds. */
 const MOST = 10_000;
+/** Sorted entries that the caller gets in one turn of the event loop. */
+const SLICE = 250;
 
 /**
  * Sorts a list of any length without holding it in memory: each pass over the list finds the next entries. A page continues after
@@ -28,16 +30,29 @@ export async function* sortList<Entry>(
   list: () => AsyncIterable<readonly Keyed<Entry>[]>,
   direction: 'ascending' | 'descending',
   { after, limit = MOST }: SortedPage,
+  slicer = new TimeSlicer(),
 ): AsyncGenerator<Keyed<Entry>[]> {
   const compare = comparerFor(direction === 'ascending' ? 1 : -1);
   const count = Math.min(limit, MOST) + 1; // one more shows that there is a next page
+  const firstOf = async (entries: readonly Keyed<Entry>[]) =>
+    (await slicer.sort(entries, (a, b) => compare(a.key, b.key))).slice(0, count);
   for (let last = after; ;) {
-    const first = new TopK<SortKey, Keyed<Entry>>(count, compare);
+    let found: Keyed<Entry>[] = [];
+    let bound: SortKey | undefined; // only what comes before it can be among the first
     for await (const slice of list()) {
-      for (const keyed of slice) if (!last || compare(keyed.key, last) > 0) first.add(keyed.key, keyed);
+      for (const keyed of slice) {
+        const { key } = keyed;
+        if ((!last || compare(key, last) > 0) && (!bound || compare(key, bound) < 0)) found.push(keyed);
+      }
+      if (found.length < 2 * count) continue;
+      found = await firstOf(found);
+      bound = found.at(-1)?.key;
     }
-    const found = first.sorted();
-    yield found;
+    found = await firstOf(found);
+    for (let start = 0; start < found.length; start += SLICE) {
+      if (start > 0) await slicer.pause();
+      yield found.slice(start, start + SLICE);
+    }
     if (found.length < count) return;
     last = found.at(-1)?.key;
   }

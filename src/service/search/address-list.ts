@@ -99,7 +99,7 @@ export class AddressList {
     }
     const { first } = network.assignable.space;
     if (sort === 'ip') yield* slicesFrom(after ? BigInt(`0x${after[1]}`) - network.origin + 1n : first);
-    else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query);
+    else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query, slicer);
   }
 
   /** The runs from an offset on that a search finds. */

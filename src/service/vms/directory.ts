@@ -49,6 +49,9 @@ interface VmDirectoryOptions {
   readonly transactions: Transactions;
 }
 
+/** A list reads a VM with up to this many addresses again at each of them, which saves remembering all VMs. */
+const FEW_ADDRESSES = 8;
+
 /** The use cases that read VMs. */
 export class VmDirectory {
   readonly #finder: VmFinder;
@@ -124,9 +127,13 @@ export class VmDirectory {
       (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
       (text === undefined || mentions(allocation, text)) &&
       (!containing || isPlacedIn(network, allocation, { containing }));
+    const large = new Set<string>(); // these VMs are listed by now, on this page or an earlier one
     for await (const slice of this.#listing.list(scope, { ...filter, text, containing })) {
       yield slice.filter(matches).flatMap((located) => {
-        const allocations = this.#current(scope, { vmId: located.allocation.vm_id, vrf });
+        const vmId = located.allocation.vm_id;
+        if (vmId === '' || large.has(vmId)) return [];
+        const allocations = this.#current(scope, { vmId, vrf });
+        if (allocations.length > FEW_ADDRESSES) large.add(vmId);
         const first = allocations.find(matches);
         return first && isSameAllocation(first, located) ? [{ first: located, allocations }] : [];
       });

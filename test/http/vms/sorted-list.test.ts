@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Vm } from '../../../src/api/schemas/vms.ts';
+import { Network } from '../../../src/pool/network.ts';
 import { startSite } from '../../support/site.ts';
 
 async function startVms() {
@@ -37,6 +38,15 @@ describe('GET /api/v1/vms', () => {
     const link = (await get('/vms?sort=name&limit=1')).get('Link') ?? '';
     await remove('/vms/mail');
     assert.equal(await ids(/\?([^>]+)>/.exec(link)?.[1] ?? ''), 'b');
+  });
+
+  it('reads the addresses of a VM once, however many it has, and none for an address without a VM', async (t) => {
+    const { give, ids } = await startVms();
+    for (let n = 0; n < 20; n++) await give({ network: 'storage', vm_id: 'router', nic: `eth${n}` });
+    const { mock } = t.mock.method(Network.prototype, 'ofVm');
+    assert.equal(await ids('sort=name'), 'mail router b a');
+    const readsOf = (id: string) => mock.calls.filter((call) => call.arguments[0] === id).length;
+    assert.deepEqual([readsOf('router'), readsOf('')], [readsOf('mail'), 0]);
   });
 
   it("has the host name of an address only if it is not the VM's", async () => {
