@@ -67,6 +67,30 @@ describe("the list of a network's addresses", () => {
     assert.deepEqual([hostname, mac], ['new-name', null]);
   });
 
+  it('neither edits nor releases an address that has moved to another VM since it was shown', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.180.2.0/28' });
+    const floating = { network, ip: '10.180.2.5', nic: 'vip', floating: true };
+    const { id } = await client.allocations.create({ ...floating, vm_id: 'lb-1' });
+    const { page } = await open(`#/networks/${network}`);
+    const { form, row, type, select, selection } = networkPage(page);
+    await select('10.180.2.5');
+    await selection('Release').click();
+    await client.allocations.create({ ...floating, vm_id: 'lb-2' });
+    await row('lb-2').waitFor();
+    assert.match(await form.refusal('Release'), /10\.180\.2\.5 has moved from lb-1 to lb-2/);
+    await form.submit('Cancel');
+    assert.equal(await selection('Release').count(), 0);
+
+    await page.route('**/addresses?*', (route) => route.abort()); // the list goes stale
+    await type('host name of 10.180.2.5', 'of-lb-2');
+    await client.allocations.create({ ...floating, vm_id: 'lb-3' });
+    await page.keyboard.press('Enter');
+    await row('lb-2').getByText('has moved from lb-2 to lb-3').waitFor();
+    const { vm_id, hostname } = await client.allocations.get(id);
+    assert.deepEqual([vm_id, hostname], ['lb-3', '']);
+  });
+
   it('is searched, sorted, and paged by the service, in a /64', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.stop());

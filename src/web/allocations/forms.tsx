@@ -3,6 +3,7 @@ import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { Command, Dialog, Field, Time } from '../parts.tsx';
 import { addressesOf } from './addresses.ts';
 import { DryRun, isGone } from './dry-run.tsx';
+import { withSameOwner } from './same-owner.ts';
 
 interface FormProps {
   readonly client: Client;
@@ -12,12 +13,13 @@ interface FormProps {
 
 /** Changes one after the other. Those that are gone are done: so it can be repeated after an error. */
 async function each(
+  client: Client,
   allocations: readonly NetworkAllocation[],
   change: (allocation: NetworkAllocation) => Promise<unknown>,
 ): Promise<void> {
   for (const allocation of allocations) {
     try {
-      await change(allocation);
+      await change(await withSameOwner(client, allocation));
     } catch (error) {
       if (!isGone(error)) throw error;
     }
@@ -35,7 +37,7 @@ export function Release({ client, allocations, onClose }: FormProps) {
       action="Release"
       isDangerous
       onClose={onClose}
-      onSubmit={() => each(allocations, ({ id }) => client.allocations.release(id))}
+      onSubmit={() => each(client, allocations, ({ id }) => client.allocations.release(id))}
     >
       <DryRun
         of={allocations}
@@ -64,7 +66,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
       title={titleOf('Renew', allocations)}
       action="Renew"
       onClose={onClose}
-      onSubmit={() => each(allocations, ({ id }) => client.allocations.renew(id, body))}
+      onSubmit={() => each(client, allocations, ({ id }) => client.allocations.renew(id, body))}
     >
       <Field label="Hours from now" value={hours} onInput={setHours} placeholder="as long as before" />
       <DryRun
@@ -102,7 +104,7 @@ export function AddTag({ client, allocations, onClose }: FormProps) {
       title={titleOf('Tag', allocations)}
       action="Add"
       onClose={onClose}
-      onSubmit={() => each(allocations, (one) => client.allocations.update(one.id, { tags: tagsOf(one) }))}
+      onSubmit={() => each(client, allocations, (one) => client.allocations.update(one.id, { tags: tagsOf(one) }))}
     >
       <Field label="Tag" value={text} onInput={setText} placeholder="rack-7" isRequired />
       <DryRun

@@ -1,5 +1,6 @@
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
+import { withSameOwner } from '../../allocations/same-owner.ts';
 import { amount, Time } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import type { Column } from '../../table/column.ts';
@@ -42,7 +43,10 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
         <Editable
           name={`${noun} of ${ip}`}
           value={allocation[name] ?? ''}
-          save={(value) => editor.allocations.update(allocation.id, { [name]: value })}
+          save={async (value) => {
+            await withSameOwner(editor, allocation);
+            await editor.allocations.update(allocation.id, { [name]: value });
+          }}
         />
       ) : (
         allocation?.[name]

@@ -84,7 +84,8 @@ export function AddressList({ client, live, route, can, network, onOpen }: ListP
         columns={[...columnsOf(can('operate') ? client : undefined), actions]}
         filters={FILTERS}
         load={({ filters, ...place }) => client.networks.addresses(id, { ...searchQuery(filters), ...place })}
-        keyOf={({ ip, allocation }) => allocation?.id ?? ip}
+        // With the VM, so that a selection or an open field does not follow an address that moves.
+        keyOf={({ ip, allocation }) => (allocation ? `${allocation.id} ${allocation.vm_id ?? ''}` : ip)}
         lookOf={({ state }) => state}
         concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}
         path={`/api/v1/networks/${id}/addresses${search === '' ? '' : `?${search}`}`}

@@ -1,0 +1,15 @@
+import type { Client, NetworkAllocation } from '../../client/client.ts';
+import { addressesOf } from './addresses.ts';
+
+/**
+ * Reads an allocation again before it is changed. Its ID stays when it moves to another VM, as a floating address does.
+ *
+ * @param shown as the user saw it
+ * @throws Error if it belongs to another VM by now
+ */
+export async function withSameOwner(client: Client, shown: NetworkAllocation): Promise<NetworkAllocation> {
+  const current = await client.allocations.get(shown.id);
+  if (current.vm_id === shown.vm_id) return current;
+  const move = `from ${shown.vm_id ?? 'no VM'} to ${current.vm_id ?? 'no VM'}`;
+  throw new Error(`${addressesOf(shown)} has moved ${move}, so it was not changed: load the page again, and check it`);
+}
