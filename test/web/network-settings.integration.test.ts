@@ -118,6 +118,23 @@ describe('the form of a network', () => {
     });
   });
 
+  it('keeps the sticky period, and asks before it replaces what somebody else has changed', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.152.0.0/24', sticky_seconds: 604_800 });
+    const { page } = await open(`#/networks/${id}`);
+    const { form, press } = networksPage(page);
+    await press('Edit');
+    await page.getByLabel('Sticky addresses').uncheck();
+    await page.getByLabel('Sticky addresses').check();
+    assert.equal(await page.locator('[name=sticky_seconds]').inputValue(), '7 days');
+    await form.fill({ Excluded: '10.152.0.5' });
+    await client.networks.update(id, { excluded: ['10.152.0.9'], mtu: 9000 });
+    assert.match(await form.refusal('Save'), /Somebody else has changed "Excluded addresses" to 10\.152\.0\.9\./);
+    await form.submit('Save', { Excluded: '10.152.0.5, 10.152.0.9' });
+    const { excluded, mtu, sticky_seconds } = await client.networks.get(id);
+    assert.deepEqual([excluded, mtu, sticky_seconds], [['10.152.0.5', '10.152.0.9'], 9000, 604_800]);
+  });
+
   it("lets a template override its defaults, adds a container, and shows the API's warnings", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-templates-'));
     t.after(() => rmSync(folder, { recursive: true }));

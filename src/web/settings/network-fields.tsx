@@ -27,7 +27,9 @@ export function useNetworkFields(client: Client, network?: Network) {
   const [typedPools, setPools] = useState<readonly Texts[]>();
   const [isContainer, setContainer] = useState(network?.kind === 'container');
   const set = (more: Texts) => setTyped((before) => ({ ...before, ...more }));
-  const texts = { ...(network ? currentTexts(network) : defaultsFor(typed)), ...typed };
+  const untouched = network ? currentTexts(network) : defaultsFor(typed);
+  const texts = { ...untouched, ...typed };
+  const stickyPeriod = isSticky(untouched) ? untouched.sticky_seconds : STICKY;
   const pools = typedPools ?? network?.pools?.map((pool) => textsOf(POOL_SETTINGS, pool)) ?? [];
   const [chosenSubnet, subnetFields] = useSubnet(client, undefined, { texts, onInput: set });
   const mayRealize = hasClouds && !isContainer && !network?.realization;
@@ -73,8 +75,8 @@ export function useNetworkFields(client: Client, network?: Network) {
         <Check
           label="Sticky addresses"
           hint="A VM that is released and returns gets its old address again, if that is still free."
-          isChecked={(parseDuration(texts.sticky_seconds ?? '') ?? 0) > 0}
-          onChange={(isOn) => set({ sticky_seconds: isOn ? STICKY : '0' })}
+          isChecked={isSticky(texts)}
+          onChange={(isOn) => set({ sticky_seconds: isOn ? stickyPeriod : '0' })}
         />
       )}
       {!network && (
@@ -105,6 +107,10 @@ export function useNetworkFields(client: Client, network?: Network) {
     </div>
   );
   return [request, fields] as const;
+}
+
+function isSticky({ sticky_seconds = '' }: Texts): boolean {
+  return (parseDuration(sticky_seconds) ?? 0) > 0;
 }
 
 function currentTexts(network: Network): Texts {
