@@ -60,6 +60,25 @@ describe('the pages of VMs', () => {
     await history.getByText('released by').waitFor();
     await assertAccessible(page);
   });
+
+  it('tell apart the VMs that have one ID in several VRFs', async () => {
+    const { client, open } = await consoleSite();
+    for (const [index, vrf] of ['twin-a', 'twin-b'].entries()) {
+      const { id: network } = await client.networks.add({ cidr: '10.181.2.0/28', vrf });
+      await client.allocations.create({ network, vm_id: 'twin', nic: 'eth0', ip: `10.181.2.${index + 5}` });
+    }
+    const { page } = await open('#/vms/twin');
+    const { link, shows, config, act } = vmPage(page);
+    await link('twin-b').click();
+    await config.getByText('10.181.2.6').waitFor();
+    await act('Release all addresses', 'Release');
+    await shows('No VM with this ID has an address');
+    const { nics } = await client.vms.get('twin');
+    assert.deepEqual(
+      nics.flatMap(({ addresses }) => addresses.map(({ vrf }) => vrf)),
+      ['twin-a'],
+    );
+  });
 });
 
 describe('the page of hypervisors', () => {
@@ -85,9 +104,10 @@ describe('the page of hypervisors', () => {
     await page.reload();
     await pressIn('hv-ill', 'Declare dead');
     await page.unroute('**/hosts');
-    await client.hosts.declareDead('hv-ill', { force: true });
+    await page.route('**/declare-dead', (route) => route.continue({ url: `${route.request().url()}?force=true` }));
     await form.dialog.getByRole('checkbox').check();
     await form.submit('Declare dead');
+    assert.equal((await client.hosts.get('hv-ill')).status, 'dead');
     await actOn('hv-ill', 'Remove');
     await row('hv-ill').waitFor({ state: 'detached' });
     await link('hv-well').click();

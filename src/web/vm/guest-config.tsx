@@ -19,12 +19,19 @@ const FORMATS = {
   env: 'Shell variables',
 } as const satisfies Record<ConfigFormat, string>;
 
+interface ConfigProps extends Pick<PageProps, 'route'> {
+  readonly vm: Vm;
+  /** Undefined: in all VRFs. */
+  readonly vrf: string | undefined;
+}
+
 /** The network configuration of a VM's guest, in the format that the URL selects. */
-export function GuestConfig({ route, vm }: Pick<PageProps, 'route'> & { readonly vm: Vm }) {
+export function GuestConfig({ route, vm, vrf }: ConfigProps) {
   // cloud-init finds a NIC by its MAC or its name.
   const usual = vm.nics.every(({ name, mac }) => name !== '' || mac !== null) ? 'cloud-init' : 'env';
   const format = CONFIG_FORMATS.find((each) => each === route.query.get('format')) ?? usual;
-  const path = `/api/v1/vms/${encodeURIComponent(vm.vm_id)}/config?format=${format}`;
+  const search = new URLSearchParams({ format, ...(vrf !== undefined && { vrf }) }).toString();
+  const path = `/api/v1/vms/${encodeURIComponent(vm.vm_id)}/config?${search}`;
   const { value, error } = useLoaded(undefined, () => loadConfig(path), [path, JSON.stringify(vm)]);
   const config = error === undefined && value?.path === path ? value : undefined;
   return (
