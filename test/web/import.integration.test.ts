@@ -86,6 +86,31 @@ describe('the import page', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('keeps the meanings of the columns when another sheet is left out, and reads at least one sheet', async (t) => {
+    const { client, page, choose, meaningOf, press, shows } = await start(t);
+    const sheets = {
+      Live: [
+        ['IP address', 'Wer'],
+        ['10.6.0.5', 'web1'],
+      ],
+      Old: [
+        ['IP address', 'Was'],
+        ['10.6.0.6', 'gone'],
+      ],
+    };
+    await choose('site.xlsx', workbookOf(sheets));
+    await meaningOf('Wer').selectOption('vm_id');
+    await meaningOf('Was').selectOption('description');
+    await page.getByText('dates, VRF names').click();
+    await page.getByLabel('Read the sheet "Old"').uncheck();
+    await shows('Would import 0 networks and 1 allocation');
+    assert.equal(await meaningOf('Wer').inputValue(), 'vm_id');
+    await page.getByLabel('Read the sheet "Live"').click();
+    await press('Import');
+    await shows('Imported 0 networks and 1 allocation');
+    assert.equal((await client.vms.get('web1')).vm_id, 'web1');
+  });
+
   it('says what is wrong with a file, and offers the remedy', async (t) => {
     const { client, page, choose, meaningOf, importButton, shows } = await start(t);
     await choose('old.xls', Buffer.from([0xd0, 0xcf, 0x11, 0xe0]));

@@ -1,5 +1,7 @@
 import { useState } from 'preact/hooks';
+import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
+import type { Table } from '../../input/table.ts';
 import { Check, Field, Select, shellQuoted } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';
@@ -8,13 +10,14 @@ const ORDERS = { '': 'Automatic', dmy: 'Day, month, year', mdy: 'Month, day, yea
 
 interface OptionsProps {
   readonly choices: ImportChoices;
-  /** The names of the sheets of a workbook. */
-  readonly sheets: readonly string[];
+  /** Of a workbook: one for each sheet. */
+  readonly tables: readonly Table[];
   readonly onChange: (change: Partial<ImportChoices>) => void;
 }
 
 /** The choices that most files do not need. */
-export function Options({ choices, sheets, onChange }: OptionsProps) {
+export function Options({ choices, tables, onChange }: OptionsProps) {
+  const sheets = tables.flatMap(({ sheet }) => sheet ?? []);
   const { dates, skipsUnnamed, isStrict } = choices;
   const [vrfs, setVrfs] = useState('');
   const rename = (text: string) => {
@@ -28,8 +31,13 @@ export function Options({ choices, sheets, onChange }: OptionsProps) {
   const read = choices.sheets.length === 0 ? sheets : choices.sheets;
   const toggle = (sheet: string, isOn: boolean) => {
     const next = sheets.filter((each) => (each === sheet ? isOn : read.includes(each)));
+    const headers = tables.filter((table) => next.includes(table.sheet ?? '')).map(({ header }) => header.cells);
     // A choice goes with its sheet, because the importer refuses one for a column that it does not read.
-    onChange({ sheets: next.length === sheets.length ? [] : next, columns: [] });
+    const columns = choices.columns.filter((choice) =>
+      headers.some((cells) => cells.some((heading, index) => isChoiceOf(choice, heading, index))),
+    );
+    // The last sheet stays, because an empty list means all sheets.
+    onChange(next.length === 0 ? {} : { sheets: next.length === sheets.length ? [] : next, columns });
   };
   return (
     <div class="folds">

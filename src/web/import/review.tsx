@@ -77,7 +77,7 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
         <h2>How the file is understood</h2>
         <fieldset disabled={isRunning || isDone}>
           <Understanding preview={preview} choices={choices} onChange={change} />
-          <Options choices={choices} sheets={preview.tables.flatMap(({ sheet }) => sheet ?? [])} onChange={change} />
+          <Options choices={choices} tables={preview.tables} onChange={change} />
         </fieldset>
       </section>
       <section aria-busy={isChecking || isRunning}>
