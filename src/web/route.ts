@@ -9,10 +9,11 @@ export interface Route {
 
 export function routeOf(hash: string): Route {
   const [path = '', search] = hash.replace(/^#\/?/, '').split('?');
-  const [page = '', id] = path.split('/');
+  const [page = '', ...rest] = path.split('/');
+  const id = rest.join('/').replace(/\/$/, ''); // a typed CIDR has a slash
   const query = new URLSearchParams(search);
   try {
-    return { page, id: id === undefined ? undefined : decodeURIComponent(id), query };
+    return { page, id: id === '' ? undefined : decodeURIComponent(id), query };
   } catch {
     return { page, id: undefined, query, isMalformed: true };
   }
