@@ -186,6 +186,7 @@ export class Transport {
     accept: string,
     signal: AbortSignal,
   ): Promise<FetchResponse> {
+    refuseDotSegment(path);
     const { query = {}, body, headers } = call;
     const init: FetchInit = {
       method,
@@ -214,6 +215,14 @@ export class Transport {
     if (this.#onWarning) for (const text of warningsOf(response)) this.#onWarning(text);
     return response;
   }
+}
+
+/** No encoding keeps `.` or `..` in a URL, so the request for `web/reservations/..` would reach the network. @throws ApiError */
+function refuseDotSegment(path: string): void {
+  const segment = /^[^?]*\/(\.\.?)(?:[/?]|$)/.exec(path)?.[1];
+  if (segment === undefined) return;
+  const error = `"${segment}" is not a valid ID or name: check it`;
+  throw new ApiError({ error, code: 'invalid_request', status: 400, details: {}, request_id: '' });
 }
 
 /** Loads Node's HTTP client only when it is needed, so that the client also runs in a browser. */
