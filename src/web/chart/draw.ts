@@ -16,6 +16,13 @@ export interface Series {
 export type Colors = Readonly<Record<'accent' | 'band' | 'quiet' | 'line' | 'bad', string>>;
 
 const SHORT = { notation: 'compact', maximumFractionDigits: 1 } as const;
+/** In seconds. */
+const DAY = 86_400;
+/** The distances between two ticks that an axis can choose from. Counts have no fractions, and daily values no hours. */
+const COUNT_STEPS: readonly number[] = Array.from({ length: 20 }, (_, power) =>
+  [1, 2, 5].map((digit) => digit * 10 ** power),
+).flat();
+const DAY_STEPS: readonly number[] = [1, 2, 3, 5, 7, 14, 30, 60, 90, 180, 365].map((days) => days * DAY);
 
 /**
  * Draws the use of a network over time. This module is loaded when a reader sees the first chart.
@@ -34,7 +41,7 @@ export function drawChart(
   const line = { points: { show: false } };
   return new UPlot(
     {
-      ...frameOf(parent, colors, top, onPoint),
+      ...frameOf(parent, colors, { times, top }, onPoint),
       series: [
         {},
         { ...line, stroke: colors.accent, width: 2 },
@@ -57,7 +64,7 @@ interface Line {
   readonly dash: readonly number[];
 }
 
-/** Draws several lines. @param times seconds since 1970, ascending */
+/** Draws several lines of daily values. @param times seconds since 1970, ascending */
 export function drawLines(
   parent: HTMLElement,
   times: readonly number[],
@@ -73,38 +80,57 @@ export function drawLines(
     points: { show: times.length === 1 },
   }));
   return new UPlot(
-    { ...frameOf(parent, colors, top, onPoint), series: [{}, ...series] },
+    { ...frameOf(parent, colors, { times, timeSteps: DAY_STEPS, top }, onPoint), series: [{}, ...series] },
     [[...times], ...lines.map(({ values }) => [...values])],
     parent,
   );
 }
 
+/** What the axes must cover. */
+interface Extent {
+  readonly times: readonly number[];
+  /** Absent: any, down to minutes. */
+  readonly timeSteps?: readonly number[];
+  readonly top: number;
+}
+
 function frameOf(
   parent: HTMLElement,
   colors: Pick<Colors, 'quiet' | 'line'>,
-  top: number,
+  { times, timeSteps, top }: Extent,
   onPoint: (index: number | undefined) => void,
 ): Omit<UPlot.Options, 'series'> {
+  const only = times.length === 1 ? times[0] : undefined;
   const axis = { stroke: colors.quiet, grid: { stroke: colors.line, width: 1 }, ticks: { show: false } };
   const formatTick = (time: number, step: number) =>
     new Date(time * 1000).toLocaleString(
       [],
-      step < 86_400 ? { weekday: 'short', hour: 'numeric', minute: '2-digit' } : { day: 'numeric', month: 'short' },
+      step < DAY ? { weekday: 'short', hour: 'numeric', minute: '2-digit' } : { day: 'numeric', month: 'short' },
     );
   return {
     width: parent.clientWidth,
     height: parseInt(getComputedStyle(parent).minHeight),
     legend: { show: false },
     cursor: { y: false, drag: { setScale: false } },
-    scales: { y: { range: [0, Math.max(1, top * 1.05)] } },
+    scales: {
+      // The library would spread a single point over 1,000 days.
+      x: only === undefined ? {} : { range: [only - DAY, only + DAY] },
+      y: { range: [0, Math.max(1, top * 1.05)] },
+    },
     axes: [
       {
         ...axis,
         size: 28,
         space: 85,
-        values: (_chart, times, _axis, _space, step) => times.map((time) => formatTick(time, step)),
+        ...(timeSteps && { incrs: [...timeSteps] }),
+        values: (_chart, ticks, _axis, _space, step) => ticks.map((time) => formatTick(time, step)),
       },
-      { ...axis, size: 48, values: (_, values) => values.map((value) => value.toLocaleString('en', SHORT)) },
+      {
+        ...axis,
+        size: 48,
+        incrs: [...COUNT_STEPS],
+        values: (_, values) => values.map((value) => value.toLocaleString('en', SHORT)),
+      },
     ],
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
   };
