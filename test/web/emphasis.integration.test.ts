@@ -65,6 +65,24 @@ describe('what the console shows first', () => {
     await heading('By network').waitFor();
   });
 
+  it('has no word of a table broken in two, and keeps the names of networks on a narrow screen', async () => {
+    const { page } = await (await sampleSite()).open('#/networks?view=table');
+    const { row, visit } = tablePage(page);
+    const linesIn = (name: string) =>
+      row('10.20.1.0/24')
+        .getByRole('cell', { name, exact: true })
+        .evaluate((cell) => {
+          const range = cell.ownerDocument.createRange();
+          range.selectNodeContents(cell);
+          return range.getClientRects().length;
+        });
+    assert.deepEqual([await linesIn('default'), await linesIn('aws:123456789012')], [1, 1]);
+    await page.setViewportSize({ width: 360, height: 768 });
+    await page.getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
+    await visit('#/networks');
+    await page.locator('.tree').getByRole('cell', { name: '10.20.1.0/24 database', exact: true }).waitFor();
+  });
+
   it('is not cut off', async () => {
     const { page } = await (await sampleSite()).open('#/');
     for (const [hash, loaded] of [

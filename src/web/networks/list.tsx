@@ -35,13 +35,13 @@ export const COLUMNS: readonly Column<Row>[] = [
   {
     ...field('cidr', 'Network'),
     look: '',
-    cell: ({ id, cidr, stats }) => (
-      <>
+    cell: ({ id, cidr, name, stats }) => (
+      <span data-name={name}>
         <a class="address" href={linkTo('networks', id)}>
           {cidr}
         </a>{' '}
         <FillTag percent={stats?.utilization_percent} />
-      </>
+      </span>
     ),
   },
   field('name', 'Name'),

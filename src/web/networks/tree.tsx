@@ -91,9 +91,11 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
           ) : (
             <span class="leaf" />
           )}
-          <a class="address" href={linkTo('networks', id)}>
-            {cidr}
-          </a>
+          <span data-name={name}>
+            <a class="address" href={linkTo('networks', id)}>
+              {cidr}
+            </a>
+          </span>
           {isContainer && selection.canChange && (
             <button type="button" class="small" aria-label={`Carve from ${cidr}`} onClick={() => onCarve(network)}>
               Carve
