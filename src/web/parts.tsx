@@ -41,9 +41,19 @@ export function CommandLine({ text }: { readonly text: string }) {
   return (
     <details class="command">
       <summary>As a command</summary>
-      <code>{text}</code>
+      <CommandText text={text} />
       <CopyButton text={text} />
     </details>
+  );
+}
+
+/** A command whose lines never break at the hyphens of an option. */
+export function CommandText({ text, look = '' }: { readonly text: string; readonly look?: string }) {
+  const parts = text.split(/(?<= )(--?[a-z][a-z-]{0,24})/i);
+  return (
+    <code class={look}>
+      {parts.map((part, index) => (index % 2 === 0 ? part : <span class="option">{part}</span>))}
+    </code>
   );
 }
 

@@ -19,6 +19,7 @@ describe('a new installation', () => {
     await page.getByLabel('VM name').fill('web1');
     await press('Get its address');
     await shows('web1 has 10.5.0.2, with the gateway 10.5.0.1.');
+    assert.equal((await client.vms.get('web1')).hostname, 'web1');
     await page.locator('.first-steps .done').nth(2).waitFor();
 
     await page.reload();

@@ -4,7 +4,7 @@ import type { Client, Host, Summary } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { AddNetwork } from '../networks/forms.tsx';
 import type { PageProps } from '../page.ts';
-import { CopyButton } from '../parts.tsx';
+import { CommandText, CopyButton } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import { FirstVm } from './first-vm.tsx';
@@ -72,7 +72,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
                   ? `, with its bridge in ${network.cidr} in place of br0.`
                   : '. It creates a NAT network whose VMs boot with their addresses.'}
               </p>
-              <code class="block">{setup}</code>
+              <CommandText look="block" text={setup} />
               <p class="choices">
                 <CopyButton text={setup} />
                 {can('admin') && <a href={linkTo('discovery', undefined, { add: '1' })}>Proxmox or a cloud instead</a>}

@@ -19,7 +19,7 @@ export function FirstVm({ client, networks }: FirstVmProps) {
   if (network === undefined) return <p class="hint">It needs a network first.</p>;
   const allocate = async (vm_id: string) => {
     const { gateway } = await client.networks.get(network);
-    const { ip } = await client.allocations.create({ network, vm_id });
+    const { ip } = await client.allocations.create({ network, vm_id, hostname: vm_id });
     setResult({ vm: vm_id, ip, gateway });
   };
   const submit = (event: SubmitEvent) => {
@@ -40,7 +40,14 @@ export function FirstVm({ client, networks }: FirstVmProps) {
       {result && (
         <p class="outcome text" role="status">
           <a href={linkTo('vms', result.vm)}>{result.vm}</a> has <span class="address">{result.ip}</span>, with{' '}
-          {result.gateway === null ? 'no gateway' : `the gateway ${result.gateway}`}.
+          {result.gateway === null ? (
+            'no gateway'
+          ) : (
+            <>
+              the gateway <span class="address">{result.gateway}</span>
+            </>
+          )}
+          .
         </p>
       )}
     </form>

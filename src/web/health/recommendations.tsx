@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Recommendation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { Command, Dialog, Field, Pending, Problem } from '../parts.tsx';
+import { Command, CommandText, Dialog, Field, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { SubjectTable } from './subject-table.tsx';
@@ -25,7 +25,7 @@ const COLUMNS: readonly Column<Recommendation>[] = [
         {reasons.map((reason) => (
           <div>{reason}</div>
         ))}
-        <code class="remedy">{command}</code>
+        <CommandText look="remedy" text={command} />
       </>
     ),
   },

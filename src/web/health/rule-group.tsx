@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Finding } from '../../client/client.ts';
-import { amount, counted } from '../parts.tsx';
+import { amount, CommandText, counted } from '../parts.tsx';
 import { titleOfRule } from './rules.ts';
 import { Subjects } from './subjects.tsx';
 
@@ -36,7 +36,7 @@ export function RuleGroup({ findings, isOpen }: GroupProps) {
               </td>
               <td class="text">
                 <div class="hint">{remedy}</div>
-                <code class="remedy">{command}</code>
+                <CommandText look="remedy" text={command} />
               </td>
             </tr>
           ))}

@@ -3,7 +3,8 @@ import type { Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Pending, Problem } from '../parts.tsx';
+import { amount, CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
+import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
@@ -97,6 +98,21 @@ function Step({ host: { status, in_step, problems, restored_at, held_addresses: 
   );
 }
 
+function HowToConnect() {
+  const setup = `ippool setup libvirt --server ${urlOf('')}`;
+  return (
+    <>
+      No agent has reported yet. To connect a libvirt host, run this on it as root:
+      <CommandText look="block" text={setup} />
+      <CopyButton text={setup} />
+      <p>
+        It creates a NAT network; add <code>--bridge br0</code> to use a bridge that you have. Hypervisors that use only
+        a hook are not listed here.
+      </p>
+    </>
+  );
+}
+
 /** The hypervisors that run an agent. */
 export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const [round, setRound] = useState(0);
@@ -136,12 +152,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         keyOf={({ name }) => name}
         note={<Problem error={error} />}
         path="/api/v1/hosts"
-        empty={
-          <>
-            No agent has reported yet. To connect a hypervisor, run <code>ippool setup libvirt</code> on it. Hypervisors
-            that use only a hook are not listed here.
-          </>
-        }
+        empty={<HowToConnect />}
       />
       {chosen && <Form client={client} name={chosen.name} onClose={() => choose(undefined)} />}
     </div>
