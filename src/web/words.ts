@@ -1,11 +1,27 @@
 /** Words that are not written as in a key of the API. */
 const WORDS: ReadonlyMap<string, string> = new Map([
-  ...['id', 'ip', 'vm', 'mac', 'nic', 'vrf', 'dns', 'mtu', 'ttl', 'url', 'cidr', 'vlan'].flatMap((word) => [
-    [word, word.toUpperCase()] as const,
-    [`${word}s`, `${word.toUpperCase()}s`] as const,
-  ]),
+  ...[
+    'id',
+    'ip',
+    'vm',
+    'mac',
+    'nic',
+    'vrf',
+    'dns',
+    'mtu',
+    'ttl',
+    'url',
+    'cidr',
+    'vlan',
+    'api',
+    'aws',
+    'ca',
+    'gcp',
+    'ipam',
+  ].flatMap((word) => [[word, word.toUpperCase()] as const, [`${word}s`, `${word.toUpperCase()}s`] as const]),
   ['hostname', 'host name'],
   ['cooldown', 'cool-down'],
+  ['netbox', 'NetBox'],
   ['max', 'maximum'],
 ]);
 

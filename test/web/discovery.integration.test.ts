@@ -12,7 +12,7 @@ describe('the pages of discovery', () => {
     const { form, link, shows, row, pressIn, actOn, newProvider } = discoveryPage(page);
     await newProvider('fake');
     await assertAccessible(page);
-    await form.submit('Add', { Name: 'tried', subnets: '2' });
+    await form.submit('Add', { Name: 'tried', Subnets: '2' });
     await row('tried').getByText('succeeded').waitFor();
     await row('tried').getByRole('link', { name: '3', exact: true }).waitFor();
     await pressIn('tried', 'Test');

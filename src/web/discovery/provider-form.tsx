@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem, Select } from '../parts.tsx';
+import { labelOf } from '../words.ts';
 
 /** By seconds. */
 const INTERVALS = {
@@ -58,7 +59,7 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
           <Select
             label="Type"
             value={body.type}
-            options={Object.fromEntries(types.map((each) => [each.name, each.name]))}
+            options={Object.fromEntries(types.map((each) => [each.name, labelOf(each.name)]))}
             onChange={setType}
           />
         </div>
@@ -70,7 +71,7 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
         {known.map(([setting, help]) => (
           <Field
             key={setting}
-            label={setting}
+            label={labelOf(setting)}
             hint={help}
             value={settings[setting] ?? ''}
             onInput={(value) => setSettings({ ...settings, [setting]: value })}
