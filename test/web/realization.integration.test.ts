@@ -41,7 +41,7 @@ describe('a realized network', () => {
     const { id } = await client.networks.add({ cidr: '10.1.3.0/24' });
     const { visit, press, act, form, realization, shows } = networkPage(page);
     await visit(`#/networks/${id}`);
-    await press('Create a subnet');
+    await press('Create at a provider');
     await form.dialog.getByLabel('Provider').selectOption('cloud');
     await form.send('Preview');
     await form.submit('Propose');

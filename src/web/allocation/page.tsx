@@ -28,6 +28,9 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
   const props = { client, onClose: () => setForm(undefined) };
   return (
     <>
+      <a class="parent" href={linkTo('allocations')}>
+        All allocations
+      </a>
       <div class="tools">
         <h1>
           <span class="address">{addressesOf(allocation)}</span>{' '}
@@ -60,6 +63,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
   const facts: readonly Fact[] = [
+    ['State', allocation.status === 'allocated' && <small class="pill allocated">In use</small>],
     ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],
     ['NIC', nic],
     ['Host name', hostname],
@@ -85,5 +89,5 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Lease ends', expires_at !== null && <Time at={expires_at} />],
     ['Released', released_at !== null && <Time at={released_at} />],
   ];
-  return <FactList facts={facts} look="card" />;
+  return <FactList facts={facts} look="across panel" />;
 }

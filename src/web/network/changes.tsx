@@ -25,7 +25,9 @@ export function Changes(props: ChangesProps) {
       <h2>Latest changes</h2>
       <Problem error={error} />
       <Entries entries={value.slice(0, LISTED)} />
-      <a href={linkTo('audit', undefined, { resource })}>All changes</a>
+      <p>
+        <a href={linkTo('audit', undefined, { resource })}>All changes</a>
+      </p>
       <details onToggle={({ currentTarget }) => setSettings(currentTarget.open)}>
         <summary>Changes of the settings</summary>
         {hasSettings && <SettingsChanges {...props} />}

@@ -73,7 +73,9 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
             {stats && (realization?.state ?? 'realized') === 'realized' && (
               <button onClick={drainOrNot}>{isActive ? 'Drain' : 'Make active'}</button>
             )}
-            {stats && hasClouds && !realization && <button onClick={() => setForm('realize')}>Create a subnet</button>}
+            {stats && hasClouds && !realization && (
+              <button onClick={() => setForm('realize')}>Create at a provider</button>
+            )}
             <button onClick={() => setForm('edit')}>Edit</button>
             <button onClick={() => setForm(realization ? 'decommission' : 'delete')}>Delete</button>
           </>

@@ -48,7 +48,10 @@ function concernsOf(
     found.push({ text: counted(critical_drift, 'critical drift'), href, isUrgent: true });
   }
   if (nearly > full) found.push({ text: `${networks(nearly - full)} nearly full`, href: fullest, isUrgent: false });
-  if (missing > 0) found.push({ text: `${amount(missing)} addresses of VMs that are gone`, isUrgent: false });
+  if (missing > 0) {
+    const text = missing === 1 ? '1 address of a VM that is gone' : `${amount(missing)} addresses of VMs that are gone`;
+    found.push({ text, href: linkTo('allocations', undefined, { missing: 'true', vrf, account }), isUrgent: false });
+  }
   if (pending_proposals > 0) {
     const text = `${counted(pending_proposals, 'proposal')} ${pending_proposals === 1 ? 'waits' : 'wait'} for approval`;
     found.push({ text, href: linkTo('proposals', undefined, { status: 'pending' }), isUrgent: false });
