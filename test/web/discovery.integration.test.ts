@@ -23,7 +23,7 @@ describe('the pages of discovery', () => {
     await row('3 new').waitFor();
     await row('no changes').getByText('succeeded').waitFor();
     await link('Providers').click();
-    await actOn('tried', 'Edit', 'Save', { regions: '2' });
+    await actOn('tried', 'Edit', 'Save', { Regions: '2' });
     assert.deepEqual((await client.providers.get('tried')).settings, { subnets: '2', regions: '2' });
     await actOn('tried', 'Remove');
     await row('tried').waitFor({ state: 'detached' });
