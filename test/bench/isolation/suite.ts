@@ -104,7 +104,14 @@ function waitsTable(networks: number, rows: readonly Row[]): Table {
   const site = `${formatNumber(networks, 0)} networks and ${formatNumber((EACH + 1) * networks, 0)} allocations`;
   return {
     title: `Allocations during other requests, with ${site}`,
-    head: ['request', 'longest block, CPU ms', 'of which GC, %', 'longest allocation, ms', 'baseline, ms', 'CPU in all, ms'],
+    head: [
+      'request',
+      'longest block, CPU ms',
+      'of which GC, %',
+      'longest allocation, ms',
+      'baseline, ms',
+      'CPU in all, ms',
+    ],
     rows: measured.map(({ name, block, gc, wait, baseline, cpu }) => [
       name,
       ...[block, 100 * gc, wait, baseline, cpu].map((value) => formatNumber(value, 0)),
