@@ -188,13 +188,13 @@ export class RestoreNetworks {
     const { pool } = this.#options;
     if (cidr) refuseContainers(pool, { id, vrf, name, cidr });
     // eslint-disable-next-line ippool/no-unfiltered-lookup -- a name must not conflict with that of any tenant's network
-    const labelled = (space: AddressSpace, label: string) => space.labelled(label);
-    for (const other of [...labelled(pool, id), ...labelled(this.#added, id)]) {
+    const named = (space: AddressSpace, label: string) => space.labelled(label);
+    for (const other of [...named(pool, id), ...named(this.#added, id)]) {
       if (replaced.includes(other) || other.settings.name !== id) continue;
       const error = `id ${id} is already the name of network ${other.id}: rename that network first`;
       throw new PoolError('network_exists', error, { field: 'id', network: other.id });
     }
-    const namesakes = name === undefined ? [] : [pool.find(name) ?? [], labelled(pool, name)].flat();
+    const namesakes = name === undefined ? [] : [pool.find(name) ?? [], named(pool, name)].flat();
     for (const other of [...(cidr ? pool.allOverlapping(cidr, vrf) : []), ...namesakes]) {
       if (replaced.includes(other)) continue;
       const details = { network: other.id, cidr: other.cidrText };
