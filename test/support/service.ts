@@ -34,7 +34,7 @@ export async function startService(cidr = '10.0.0.0/29', options: Omit<AppOption
     for (;;) {
       await settled();
       if (ended.yet) return change;
-      commit().succeed();
+      store.commits[0]?.succeed(); // a long list takes several turns before its commit
     }
   };
   return {
