@@ -148,7 +148,7 @@ export class Prefixes {
     return only(same());
   }
 
-  /** A pool that no client has created stays, with its quota. In a posted network that is no error, or Proxmox could not delete its subnet. */
+  /** Keeps a pool that an operator created. In a network that a client created, it still reports success, so that Proxmox can delete its subnet. */
   async removeRange(scope: Scope, { network, pool }: IpRange): Promise<void> {
     if (!pool.settings.name.startsWith(POOL_PREFIX)) {
       requirePosted(network, 'change its pools with ippool network update');

@@ -145,7 +145,7 @@ export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'ho
   const attributes = inOrderOfNics(allocations).map(({ allocation }) => allocation.attributes);
   const placed = attributes.find(({ host }) => host !== undefined);
   return {
-    // The name of a floating address is that of a service.
+    // A floating address is named after a service, not after the VM.
     hostname: attributes.find(({ hostname, floating }) => hostname !== undefined && !floating)?.hostname,
     host: placed?.host,
     migratingTo: placed?.migrating_to,
