@@ -12,6 +12,7 @@ export const LAYERS = {
   'claim.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
+  'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   // layer 1
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
@@ -40,6 +41,7 @@ export const LAYERS = {
       'errors.ts',
       'claim.ts',
       'retry.ts',
+      'time-slicer.ts',
       'host/flock.ts',
       'host/folder.ts',
     ],
@@ -66,7 +68,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
-      ...['store/position.ts', 'store/membership.ts', 'retry.ts'],
+      ...['store/position.ts', 'store/membership.ts', 'retry.ts', 'time-slicer.ts'],
     ],
     packages: ['async-mutex'],
   },
@@ -76,6 +78,7 @@ export const LAYERS = {
     imports: [
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
       ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
+      'time-slicer.ts',
     ],
     packages: [
       'koa',
@@ -105,6 +108,7 @@ export const LAYERS = {
       'store/reducers.ts',
       'errors.ts',
       'retry.ts',
+      'time-slicer.ts',
     ],
     packages: ['dns-packet'],
     node: true,
@@ -116,6 +120,7 @@ export const LAYERS = {
       'api/',
       'service/',
       'errors.ts',
+      'time-slicer.ts',
       'collections/steps.ts',
       'pool/allocation-id.ts',
       'pool/attachment.ts',

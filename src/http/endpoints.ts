@@ -6,7 +6,7 @@ import { IF_MATCH, type Operation, type Operations } from '../api/operations/ope
 import { PoolError } from '../errors.ts';
 import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
-import { TimeSlicer } from '../service/core/time-slicer.ts';
+import { TimeSlicer } from '../time-slicer.ts';
 import { type Identify, scopeOf } from './access.ts';
 import type { Published } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
 import { ownPathOf } from './prefix.ts';
-import { TimeSlicer } from '../service/core/time-slicer.ts';
+import { TimeSlicer } from '../time-slicer.ts';
 import { respondJson, respondParts } from './respond.ts';
 import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import { sleep } from '../retry.ts';
-import { Scheduler, TimeSlicer } from '../service/core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../time-slicer.ts';
 import type { Delivered } from '../store/delivered.ts';
 import { Names, type NamesOptions } from './names.ts';
 import type { DnsServer } from './server.ts';

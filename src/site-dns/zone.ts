@@ -1,6 +1,6 @@
 import type { DnsZone } from '../api/schemas/dns.ts';
 import { backoffMs } from '../retry.ts';
-import type { TimeSlicer } from '../service/core/time-slicer.ts';
+import type { TimeSlicer } from '../time-slicer.ts';
 import type { DnsRecord } from './message.ts';
 import { isMarker, type Plan, planName, type Site } from './ownership.ts';
 import type { DnsServer } from './server.ts';

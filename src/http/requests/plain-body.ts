@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { PoolError } from '../../errors.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { type Body, bodyError, hasDuplicateName, parseJson } from './json.ts';
 import { parseStepwise } from './large-json.ts';
 

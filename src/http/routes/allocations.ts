@@ -16,7 +16,7 @@ import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import type { ListFilter, Listing } from '../../service/allocations/listing.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Bulk } from '../../service/allocations/bulk.ts';
 import type { HistoryService } from '../../service/history/history.ts';
 import type { NetworkPicker } from '../../service/allocations/network-picker.ts';

@@ -10,7 +10,7 @@ import { type Cidr, parseCidr } from '../../net/cidr.ts';
 import type { ImportRow, ImportSummary, Imports } from '../../service/transfer/imports.ts';
 import type { Exports } from '../../service/transfer/exports.ts';
 import type { Accounts } from '../../service/access/accounts.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { Log } from '../error-handler.ts';

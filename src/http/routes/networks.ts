@@ -5,7 +5,7 @@ import { PoolError } from '../../errors.ts';
 import { formatRange } from '../../net/range.ts';
 import type { Block, TreeEntry, Containers } from '../../service/networks/containers.ts';
 import { matcherOf } from '../../service/core/network-filter.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { Networks } from '../../service/networks/networks.ts';

@@ -4,7 +4,7 @@ import type { ProviderRequest } from '../../api/schemas/providers.ts';
 import { type Discovered, positionOf, type Discovery } from '../../service/cloud/discovery/discovery.ts';
 import { inOrder, type ProviderSpec, PUSH, type Providers } from '../../service/cloud/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../service/allocations/reclaim.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { listingsOf } from '../requests/observation-body.ts';

@@ -5,7 +5,7 @@ import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AllocationRequest } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { type Network, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';

@@ -1,6 +1,6 @@
 import { invalid } from '../../api/fields.ts';
 import { mapStepwise } from '../../collections/steps.ts';
-import { TimeSlicer } from '../../service/core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 
 /** NetBox's defaults. */
 const PAGE_SIZE = 50;

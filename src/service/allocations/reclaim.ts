@@ -10,7 +10,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';

@@ -1,4 +1,4 @@
-import { TimeSlicer } from './time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 
 /** The place of an entry in a sorted list: its value, and a text that no other entry has. An empty value comes last in both orders. */
 export type SortKey = readonly [value: string | number, id: string];

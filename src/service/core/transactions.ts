@@ -28,7 +28,7 @@ import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
-import { TimeSlicer } from './time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */

@@ -1,6 +1,6 @@
 import type { Container } from '../../pool/tree/container.ts';
 import type { Tree } from '../../pool/tree/tree.ts';
-import { TimeSlicer } from '../core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 
 /** The cost of a child that has a gap before it; see {@link TimeSlicer.isDue}. */
 const CHILD = 8;

@@ -1,7 +1,7 @@
 import { capacityOf } from '../../plan/check/finding.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { TimeSlicer } from '../core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { TreeEntry } from './containers.ts';
 
 type Key = string | number | bigint;

@@ -2,7 +2,7 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */

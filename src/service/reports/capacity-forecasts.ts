@@ -1,7 +1,7 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Network } from '../../pool/network.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
-import { GLANCE, TimeSlicer } from '../core/time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isSelected, type SummaryFilter } from './summaries.ts';
 import type { Usage, UseOfStep } from './usage.ts';
 

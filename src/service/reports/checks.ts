@@ -14,7 +14,7 @@ import type { Surroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { GLANCE, Scheduler, TimeSlicer } from '../core/time-slicer.ts';
+import { GLANCE, Scheduler, TimeSlicer } from '../../time-slicer.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import type { Scope } from '../core/scope.ts';

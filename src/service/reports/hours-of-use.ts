@@ -2,7 +2,7 @@ import { Mutex } from 'async-mutex';
 import { hourOf, type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
 import type { History, Within } from '../../store/history.ts';
-import { GLANCE, type TimeSlicer } from '../core/time-slicer.ts';
+import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
 
 /** What changed in networks by hour, as far as the history goes back. */
 export interface Hours<State> {

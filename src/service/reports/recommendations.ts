@@ -15,7 +15,7 @@ import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
-import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 

@@ -2,7 +2,7 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import type { Network } from '../../pool/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
-import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
+import { TimeSlicer, Scheduler } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -10,7 +10,7 @@ import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
 import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
-import { Scheduler, TimeSlicer } from '../core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 

@@ -5,7 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { History } from '../../store/history.ts';
-import { TimeSlicer, Scheduler } from '../core/time-slicer.ts';
+import { TimeSlicer, Scheduler } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -15,7 +15,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
-import { GLANCE, Scheduler, TimeSlicer } from '../core/time-slicer.ts';
+import { GLANCE, Scheduler, TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

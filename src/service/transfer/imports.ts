@@ -9,7 +9,7 @@ import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Destructions } from '../core/destructions.ts';
 import type { Scope } from '../core/scope.ts';
-import { TimeSlicer } from '../core/time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 

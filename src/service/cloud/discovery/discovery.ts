@@ -10,7 +10,7 @@ import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
 import { hasMetadata } from '../../../pool/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import { TimeSlicer } from '../../core/time-slicer.ts';
+import { TimeSlicer } from '../../../time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
 export type { Observation, Resource, ResourceKind };

@@ -6,7 +6,7 @@ import { cidrsOf } from '../../../drift/diff/overlaps.ts';
 import { BITS, parseAddress } from '../../../net/address.ts';
 import { type Cidr, contains, overlaps, parseCidr } from '../../../net/cidr.ts';
 import type { FindOccupied, Occupancy } from '../../core/occupied.ts';
-import { Scheduler } from '../../core/time-slicer.ts';
+import { Scheduler } from '../../../time-slicer.ts';
 
 /** An observed network, with the blocks that it uses. */
 interface Occupant {

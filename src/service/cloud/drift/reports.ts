@@ -3,7 +3,7 @@ import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { Scheduler, TimeSlicer } from '../../core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../../../time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { sleep } from '../../../retry.ts';
 

@@ -1,5 +1,5 @@
-import { sortStepwise } from '../../collections/stepwise-sort.ts';
-import { PoolError } from '../../errors.ts';
+import { sortStepwise } from './collections/stepwise-sort.ts';
+import { PoolError } from './errors.ts';
 
 /** Steps between two turns of the event loop: about a millisecond of work. */
 const SLICE = 4000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Scheduler, TimeSlicer } from '../../../src/service/core/time-slicer.ts';
+import { Scheduler, TimeSlicer } from '../src/time-slicer.ts';
 
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
