@@ -60,7 +60,8 @@ export default defineConfig(
   // A tenant must not see the networks and allocations of another.
   except('no-unfiltered-lookup', 'pool/**', 'service/core/visibility.ts'),
   except('no-unfiltered-vrf', 'pool/**', 'service/core/own-blocks.ts'),
-  except('no-module-state'),
-  except('no-module-write'),
+  // All long work of a process shares one event loop, and therefore one queue.
+  except('no-module-state', 'time-slicer.ts'),
+  except('no-module-write', 'time-slicer.ts'),
   { files: ['src/{net,collections,pool,api,service}/**/*.ts'], rules: { 'ippool/no-start-error': 'error' } },
 );

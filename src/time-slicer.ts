@@ -8,32 +8,27 @@ export const GLANCE = 4;
 /** Steps of a comparison in a sort. */
 const COMPARISON = 2;
 
-/** Lets only one of all long searches work in each turn of the event loop, so that many delay other requests no longer than one. */
-export class Scheduler {
-  readonly #waiting: (() => void)[] = [];
+/** The long jobs that wait for their next slice. A process has one event loop, so it has one such queue. */
+const waiting: (() => void)[] = [];
 
-  next(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#waiting.push(resolve) === 1) this.#schedule();
-    });
-  }
+/** Pauses long work. Only one job continues in each turn of the event loop, so many jobs delay other requests no longer than one does. */
+export function nextSlice(): Promise<void> {
+  return new Promise((resolve) => {
+    if (waiting.push(resolve) === 1) setImmediate(continueNext);
+  });
+}
 
-  #schedule(): void {
-    setImmediate(() => {
-      this.#waiting.shift()?.();
-      if (this.#waiting.length > 0) this.#schedule();
-    });
-  }
+function continueNext(): void {
+  waiting.shift()?.();
+  if (waiting.length > 0) setImmediate(continueNext);
 }
 
 /** Serves other requests between the steps of a long search, and ends it when nobody waits for its result. */
 export class TimeSlicer {
-  readonly #scheduler: Scheduler;
   readonly #isAbandoned: () => boolean;
   #steps = 0;
 
-  constructor(scheduler = new Scheduler(), isAbandoned = () => false) {
-    this.#scheduler = scheduler;
+  constructor(isAbandoned = () => false) {
     this.#isAbandoned = isAbandoned;
   }
 
@@ -46,7 +41,7 @@ export class TimeSlicer {
   /** @throws PoolError `invalid_request` when the client has disconnected */
   async pause(): Promise<void> {
     this.#steps = 0;
-    await this.#scheduler.next();
+    await nextSlice();
     if (this.#isAbandoned()) throw new PoolError('invalid_request', 'The client has disconnected');
   }
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Scheduler, TimeSlicer } from '../src/time-slicer.ts';
+import { TimeSlicer } from '../src/time-slicer.ts';
 
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
 describe('TimeSlicer', () => {
   it('filters and sorts in several turns, with the results of the array methods', async (t) => {
-    const turns = t.mock.method(Scheduler.prototype, 'next');
+    const turns = t.mock.method(TimeSlicer.prototype, 'pause');
     const [isEven, byKey] = [({ n }) => n % 2 === 0, (a, b) => a.key - b.key];
     assert.deepEqual(await new TimeSlicer().filter(ITEMS, isEven), ITEMS.filter(isEven));
     assert.equal(turns.mock.callCount(), 5);
@@ -14,9 +14,21 @@ describe('TimeSlicer', () => {
     assert.ok(turns.mock.callCount() > 15);
   });
 
+  it('continues only one of all long jobs in each turn of the event loop', async () => {
+    let [visited, mostInOneTurn, isDone] = [0, 0, false];
+    const jobs = [1, 2, 3].map(() => new TimeSlicer().each(ITEMS, () => visited++));
+    void Promise.all(jobs).then(() => (isDone = true));
+    while (!isDone) {
+      visited = 0;
+      await new Promise(setImmediate);
+      mostInOneTurn = Math.max(mostInOneTurn, visited);
+    }
+    assert.equal(mostInOneTurn, 1000);
+  });
+
   it('stops at the next pause when the client has disconnected', async () => {
     let visited = 0;
-    const visits = new TimeSlicer(new Scheduler(), () => true).each(ITEMS, () => visited++);
+    const visits = new TimeSlicer(() => true).each(ITEMS, () => visited++);
     await assert.rejects(visits, { code: 'invalid_request' });
     assert.equal(visited, 1000);
   });

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Context } from 'koa';
+import { nextSlice } from '../time-slicer.ts';
 
 export const LINES_TYPE = 'application/x-ndjson';
 
@@ -65,7 +65,7 @@ async function* chunksOf<T>(
       if (text.length < CHUNK_LENGTH) continue;
       yield text;
       text = '';
-      await nextTurn(); // lets other requests proceed
+      await nextSlice(); // lets other requests proceed
     }
     if (res.destroyed) break;
     if (req.method === 'HEAD' && slice.length > 0) yield text; // the response to HEAD needs no more than this: it has neither body nor length

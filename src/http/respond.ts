@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
-import { setImmediate as turn } from 'node:timers/promises';
 import type { Context, Middleware } from 'koa';
+import { nextSlice } from '../time-slicer.ts';
 import type { AddNames } from './dotmac-names.ts';
 
 /**
@@ -44,7 +44,7 @@ export function respondText(ctx: Context, type: string, pieces: Iterable<string>
 async function* inTurns(pieces: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string> {
   for await (const piece of pieces) {
     yield piece;
-    await turn();
+    await nextSlice();
   }
 }
 
@@ -63,7 +63,7 @@ const SLICE = 500;
 export async function encodeInParts<T>(entries: readonly T[], view: (entry: T) => object): Promise<Buffer[]> {
   const parts: Buffer[] = [];
   for (let start = 0; start < entries.length; start += SLICE) {
-    if (start > 0) await turn();
+    if (start > 0) await nextSlice();
     const text = JSON.stringify(entries.slice(start, start + SLICE).map(view)).slice(1, -1);
     parts.push(Buffer.from(start === 0 ? text : `,${text}`));
   }

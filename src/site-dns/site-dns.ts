@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import { sleep } from '../retry.ts';
-import { Scheduler, TimeSlicer } from '../time-slicer.ts';
+import { TimeSlicer } from '../time-slicer.ts';
 import type { Delivered } from '../store/delivered.ts';
 import { Names, type NamesOptions } from './names.ts';
 import type { DnsServer } from './server.ts';
@@ -90,8 +90,7 @@ export class SiteDns {
     const end = new AbortController();
     const { signal } = end;
     setMaxListeners(0, signal); // a connection for each zone
-    const scheduler = new Scheduler();
-    const slicer = () => new TimeSlicer(scheduler, () => signal.aborted);
+    const slicer = () => new TimeSlicer(() => signal.aborted);
     const settle = () => names.settle();
     const tenantAt = (ip: string) => names.tenantAt(ip);
     const zones = list.map((name) => new Zone(name, { ...this.#options, settle, tenantAt, signal, slicer: slicer() }));

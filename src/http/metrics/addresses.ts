@@ -1,4 +1,5 @@
 import type { AddressCount } from '../../service/reports/address-counts.ts';
+import { nextSlice } from '../../time-slicer.ts';
 
 const NAME = 'ippool_addresses';
 const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
@@ -14,7 +15,7 @@ export async function addressLines(counts: readonly AddressCount[]): Promise<str
   let text = `# HELP ${NAME} Addresses by state, per network, or per tenant if there are more than 1,000 networks\n# TYPE ${NAME} gauge\n`;
   let pools = `# HELP ${POOL_NAME} Addresses by state, per pool\n# TYPE ${POOL_NAME} gauge\n`;
   for (const [index, count] of counts.entries()) {
-    if (index % SLICE === SLICE - 1) await new Promise(setImmediate);
+    if (index % SLICE === SLICE - 1) await nextSlice();
     const { family, network, tenant = '' } = count;
     const labels = network
       ? `network="${escape(network.id)}",vrf="${escape(network.vrf)}",cidr="${network.cidrText}"`

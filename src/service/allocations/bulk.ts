@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import type { Allocations, AllocationsOptions } from './allocations.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -71,7 +72,7 @@ export class Bulk {
       await Promise.all(rest);
       outage = outageOf(outcomes);
       yield outcomes;
-      await new Promise(setImmediate);
+      await nextSlice();
     }
   }
 

@@ -19,7 +19,7 @@ import { type ContentFilter, predicateOf } from './list-predicate.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
-import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -49,7 +49,6 @@ export class Listing {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
-  readonly #scheduler = new Scheduler();
 
   constructor({ transactions, visibility, forwarding }: Omit<AllocationsOptions, 'pool' | 'random'>) {
     this.#forwarding = forwarding;
@@ -120,7 +119,7 @@ export class Listing {
   ): AsyncGenerator<LocatedAllocation[]> {
     this.#transactions.local();
     let slice: LocatedAllocation[] = [];
-    const slicer = new TimeSlicer(this.#scheduler);
+    const slicer = new TimeSlicer();
     const isWanted = filter.networks ? matcherOf(filter.networks) : () => true;
     const now = this.now();
     const predicate = predicateOf(scope, filter, now);

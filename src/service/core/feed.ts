@@ -2,6 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { History, Where } from '../../store/history.ts';
 import { formatPosition } from '../../store/position.ts';
 import type { Delivered } from '../../store/delivered.ts';
+import { nextSlice } from '../../time-slicer.ts';
 
 /** Receives deliveries after they have been applied. */
 export interface Listener {
@@ -223,7 +224,7 @@ class Cursor implements Subscription {
       const delivered = this.#source.at(number);
       if (!delivered) return;
       await this.#receive(delivered);
-      if ((number - from) % TURN === TURN - 1) await new Promise((resolve) => setImmediate(resolve));
+      if ((number - from) % TURN === TURN - 1) await nextSlice();
     }
   }
 
@@ -233,7 +234,7 @@ class Cursor implements Subscription {
     for await (const delivered of this.#source.history(this.position, this.#listener.where)) {
       if (!this.#isOpen) return;
       await this.#receive(delivered);
-      if (++count % TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+      if (++count % TURN === 0) await nextSlice();
       if (this.#source.numberAfter(this.position) !== undefined) return;
     }
     // A position without a record, such as the revision of a replay: nothing is missing in between.

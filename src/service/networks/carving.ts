@@ -16,6 +16,7 @@ import {
 import type { Origin } from '../../pool/events.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';
@@ -167,7 +168,7 @@ export class Carving {
       if (++visited % SLICE !== 0) continue;
       yield slice;
       slice = [];
-      await new Promise(setImmediate);
+      await nextSlice();
     }
     yield slice;
   }

@@ -13,6 +13,7 @@ import { byPosition } from '../../pool/tree/network-order.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -183,7 +184,7 @@ export class Containers {
       if (slice.length + (visited += run.length) / SKIPPED < SLICE) continue;
       yield slice;
       [slice, visited] = [[], 0];
-      await new Promise(setImmediate);
+      await nextSlice();
     }
     yield slice;
   }

@@ -16,6 +16,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
 import type { Hold } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
@@ -152,7 +153,7 @@ export class RenumberingJob {
           return decide(current, old, origin, hold);
         });
         if (events.length === 0 && old.length === BATCH) return;
-        await new Promise(setImmediate); // the changes that have waited for this commit go first
+        await nextSlice(); // the changes that have waited for this commit go first
       }
     }
   }
@@ -187,7 +188,7 @@ export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator
     if (slice.push(allocation) < SLICE) continue;
     yield slice;
     slice = [];
-    await new Promise(setImmediate);
+    await nextSlice();
   }
   yield slice;
 }

@@ -14,7 +14,7 @@ import type { Surroundings } from '../../plan/surroundings.ts';
 import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { GLANCE, Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import type { Scope } from '../core/scope.ts';
@@ -66,7 +66,6 @@ const [READ, BLOCK] = [8, 40] as const;
 export class Checks {
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
-  readonly #scheduler = new Scheduler();
   // Made by the first check.
   #hashes: NameHashes | undefined;
   #surveys: Surveys | undefined;
@@ -86,7 +85,7 @@ export class Checks {
     isAbandoned = () => false,
   ): Promise<CheckReport> {
     const { transactions, visibility, tenants, realized } = this.#options;
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
     const blocks =

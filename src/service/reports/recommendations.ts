@@ -15,7 +15,7 @@ import { findFree } from '../networks/free-space.ts';
 import type { Occupancy } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
-import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -41,7 +41,6 @@ const [COMPARE, PLAN] = [8, 500] as const;
 /** Recommends how to make better use of the addresses. */
 export class Recommendations {
   readonly #options: RecommendationsOptions;
-  readonly #scheduler = new Scheduler();
 
   constructor(options: RecommendationsOptions) {
     this.#options = options;
@@ -52,7 +51,7 @@ export class Recommendations {
     const { tokens, renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     const open = await this.#open(scope, isAbandoned);
     const additions = await slicer.filter(open, ({ kind }) => kind === 'allocate');
     const further = new Set(additions.map(({ objects }) => objects[0]?.id));
@@ -82,7 +81,7 @@ export class Recommendations {
 
   async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
     const { dismissals } = this.#options.system;
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     const all = await this.#all(scope, isAbandoned);
     const open = await slicer.filter(all, ({ id, facts }) => dismissals.get(id)?.facts !== facts);
     return slicer.sort(open, (a, b) => b.score - a.score);
@@ -112,7 +111,7 @@ export class Recommendations {
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
     const networks = visibility.ordered(scope);
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     for (const each of consolidations(networks, transactions.now())) {
       if (each?.objects.every(({ id }) => !realized.has(id))) found.push(each);
       if (slicer.isDue(each ? 4 * COMPARE : COMPARE)) await slicer.pause();

@@ -2,7 +2,7 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
 import type { Network } from '../../pool/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
-import { TimeSlicer, Scheduler } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -29,7 +29,6 @@ const [READ, COUNT] = [4, 20] as const;
 /** Reports on the use of networks, in slices between which other requests are served. */
 export class Reports {
   readonly #options: ReportsOptions;
-  readonly #scheduler = new Scheduler();
 
   constructor(options: ReportsOptions) {
     this.#options = options;
@@ -42,7 +41,7 @@ export class Reports {
     placement: Placement = {},
   ): AsyncGenerator<NetworkReport> {
     const { transactions, visibility, tenants } = this.#options;
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
     for (const network of visibility.networks(scope)) {

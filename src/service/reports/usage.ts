@@ -10,7 +10,7 @@ import { HoursOfUse, type HoursOfUseOptions } from './hours-of-use.ts';
 import { daysOfTrend, type TrendBreak, trendBreaksSince } from './trend-breaks.ts';
 import type { History } from '../../store/history.ts';
 import type { Scope } from '../core/scope.ts';
-import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -89,7 +89,6 @@ interface Span extends Hours {
 export class Usage {
   readonly #options: UsageOptions;
   readonly #hours: HoursOfUse;
-  readonly #scheduler = new Scheduler();
 
   constructor(options: UsageOptions) {
     this.#options = options;
@@ -156,7 +155,7 @@ export class Usage {
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
-    const slicer = new TimeSlicer(this.#scheduler);
+    const slicer = new TimeSlicer();
     const networks = this.#options.visibility.networks(scope);
     const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
@@ -193,7 +192,7 @@ export class Usage {
   /** Reads the history once, and then calculates the use of one source after the other. */
   async *#read(scope: Scope, networks: readonly Network[], sourcesOf: SourcesOf, span: Span) {
     const { transactions, visibility } = this.#options;
-    const slicer = new TimeSlicer(this.#scheduler);
+    const slicer = new TimeSlicer();
     const keys = new Set<string>();
     await slicer.each(networks, (network) => sourcesOf(network).map(({ key }) => keys.add(key)), LIST);
     const own = visibility.within(scope);

@@ -5,7 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { History } from '../../store/history.ts';
-import { TimeSlicer, Scheduler } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -69,7 +69,6 @@ const STEP = 8;
 /** Compares what a running service knows in several ways, in slices between which requests are served. */
 export class Verification {
   readonly #options: VerificationOptions;
-  readonly #scheduler = new Scheduler();
 
   constructor(options: VerificationOptions) {
     this.#options = options;
@@ -78,7 +77,7 @@ export class Verification {
   /** @param isAbandoned whether nobody waits for the result any more */
   async run(scope: Scope, isAbandoned = () => false): Promise<Verified> {
     const { transactions, visibility } = this.#options;
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
     const networks = visibility.networks(scope);

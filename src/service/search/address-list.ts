@@ -8,7 +8,7 @@ import { predicateOf } from '../allocations/list-predicate.ts';
 import type { Scope } from '../core/scope.ts';
 import { readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
-import { Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { type AddressRun, type Runs, runsIn, runsMentioning } from './address-runs.ts';
 
@@ -55,7 +55,6 @@ const DIGITS = 32;
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
 export class AddressList {
   readonly #transactions: Transactions;
-  readonly #scheduler = new Scheduler();
 
   constructor({ transactions }: { readonly transactions: Transactions }) {
     this.#transactions = transactions;
@@ -78,7 +77,7 @@ export class AddressList {
     await this.#transactions.settle(network);
     const { sort = 'ip', state, after } = query;
     const valueOf = VALUES[sort.replace('-', '') as Field];
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     const runsFrom = (first: bigint) => this.#find(scope, network, first, query.text);
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {

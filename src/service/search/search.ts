@@ -15,7 +15,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
-import { GLANCE, Scheduler, TimeSlicer } from '../../time-slicer.ts';
+import { GLANCE, TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -53,7 +53,6 @@ export class SearchService {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
-  readonly #scheduler = new Scheduler();
 
   constructor({
     pool,
@@ -75,7 +74,7 @@ export class SearchService {
    */
   async search(scope: Scope, typed: string, limit: number, isAbandoned = () => false): Promise<Found> {
     const text = typed.trim().length > 1 ? typed.trim() : typed;
-    const slicer = new TimeSlicer(this.#scheduler, isAbandoned);
+    const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     this.#transactions.local();
     const blocks: Block[] = [];

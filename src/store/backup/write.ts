@@ -1,4 +1,4 @@
-import { setImmediate as turn } from 'node:timers/promises';
+import { nextSlice } from '../../time-slicer.ts';
 import type { Delivered } from '../delivered.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
 import { FastEncoder } from '../journal/codec/fast-encode.ts';
@@ -32,7 +32,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
       state.add(encoder.encode(event), 1);
       if (!state.isFull) continue;
       yield line(state.take());
-      await turn();
+      await nextSlice();
     }
     if (!state.isEmpty) yield line(state.take());
     const past = new List('history');
@@ -41,7 +41,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
       past.add(`[${JSON.stringify(position)},[${events.map((event) => encoder.encode(event)).join()}]]`, events.length);
       if (!past.isFull) continue;
       yield line(past.take());
-      await turn();
+      await nextSlice();
     }
     if (!past.isEmpty) yield line(past.take());
     yield line(open({ end: { state: state.count, history: past.count } }));

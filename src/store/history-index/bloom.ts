@@ -1,4 +1,4 @@
-import { setImmediate as turn } from 'node:timers/promises';
+import { nextSlice } from '../../time-slicer.ts';
 
 /** 2 MiB while it is filled; folded to the necessary size before it is written. */
 const BITS = 1 << 24;
@@ -59,7 +59,7 @@ export class Bloom {
       }
       if (set > half * 16) break;
       words = folded;
-      await turn(); // the first folding is slow enough to delay requests
+      await nextSlice(); // the first folding is slow enough to delay requests
     }
     return Buffer.from(words.buffer, words.byteOffset, words.byteLength).toString('base64');
   }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
 import { ioError, journalName, publish } from './folder.ts';
@@ -117,7 +118,7 @@ export class Log {
     const pieces: Buffer[] = [];
     let [seq, crc] = [this.#seq, this.#crc];
     for (const piece of this.#encode(commits)) {
-      if (pieces.length > 0) await new Promise(setImmediate); // an import has tens of thousands of events
+      if (pieces.length > 0) await nextSlice(); // an import has tens of thousands of events
       pieces.push(piece.bytes);
       [seq, crc] = [piece.seq, piece.crc];
     }

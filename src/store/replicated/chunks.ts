@@ -1,5 +1,6 @@
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
+import { nextSlice } from '../../time-slicer.ts';
 
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
@@ -26,7 +27,7 @@ export async function* packed<T extends object>(all: Iterable<T>): AsyncGenerato
     items.push(item);
     texts.push(text);
     length += text.length;
-    if (++count % TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+    if (++count % TURN === 0) await nextSlice();
     if (length < CHUNK) continue;
     yield await chunk();
     [items, texts, length] = [[], [], 0];

@@ -10,7 +10,7 @@ import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
 import { hasMetadata } from '../../../pool/metadata.ts';
 import { regionMatcherOf } from '../../core/network-filter.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
-import { TimeSlicer } from '../../../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
 export type { Observation, Resource, ResourceKind };
@@ -96,7 +96,7 @@ export class Discovery {
       for (const listing of listings) {
         const reading = new Reading(recorder.source, listing);
         for (let at = 0; at < listing.resources.length; at += SLICE) {
-          await new Promise(setImmediate);
+          await nextSlice();
           recorder.add(reading.add(listing.resources.slice(at, at + SLICE), now()));
           await recorder.keepUp();
         }

@@ -1,4 +1,5 @@
 import { sleep } from '../../../retry.ts';
+import { nextSlice } from '../../../time-slicer.ts';
 
 /**
  * How long a sync rests for a page, and for each of its resources, while addresses are being allocated; milliseconds. That is about
@@ -23,7 +24,7 @@ export class SyncThrottle {
   /** Resolves when a page with so many resources may be processed: in a later turn of the event loop, and after those before it. */
   before(resources: number, signal: AbortSignal): Promise<void> {
     this.#rested = this.#rested.then(async () => {
-      await new Promise(setImmediate);
+      await nextSlice();
       for (let left = PAGE_REST_MS + resources * RESOURCE_REST_MS; left > 0 && !signal.aborted; left -= STEP_MS) {
         if (this.#seen === this.#activity()) return;
         this.#seen = this.#activity();

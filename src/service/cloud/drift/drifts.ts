@@ -4,6 +4,7 @@ import type { DriftIgnored } from '../../../drift/records/events.ts';
 import type { Observation } from '../../../drift/resource.ts';
 import { PoolError } from '../../../errors.ts';
 import { isAnyPlaced, type Placement } from '../../../net/placement.ts';
+import { nextSlice } from '../../../time-slicer.ts';
 import { type MetadataFilter, metadataMatcherOf, regionMatcherOf } from '../../core/network-filter.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';
@@ -172,7 +173,7 @@ function zeros<Name extends string>(names: readonly Name[]): Record<Name, number
 /** Other requests are served between two slices. */
 export async function* slicesOf<T>(entries: readonly T[]): AsyncGenerator<T[]> {
   for (let first = 0; first < entries.length; first += SLICE) {
-    if (first > 0) await new Promise(setImmediate);
+    if (first > 0) await nextSlice();
     yield entries.slice(first, first + SLICE);
   }
 }

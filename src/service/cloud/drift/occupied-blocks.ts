@@ -6,7 +6,7 @@ import { cidrsOf } from '../../../drift/diff/overlaps.ts';
 import { BITS, parseAddress } from '../../../net/address.ts';
 import { type Cidr, contains, overlaps, parseCidr } from '../../../net/cidr.ts';
 import type { FindOccupied, Occupancy } from '../../core/occupied.ts';
-import { Scheduler } from '../../../time-slicer.ts';
+import { nextSlice } from '../../../time-slicer.ts';
 
 /** An observed network, with the blocks that it uses. */
 interface Occupant {
@@ -24,7 +24,6 @@ const SLICE = 1000;
 export class OccupiedBlocks implements Occupancy {
   readonly #input: DiffInput;
   readonly #mutex = new Mutex();
-  readonly #scheduler = new Scheduler();
   #version = 0;
   #occupants: readonly Occupant[] = [];
 
@@ -49,7 +48,7 @@ export class OccupiedBlocks implements Occupancy {
     if (version === this.#version) return;
     const steps = findOccupants(this.#input);
     let step = steps.next();
-    for (let count = 1; !step.done; step = steps.next()) if (count++ % SLICE === 0) await this.#scheduler.next();
+    for (let count = 1; !step.done; step = steps.next()) if (count++ % SLICE === 0) await nextSlice();
     this.#occupants = step.value;
     this.#version = version;
   }

@@ -7,6 +7,7 @@ import { formatAddress } from '../../../net/address.ts';
 import type { Origin, PoolEvent } from '../../../pool/events.ts';
 import { violation } from '../../../pool/rules/invariants.ts';
 import { AddressSpace } from '../../../pool/address-space.ts';
+import { nextSlice } from '../../../time-slicer.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
 import { describeRelease, type Permit } from '../../core/destructions.ts';
 import type { Scope } from '../../core/scope.ts';
@@ -53,7 +54,7 @@ export class Remedies {
     const drifts = await this.#select(scope, request, report);
     for (const [index, drift] of drifts.entries()) {
       report.add(this.#try(scope, request.remedy, drift, (events) => addNetworks(added, events)));
-      if (index % BATCH === BATCH - 1) await new Promise(setImmediate);
+      if (index % BATCH === BATCH - 1) await nextSlice();
     }
     if (request.remedy === 'import' && !request.ids && (request.filter.kind?.includes('in_use_but_free') ?? true))
       report.further_addresses = await countFree(added, this.#options.reports.last?.unplanned ?? [], request.filter);
@@ -92,7 +93,7 @@ export class Remedies {
         for (const result of await Promise.all(batch.map((drift) => this.#commit(scope, remedy, drift))))
           report.add(result);
         for (const { id } of batch) tried.add(id);
-        await new Promise(setImmediate);
+        await nextSlice();
       }
       if (remedy !== 'import' || ids) break;
     }

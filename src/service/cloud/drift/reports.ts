@@ -3,7 +3,7 @@ import { type Diff, diff } from '../../../drift/diff/diff.ts';
 import type { DiffInput, Drift } from '../../../drift/diff/drift.ts';
 import { SEVERITIES } from '../../../drift/kind.ts';
 import { enclosingNetwork } from '../../../net/cidr.ts';
-import { Scheduler, TimeSlicer } from '../../../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { sleep } from '../../../retry.ts';
 
@@ -40,7 +40,6 @@ const POSITION = 16;
 export class DriftReports {
   readonly #options: DriftReportsOptions;
   readonly #mutex = new Mutex();
-  readonly #scheduler = new Scheduler();
   #last: Report | undefined;
   #begun = 0;
   #waiting = 0;
@@ -103,12 +102,12 @@ export class DriftReports {
       const isBusy = before !== position();
       before = position();
       if (isBusy && this.#waiting === 0) await sleep(REST_MS);
-      else await this.#scheduler.next();
+      else await nextSlice();
     }
   }
 
   async #sort(drifts: readonly Drift[]): Promise<Listed[]> {
-    const slicer = new TimeSlicer(this.#scheduler);
+    const slicer = new TimeSlicer();
     const listed: Listed[] = [];
     await slicer.each(drifts, (drift) => listed.push({ drift, position: positionOf(drift) }), POSITION);
     return slicer.sort(listed, (a, b) => (a.position < b.position ? -1 : 1));

@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import { setImmediate as turn } from 'node:timers/promises';
+import { nextSlice } from '../../../time-slicer.ts';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
 
 const NEWLINE = 0x0a;
@@ -40,7 +40,7 @@ export async function* recordsBackwards(
     for (const start of position > 0 && first === 0 ? [] : linesBackwards(data, first, needles)) {
       const lineEnd = data.indexOf(NEWLINE, start);
       const value = lineEnd < 0 ? undefined : unseal(data.subarray(start, lineEnd))?.value;
-      if (++parsed % RECORDS_A_TURN === 0) await turn();
+      if (++parsed % RECORDS_A_TURN === 0) await nextSlice();
       if (value && isRecord(value)) yield value;
     }
     rest = first === 0 && position > 0 ? data.length : first;

@@ -1,7 +1,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate as turn } from 'node:timers/promises';
 import type { StoredHours, StoredUse } from '../../../pool/use-by-hour.ts';
+import { nextSlice } from '../../../time-slicer.ts';
 import { Bloom } from '../../history-index/bloom.ts';
 import { type CountedIndex, Indexer, mayHoldReshapes } from '../../history-index/history-index.ts';
 import { BlockIndex, type StoredPlaces } from '../../history-index/block-index.ts';
@@ -74,7 +74,7 @@ export async function readIndex(dir: string, segment: Numbered): Promise<Segment
     use.push(...Object.entries(line.use));
     places.load(line.places);
     if (!line.more) return { ...opened.head, use, places };
-    await turn();
+    await nextSlice();
   }
   return undefined;
 }
@@ -163,7 +163,7 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
   let commit: { readonly from: number; readonly events: DomainEvent[] } | undefined;
   let [last_seq, bytes, count, created] = [seq, 0, 0, 0];
   for await (const line of linesOf(path)) {
-    if (++count % LINES_A_TURN === 0) await turn();
+    if (++count % LINES_A_TURN === 0) await nextSlice();
     signal?.throwIfAborted();
     bytes = line.offset + line.size;
     if (line.offset === 0) created = Date.parse(String(unseal(line.bytes)?.value.created)) || 0;
