@@ -40,11 +40,15 @@ export class Door {
   /** @returns the body. @throws Error for another status than 2xx */
   call(method: string, path: string, body?: string): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      const headers =
-        body === undefined ? {} : { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) };
+      const { token } = this.#server;
+      const headers = {
+        ...(token !== undefined && { Authorization: `Bearer ${token}` }),
+        ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
+      };
       const call = request(`${this.#server.url}/api/v1${path}`, { method, agent: this.#agent, headers }, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.once('error', reject);
         response.once('end', () => {
           const bytes = Buffer.concat(chunks);
           if ((response.statusCode ?? 500) < 300) resolve(bytes);

@@ -13,6 +13,8 @@ export interface BenchServer {
   readonly url: string;
   /** Milliseconds from spawn to the line that says "ready". */
   readonly startMs: number;
+  /** What its clients send as `Authorization: Bearer`. */
+  readonly token?: string | undefined;
   stop(): Promise<void>;
 }
 

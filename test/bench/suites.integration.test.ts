@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import { missingHost } from '../dnsmasq/host.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
@@ -280,14 +281,22 @@ describe('bench', { concurrency: 2 }, () => {
     for (const cell of rows.flat()) assert.match(cell, /^-?\d/);
   });
 
-  it('measures how long the operations hold up a hook', async () => {
+  it('measures how long each operation holds up a hook', async () => {
     const { code, stdout, stderr } = await bench('isolation', '--quick', '--networks', '200', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The cost of 200 empty networks').at(-1)?.[1], 'yes');
     const measured = rowsOf(stdout, 'Allocations during other requests').map(([name]) => name);
-    for (const name of ['GET /api/v1/export', 'POST /api/v1/import', 'POST /api/v1/networks/{network}/split']) {
-      assert.ok(measured.includes(name), name);
-    }
+    assert.deepEqual(stdout.match(/^Not measured: .*/gm), null);
+    const missing = Object.keys(OPERATIONS_BY_ID).filter((id) => !measured.some((name) => name?.split(',')[0] === id));
+    const inClusters = [
+      'GET /api/v1/cluster/status',
+      'POST /api/v1/cluster/nodes',
+      'DELETE /api/v1/cluster/nodes/{node}',
+    ];
+    assert.deepEqual(missing, inClusters);
+    const sizes = rowsOf(stdout, 'Large requests');
+    assert.ok(sizes.some(([name]) => name === 'POST /api/v1/tenants'));
+    for (const [name, ...cells] of sizes) for (const cell of cells) assert.match(cell, /^\d/, name);
   });
 
   it('compares the cost of requests with another build', async () => {

@@ -3,10 +3,10 @@ import type { Progress } from '../suite.ts';
 import { HEAP_MIB } from './growth.ts';
 import { type NamedSample, requestsOf, type Samples } from './sample.ts';
 import { startSite } from './site.ts';
-import { Meter } from './waits.ts';
+import { type Failure, failureOf, Meter } from './waits.ts';
 
 /** What one request costs, or why that is unknown. */
-export type Cost = { readonly cpu: number; readonly bytes: number } | { readonly failure: string };
+export type Cost = { readonly cpu: number; readonly bytes: number } | Failure;
 
 /** A request whose body can be large, at its usual size and at ten times that. */
 export interface Input {
@@ -27,7 +27,8 @@ export async function measureInputs(
   progress: Progress,
 ): Promise<Input[]> {
   const start = async (part: number) => {
-    const site = { networks: 100, each: 1, large: Math.ceil(part * 100_000), heapMiB: HEAP_MIB };
+    const [networks, large] = [Math.max(100, Math.ceil(part * 1000)), Math.ceil(part * 100_000)];
+    const site = { networks, each: 1, large, heapMiB: HEAP_MIB, isComplete: true };
     return new Meter(await startSite(servers, site));
   };
   const [small, large] = [await start(share / 10), await start(share)];
@@ -47,5 +48,6 @@ export async function measureInputs(
 
 async function costOf(meter: Meter, request: NamedSample): Promise<Cost> {
   const outcome = await meter.request(request, () => meter.server.ask('heap'));
-  return 'failure' in outcome ? outcome : { cpu: outcome.cpu, bytes: await meter.server.ask('peak') };
+  if ('failure' in outcome) return outcome;
+  return meter.server.ask('peak').then((bytes) => ({ cpu: outcome.cpu, bytes }), failureOf);
 }

@@ -1,8 +1,8 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { formatAddress } from '../../../src/net/address.ts';
 import { JOB_NAMES } from '../../../src/service/reports/jobs.ts';
 import type { Door } from '../connection.ts';
-import type { PathValues, Sample, Samples } from './sample.ts';
+import { type Part, until } from './calls.ts';
+import { CLUSTER_ONLY, type Fixture, type PathValues, type Sample, type Samples } from './sample.ts';
 
 const LINES = 'application/x-ndjson';
 /** The length of the longest page. */
@@ -20,11 +20,8 @@ async function member(door: Door, name: string, method: string, path: string, bo
 /**
  * The most expensive requests to operations that read, and to background jobs. Most filters match nothing, so that the server
  * has to look at everything.
- *
- * @param share of the documented limits, 0 to 1
  */
-export function readsOf(share: number): Samples {
-  const part = (limit: number) => Math.ceil(share * limit);
+export function readsOf(part: Part): Samples {
   const spare = { network: 'spare' };
   const all = { network: 'all' };
 
@@ -40,18 +37,18 @@ export function readsOf(share: number): Samples {
     await door.post('/discovery/observations', { provider: 'cloud', listings });
     return { provider: 'cloud' };
   };
-  const observed: Sample = { prepare: observe, cleanUp: (door) => door.call('DELETE', '/providers/cloud') };
+  const observed: Sample = { fixture: { setUp: observe, tearDown: (door) => door.call('DELETE', '/providers/cloud') } };
   const ofObserved = (parameter: string, name: string, list: string): Sample => ({
     ...observed,
-    prepare: async (door) => ({ ...(await observe(door)), [parameter]: await member(door, name, 'GET', list) }),
+    prepare: async (door) => ({ [parameter]: await member(door, name, 'GET', list) }),
   });
 
-  const planned: Sample = {
-    async prepare(door) {
+  const plan: Fixture = {
+    async setUp(door) {
       const requirements = [{ name: 'read', prefix_length: 26, count: part(10_000) }];
       return { plan: await member(door, 'id', 'POST', '/plans?save=true', { container: 'spare', requirements }) };
     },
-    cleanUp: (door, { plan }) => door.call('DELETE', `/plans/${plan}`),
+    tearDown: (door, path) => door.call('DELETE', `/plans/${path.plan}`),
   };
 
   const registered: Sample = {
@@ -65,16 +62,16 @@ export function readsOf(share: number): Samples {
     },
   };
 
-  const renumbered: Sample = {
-    async prepare(door) {
+  const renumbering: Fixture = {
+    async setUp(door) {
       await door.post('/networks', { cidr: '13.0.0.0/10', name: 'renumbered' });
       await door.post('/networks/large/renumbering', { to: 'renumbered' });
       await door.call('PATCH', '/networks/large/renumbering', JSON.stringify({ status: 'paused' }));
       return undefined;
     },
-    async cleanUp(door) {
+    async tearDown(door) {
       await door.call('POST', '/networks/large/renumbering/abort');
-      while ((await member(door, 'status', 'GET', '/networks/large/renumbering')) !== 'aborted') await delay(100);
+      await until(door, '/networks/large/renumbering', (text) => text.includes('"aborted"'));
       await door.call('DELETE', '/networks/large/renumbering');
       await door.call('DELETE', '/networks/renumbered?force=true&purge=true');
     },
@@ -112,10 +109,10 @@ export function readsOf(share: number): Samples {
         cleanUp: (door, { reservation }) => door.call('DELETE', `/networks/large/reservations/${reservation}`),
       },
     ],
-    'GET /api/v1/networks/{network}/renumbering': [renumbered],
-    'GET /api/v1/networks/{network}/renumbering/addresses': [renumbered],
-    'GET /api/v1/plans': [planned],
-    'GET /api/v1/plans/{plan}': [planned],
+    'GET /api/v1/networks/{network}/renumbering': [{ fixture: renumbering }],
+    'GET /api/v1/networks/{network}/renumbering/addresses': [{ fixture: renumbering }],
+    'GET /api/v1/plans': [{ fixture: plan }],
+    'GET /api/v1/plans/{plan}': [{ fixture: plan }],
     'GET /api/v1/search': queries('q=vm-8', 'q=none', 'q=64.0.0.0/4', 'q=52:54:00:ff:ff:ff', 'q=64.1.'),
     'GET /api/v1/allocations': [
       ...queries(PAGE, 'vm_id=none', 'q=none', 'mac=52:54:00:ff:ff:ff', 'expires_within=60', 'status=all&vm_id=none'),
@@ -159,6 +156,8 @@ export function readsOf(share: number): Samples {
     'GET /api/v1/drift/items/{drift}': [ofObserved('drift', 'id', '/drift?limit=1')],
     'GET /netbox/api/ipam/prefixes/': queries('limit=1000', 'q=none'),
     'GET /netbox/api/ipam/ip-addresses/': queries('limit=1000', 'dns_name=none'),
+    'GET /api/v1/webhooks/{webhook}/failed': [{ path: { webhook: 'failing' } }],
+    'GET /api/v1/cluster/status': [CLUSTER_ONLY],
     'GET /ovn/v1/status': [{}],
     'POST /api/v1/jobs/{job}/run': JOB_NAMES.map((job) => ({ name: job, path: { job } })),
     'POST /api/v1/recommendations/{recommendation}/dismiss': [

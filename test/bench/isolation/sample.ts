@@ -1,8 +1,16 @@
 import { openApiDocument } from '../../../src/api/openapi.ts';
 import type { Door } from '../connection.ts';
+import type { SiteServer } from './site.ts';
 
 /** Values of path parameters, by name. */
 export type PathValues = Readonly<Record<string, string>>;
+
+/** Data that is expensive to create, and that consecutive samples share. Neither step is measured. */
+export interface Fixture {
+  /** @returns values of path parameters */
+  setUp(door: Door): Promise<PathValues | undefined>;
+  tearDown(door: Door, path: PathValues): Promise<unknown>;
+}
 
 /** One request to an operation. It must work alone, because `--only` may skip all others. */
 export interface Sample {
@@ -17,8 +25,17 @@ export interface Sample {
   readonly isRefused?: true;
   /** For a response without an end: the text after which the client disconnects. */
   readonly until?: string;
+  /** Whether a signed-in user sends it, instead of the owner of the site's token. */
+  readonly isFromUser?: true;
+  /** Between two allocations of the hook, if it differs from the usual pause. */
+  readonly pauseMs?: number;
+  /** Why the operation has no measurement. */
+  readonly omitted?: string;
+  readonly fixture?: Fixture;
   /** Creates what the request needs, and is not measured. @returns further values of path parameters */
   readonly prepare?: (door: Door) => Promise<PathValues | undefined>;
+  /** Waits for the work that the request has started, and is measured. */
+  readonly finish?: (door: Door) => Promise<void>;
   /** Removes what would affect later requests, and is not measured. */
   readonly cleanUp?: (door: Door, path: PathValues) => Promise<unknown>;
 }
@@ -28,6 +45,8 @@ export type Samples = Readonly<Record<string, readonly Sample[]>>;
 
 /** Values of path parameters that exist in the site. */
 export const PATH_VALUES: PathValues = { network: 'large', vm_id: 'large-vm-0', ip: '10.64.0.3' };
+
+export const CLUSTER_ONLY: Sample = { omitted: 'only a cluster has this operation' };
 
 export interface NamedSample {
   readonly name: string;
@@ -52,13 +71,28 @@ export function requestsOf(samples: Samples): NamedSample[] {
   );
 }
 
-/** Sends a sample, and reads the whole response. @returns its status */
-export async function send(url: string, operation: string, sample: Sample, body?: string, signal?: AbortSignal) {
+/** Sends a sample, and reads the whole response. @throws Error for a status that the sample does not expect */
+export async function send(
+  server: SiteServer,
+  operation: string,
+  sample: Sample,
+  body?: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { url, token, userToken } = server;
   const [method, template = ''] = operation.split(' ');
   const values = { ...PATH_VALUES, ...sample.path };
   const path = template.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(values[name] ?? 'unknown'));
-  const headers = { 'Content-Type': 'application/json', Accept: sample.accept ?? '*/*', Connection: 'close' };
+  const headers = {
+    'Content-Type': 'application/json',
+    Accept: sample.accept ?? '*/*',
+    Connection: 'close',
+    ...(token !== undefined && { Authorization: `Bearer ${sample.isFromUser ? userToken : token}` }),
+  };
   const response = await fetch(`${url}${path}?${sample.query ?? ''}`, { method, headers, body, signal });
+  const { status } = response;
+  if (status >= (sample.isRefused ? 500 : 400))
+    throw new Error(`status ${status}: ${(await response.text()).slice(0, 200)}`);
   const isEventStream = response.headers.get('Content-Type')?.startsWith('text/event-stream');
   const until = sample.until ?? (isEventStream ? '\n' : undefined);
   let tail = '';
@@ -67,5 +101,4 @@ export async function send(url: string, operation: string, sample: Sample, body?
     tail = tail.slice(-until.length) + Buffer.from(chunk).toString('latin1');
     if (tail.includes(until)) break;
   }
-  return response.status;
 }

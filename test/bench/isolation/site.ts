@@ -1,9 +1,14 @@
+import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { formatAddress } from '../../../src/net/address.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { Log } from '../../../src/store/journal/log.ts';
+import type { SystemEvent } from '../../../src/system/events.ts';
+import { MAX_FAILED } from '../../../src/system/state.ts';
+import { Door } from '../connection.ts';
 import type { OwnServer, Servers } from '../servers.ts';
+import { startIssuer, startReceiver } from './loopback.ts';
 
 /**
  * What a server holds, in addition to the network `default`, in which hooks allocate, and the empty container `spare`. Its
@@ -20,12 +25,16 @@ export interface Site {
   readonly heapMiB?: number;
   /** Whether the journal is compacted after {@link BEFORE_COMPACTION} more bytes. Otherwise, it never is. */
   readonly compacts?: boolean;
+  /** Whether it requires a token, lets users sign in, and has the webhook `failing` with the most undelivered events. */
+  readonly isComplete?: boolean;
   /** Another built checkout, whose ippool is started instead. */
   readonly build?: string | undefined;
 }
 
 export interface SiteServer extends OwnServer {
   readonly data: string;
+  /** The access token of a signed-in user. */
+  readonly userToken?: string;
   /** Kills the server, and starts another on its data. */
   restart(): Promise<SiteServer>;
 }
@@ -39,9 +48,11 @@ const RECORDS_A_BATCH = 5000;
 
 /** Starts a server with a site, and with probe.mjs. */
 export async function startSite(servers: Servers, site: Site): Promise<SiteServer> {
-  const { heapMiB, compacts, build } = site;
+  const { heapMiB, compacts, build, isComplete } = site;
   const data = servers.makeFolder();
-  const bytes = await writeJournal(data, site);
+  const issuer = isComplete ? await startIssuer() : undefined;
+  const bytes = await writeJournal(data, site, isComplete ? await startReceiver() : undefined);
+  const tokens = issuer && { token: randomUUID(), userToken: await issuer.tokenOf('reviewer') };
   const args = [
     '--network',
     HOOKS,
@@ -49,28 +60,51 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
     '--ovn',
     '--compact-bytes',
     String(compacts ? bytes + BEFORE_COMPACTION : 2 ** 40),
+    ...(issuer?.args ?? []),
   ];
   const nodeArgs = ['--expose-gc', ...(heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`])];
   const start = async (): Promise<SiteServer> => {
     const server = await servers.start('ippool', { args, pin: false, data, probe: PROBE, nodeArgs, build });
-    return { ...server, data, restart: () => server.kill().then(start) };
+    return { ...server, ...tokens, data, restart: () => server.kill().then(start) };
   };
-  return start();
+  const server = await start();
+  if (issuer) {
+    const door = new Door({ ...server, token: await issuer.tokenOf('admin') });
+    await door.post('/tokens', { name: 'site', role: 'admin', secret: server.token });
+    door.close();
+  }
+  return server;
 }
 
-/** @returns its size in bytes */
-async function writeJournal(folder: string, site: Site): Promise<number> {
+/** @param receiver the URL of the webhook `failing` @returns the size in bytes */
+async function writeJournal(folder: string, site: Site, receiver?: string): Promise<number> {
   const began = Date.now() - AGE_MS;
   const log = await Log.create(folder, 0, 0, new Date(began).toISOString());
-  let batch: { events: PoolEvent[] }[] = [];
+  let batch: { events: (PoolEvent | SystemEvent)[] }[] = [];
+  let count = 0;
   for (const event of eventsOf(site, began)) {
+    count++;
     if (batch.push({ events: [event] }) < RECORDS_A_BATCH) continue;
     await log.append(batch);
     batch = [];
   }
+  if (receiver !== undefined) batch.push(...failuresOf(receiver, count).map((event) => ({ events: [event] })));
   if (batch.length > 0) await log.append(batch);
   await log.close();
   return statSync(log.path).size;
+}
+
+/** A webhook that is paused, because its receiver was gone. @param count of the earlier events, some of which it has missed */
+function failuresOf(url: string, count: number): SystemEvent[] {
+  const [webhook, at, length] = ['failing', Date.now(), Math.min(MAX_FAILED, Math.ceil(count / 100))];
+  const origin = { at, actor: 'bench', request_id: 'r' };
+  const secret = `whsec_${btoa(randomUUID())}`;
+  return [
+    { type: 'webhook_added', webhook, url, secret, after: String(count), ...origin },
+    ...Array.from({ length }, (_, n): SystemEvent => {
+      return { type: 'webhook_failed', at, webhook, event: String(1 + n * Math.floor(count / length)), gone: true };
+    }),
+  ];
 }
 
 function* eventsOf({ networks, each, large }: Site, began: number): Generator<PoolEvent> {

@@ -5,10 +5,11 @@ import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
 import { type Growth, HEAP_MIB, measureGrowth } from './growth.ts';
 import { type Cost, type Input, measureInputs } from './inputs.ts';
+import { providerSamples } from './providers.ts';
 import { readsOf } from './reads.ts';
 import { requestsOf, type Samples } from './sample.ts';
 import { startSite } from './site.ts';
-import { Meter, type Outcome, type Wait } from './waits.ts';
+import { failureOf, Meter, type Outcome, type Wait } from './waits.ts';
 import { writesOf } from './writes.ts';
 
 /** With this many networks, requests are as large as the API allows. With fewer, they are smaller in proportion. */
@@ -28,45 +29,64 @@ interface Result {
   readonly growth: Growth | undefined;
   readonly rows: readonly Row[];
   readonly inputs: readonly Input[];
+  /** Operations that the site does not have, each with the reason. */
+  readonly omitted: readonly string[];
 }
 
-const samplesOf = (share: number): Samples => ({ ...writesOf(share), ...readsOf(share) });
+function samplesOf(share: number): Samples {
+  const part = (limit: number) => Math.ceil(share * limit);
+  return { ...writesOf(part), ...readsOf(part), ...providerSamples(part) };
+}
 
 async function measure(options: Options, progress: Progress): Promise<Result> {
   const { children: networks, only, rounds, quick, folder } = options;
   const isChosen = (name: string) => only?.test(name) ?? true;
   const share = Math.min(1, networks / FULL_SIZE);
-  const servers = new Servers(folder);
-  try {
-    if (isChosen(GROWTH)) progress(GROWTH);
-    const growth = isChosen(GROWTH) ? await measureGrowth(servers, { networks }, rounds, quick ? 20 : 1000) : undefined;
-    const inputs = isChosen(INPUTS) ? await measureInputs(servers, samplesOf, share, progress) : [];
-    return { networks, growth, inputs, rows: await measureRows(servers, networks, share, isChosen, progress) };
-  } finally {
-    servers.close();
-  }
-}
-
-async function measureRows(
-  servers: Servers,
-  networks: number,
-  share: number,
-  isChosen: (name: string) => boolean,
-  progress: Progress,
-): Promise<Row[]> {
-  const requests = requestsOf(samplesOf(share)).filter(({ name }) => isChosen(name));
-  const compacts = isChosen(COMPACTION);
-  if (requests.length === 0 && !compacts) return [];
-  progress('writing the networks and their allocations');
-  const meter = new Meter(await startSite(servers, { networks, each: EACH, large: networks, compacts }));
+  const chosen = requestsOf(samplesOf(share)).filter(({ name }) => isChosen(name));
+  const requests = chosen.filter(({ sample }) => sample.omitted === undefined);
+  const omitted = chosen.flatMap(({ name, sample }) =>
+    sample.omitted === undefined ? [] : `${name} (${sample.omitted})`,
+  );
   const rows: Row[] = [];
+  let previous = performance.now();
   const add = (name: string, outcome: Outcome) => {
     rows.push({ name, ...outcome });
-    progress(`${name}: ${'failure' in outcome ? outcome.failure : summaryOf(outcome)}`);
+    const seconds = formatNumber((performance.now() - previous) / 1000, 1);
+    previous = performance.now();
+    progress(`${name}, after ${seconds} s: ${'failure' in outcome ? outcome.failure : summaryOf(outcome)}`);
   };
-  if (compacts) add(COMPACTION, await meter.compaction());
-  for (const request of requests) add(request.name, await meter.request(request));
-  return rows;
+  /** Runs one part with servers of its own. If it fails, the others still have their results. */
+  const attempt = async <T>(name: string, part: (servers: Servers) => Promise<T>): Promise<T | undefined> => {
+    const servers = new Servers(folder);
+    progress(name);
+    try {
+      return await part(servers);
+    } catch (error) {
+      add(name, failureOf(error));
+      return undefined;
+    } finally {
+      servers.close();
+    }
+  };
+
+  const growth = isChosen(GROWTH)
+    ? await attempt(GROWTH, (servers) => measureGrowth(servers, { networks }, rounds, quick ? 1 : 100))
+    : undefined;
+  const inputs = isChosen(INPUTS)
+    ? await attempt(INPUTS, (servers) => measureInputs(servers, samplesOf, share, progress))
+    : [];
+  const compacts = isChosen(COMPACTION);
+  if (requests.length > 0 || compacts) {
+    await attempt('writing the networks and their allocations', async (servers) => {
+      const meter = new Meter(
+        await startSite(servers, { networks, each: EACH, large: networks, compacts, isComplete: true }),
+      );
+      previous = performance.now();
+      if (compacts) add(COMPACTION, await meter.compaction());
+      for (const request of requests) add(request.name, await meter.request(request));
+    });
+  }
+  return { networks, growth, inputs: inputs ?? [], rows, omitted };
 }
 
 function summaryOf({ block, gc, cpu }: Wait): string {
@@ -97,7 +117,7 @@ function inputsTable(inputs: readonly Input[]): Table {
   };
 }
 
-function waitsTable(networks: number, rows: readonly Row[]): Table {
+function waitsTable({ networks, rows, omitted }: Result): Table {
   const measured = rows.flatMap((row) => ('failure' in row ? [] : row)).sort((a, b) => b.block - a.block);
   const failed = rows.flatMap((row) => ('failure' in row ? `Not measured: ${row.name} (${row.failure})` : []));
   const slow = measured.filter(({ block }) => block > GOAL_MS);
@@ -120,16 +140,18 @@ function waitsTable(networks: number, rows: readonly Row[]): Table {
       `${slow.length} of ${measured.length} requests block the event loop for more than ${GOAL_MS} ms. Each was sent once.`,
       'The longest allocation also includes waits for locks and for the disk, and is meaningful only on an idle machine.',
       'The baseline is the longest allocation just before the request, with nothing else running.',
+      ...omitted.map((text) => `Omitted: ${text}`),
       ...failed,
     ],
   };
 }
 
-function tables({ networks, growth, rows, inputs }: Result): Table[] {
+function tables(result: Result): Table[] {
+  const { networks, growth, inputs } = result;
   return [
     ...(growth ? [growthTable(networks, growth)] : []),
     ...(inputs.length > 0 ? [inputsTable(inputs)] : []),
-    waitsTable(networks, rows),
+    waitsTable(result),
   ];
 }
 

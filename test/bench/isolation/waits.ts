@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Door } from '../connection.ts';
 import { cpuMicroseconds } from '../machine.ts';
-import { type NamedSample, send } from './sample.ts';
+import { type Fixture, type NamedSample, type PathValues, send } from './sample.ts';
 import type { SiteServer } from './site.ts';
 
 /** How some work has affected allocations in another network. */
@@ -19,20 +19,30 @@ export interface Wait {
   readonly cpu: number;
 }
 
-/** A measurement, or why there is none. */
-export type Outcome = Wait | { readonly failure: string };
+/** Why there is no measurement. */
+export interface Failure {
+  readonly failure: string;
+}
+
+export type Outcome = Wait | Failure;
+
+export function failureOf(error: unknown): Failure {
+  return { failure: error instanceof Error ? error.message : String(error) };
+}
 
 /** Between two allocations, so that they take little CPU time from the operation. */
 const PAUSE_MS = 5;
 const BASELINE_MS = 100;
 /** For one request, with its preparation. */
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 300_000;
 
 /** Measures work on a server while a hook allocates. */
 export class Meter {
   #server: SiteServer;
   #hook: Door;
   #vms = 0;
+  /** The fixture that is set up. */
+  #current: { readonly fixture: Fixture; readonly path: PathValues } | undefined;
 
   constructor(server: SiteServer) {
     this.#server = server;
@@ -54,24 +64,28 @@ export class Meter {
   }
 
   /** @param beforeSending called after the preparation */
-  request({ operation, sample }: NamedSample, beforeSending?: () => Promise<unknown>): Promise<Outcome> {
-    return this.#attempt(async (signal) => {
-      const door = new Door(this.#server);
-      try {
-        const path = { ...sample.path, ...(await sample.prepare?.(door)) };
+  async request({ operation, sample }: NamedSample, beforeSending?: () => Promise<unknown>): Promise<Outcome> {
+    // Data that cannot be removed is no reason to omit the next request.
+    if (sample.fixture !== this.#current?.fixture)
+      await this.#attempt(() => this.#withDoor((door) => this.#tearDown(door)));
+    return this.#attempt((signal) =>
+      this.#withDoor(async (door) => {
+        const { fixture } = sample;
+        if (fixture) this.#current ??= { fixture, path: { ...(await fixture.setUp(door)) } };
+        const path = { ...sample.path, ...this.#current?.path, ...(await sample.prepare?.(door)) };
         door.close(); // the server would close it as idle
         const body = sample.body && JSON.stringify(sample.body());
         await beforeSending?.();
-        let status = 0;
-        const wait = await this.#measure(async () => {
-          status = await send(this.#server.url, operation, { ...sample, path }, body, signal);
-        });
-        await sample.cleanUp?.(door, path);
-        return status < 400 || (sample.isRefused && status < 500) ? wait : { failure: `status ${status}` };
-      } finally {
-        door.close();
-      }
-    });
+        try {
+          return await this.#measure(async () => {
+            await send(this.#server, operation, { ...sample, path }, body, signal);
+            await sample.finish?.(door);
+          }, sample.pauseMs);
+        } finally {
+          await sample.cleanUp?.(door, path);
+        }
+      }),
+    );
   }
 
   async stop(): Promise<void> {
@@ -79,8 +93,23 @@ export class Meter {
     await this.#server.stop();
   }
 
-  /** Replaces the server if the work has ended it, or still occupies it at the timeout. */
-  async #attempt(work: (signal: AbortSignal) => Promise<Outcome>): Promise<Outcome> {
+  async #tearDown(door: Door): Promise<void> {
+    const current = this.#current;
+    this.#current = undefined;
+    await current?.fixture.tearDown(door, current.path);
+  }
+
+  async #withDoor<T>(work: (door: Door) => Promise<T>): Promise<T> {
+    const door = new Door(this.#server);
+    try {
+      return await work(door);
+    } finally {
+      door.close();
+    }
+  }
+
+  /** Never rejects. Replaces the server if the work has ended it, or still occupies it at the timeout. */
+  async #attempt<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | Failure> {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const timedOut = new Promise<never>((_, reject) =>
       signal.addEventListener('abort', () => reject(new Error('timed out'))),
@@ -88,29 +117,40 @@ export class Meter {
     try {
       return await Promise.race([work(signal), timedOut]);
     } catch (error) {
-      const failure = error instanceof Error ? error.message : String(error);
-      const isAlive = !signal.aborted && (await send(this.#server.url, 'GET /livez', {}).catch(() => 0)) === 200;
-      if (isAlive) return { failure };
-      this.#hook.close();
-      this.#server = await this.#server.restart();
-      this.#hook = new Door(this.#server);
-      return { failure: `${failure}; the server was restarted` };
+      const { failure } = failureOf(error);
+      const isAlive = await send(this.#server, 'GET /livez', {}, undefined, signal).then(
+        () => true,
+        () => false,
+      );
+      return { failure: isAlive ? failure : `${failure}; ${await this.#restart()}` };
     }
   }
 
-  async #measure(work: () => Promise<void>): Promise<Wait> {
+  /** @returns what happened */
+  async #restart(): Promise<string> {
+    this.#hook.close();
+    try {
+      this.#server = await this.#server.restart();
+    } catch (error) {
+      return failureOf(error).failure;
+    }
+    this.#hook = new Door(this.#server);
+    return 'the server was restarted';
+  }
+
+  async #measure(work: () => Promise<void>, pauseMs?: number): Promise<Wait> {
     const server = this.#server;
     await this.#allocate(); // it may open a connection
     const baseline = await this.#longestDuring(delay(BASELINE_MS));
     await server.ask('block');
     const before = cpuMicroseconds(server.pid);
-    const wait = await this.#longestDuring(work());
+    const wait = await this.#longestDuring(work(), pauseMs);
     const [block, gc] = [await server.ask('block'), await server.ask('gc')];
     return { block, gc, wait, baseline, cpu: (cpuMicroseconds(server.pid) - before) / 1000 };
   }
 
   /** Allocates until some work has ended. @returns the milliseconds of the longest allocation */
-  async #longestDuring(work: Promise<void>): Promise<number> {
+  async #longestDuring(work: Promise<void>, pauseMs = PAUSE_MS): Promise<number> {
     const end = () => true;
     const ended = work.then(end, end);
     let longest = 0;
@@ -118,7 +158,7 @@ export class Meter {
       const began = performance.now();
       await this.#allocate();
       longest = Math.max(longest, performance.now() - began);
-    } while (!(await Promise.race([ended, delay(PAUSE_MS, false)])));
+    } while (!(await Promise.race([ended, delay(pauseMs, false)])));
     await work;
     return longest;
   }

@@ -1,21 +1,12 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/limits.ts';
 import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import type { Door } from '../connection.ts';
-import type { Samples } from './sample.ts';
+import { call, list, type Part, until } from './calls.ts';
+import { startReceiver } from './loopback.ts';
+import { CLUSTER_ONLY, type Samples } from './sample.ts';
 
-/** Scales a documented limit. */
-type Part = (limit: number) => number;
-
-const list = <T>(length: number, item: (index: number) => T) => Array.from({ length }, (_, index) => item(index));
 const address = (base: number, index: number) => formatAddress(4, BigInt(base + index));
-
-async function call<T = { id: string }>(door: Door, method: string, path: string, body?: object): Promise<T> {
-  return JSON.parse(String(await door.call(method, path, body && JSON.stringify(body))) || '{}') as T;
-}
 
 /** For a step that fails if an earlier sample has already taken it. */
 const tolerate = (step: Promise<unknown>) => step.catch(() => undefined);
@@ -33,13 +24,8 @@ function networkMaker() {
 
 type MakeNetwork = ReturnType<typeof networkMaker>;
 
-/**
- * The most expensive requests to the operations that change something.
- *
- * @param share of the documented limits, 0 to 1
- */
-export function writesOf(share: number): Samples {
-  const part: Part = (limit) => Math.ceil(share * limit);
+/** The most expensive requests to the operations that change something. */
+export function writesOf(part: Part): Samples {
   const makeNetwork = networkMaker();
   return {
     ...allocationSamples(part),
@@ -52,6 +38,9 @@ export function writesOf(share: number): Samples {
     ...discoverySamples(part),
     ...driftSamples(part),
     ...settingSamples(part),
+    ...tokenSamples(part),
+    'POST /api/v1/cluster/nodes': [CLUSTER_ONLY],
+    'DELETE /api/v1/cluster/nodes/{node}': [CLUSTER_ONLY],
   };
 }
 
@@ -153,19 +142,16 @@ function renumberingSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     source = (await makeNetwork(door, allocations)).network;
     return { network: source };
   };
-  const until = async (door: Door, isDone: (text: string) => boolean, suffix = '') => {
-    while (!isDone(String(await door.call('GET', `/networks/${source}/renumbering${suffix}`))));
-  };
   const running = async (door: Door) => {
     await pair(door, 100);
     await call(door, 'POST', `/networks/${source}/renumbering`, { to });
-    await until(door, (text) => !text.includes('"waiting"'), '/addresses');
+    await until(door, `/networks/${source}/renumbering/addresses`, (text) => !text.includes('"waiting"'));
     return { network: source };
   };
   const aborted = async (door: Door) => {
     await running(door);
     await call(door, 'POST', `/networks/${source}/renumbering/abort`);
-    await until(door, (text) => text.includes('"aborted"'));
+    await until(door, `/networks/${source}/renumbering`, (text) => text.includes('"aborted"'));
     return { network: source };
   };
   return {
@@ -369,9 +355,9 @@ function settingSamples(part: Part): Samples {
       [`DELETE /api/v1${path}/{${parameter}}`, [{ prepare }]],
     ];
   });
-  let url = '';
+  let [url, count] = ['', 0];
   const listen = async () => void (url ||= await startReceiver());
-  const webhook = () => ({ url: `${url}/${Math.random()}`, types: ['network_added'] });
+  const webhook = () => ({ url: `${url}/${count++}`, types: ['network_added'] });
   const subscribed = async (door: Door) => {
     await listen();
     return { webhook: (await call(door, 'POST', '/webhooks', webhook())).id };
@@ -383,15 +369,19 @@ function settingSamples(part: Part): Samples {
     'POST /api/v1/freezes/lift': [{ body: () => ({}) }],
     'POST /api/v1/webhooks': [{ prepare: listen, body: webhook }],
     'POST /api/v1/webhooks/{webhook}/test': [{ prepare: subscribed }],
-    'POST /api/v1/webhooks/{webhook}/resend': [{ prepare: subscribed }],
+    'POST /api/v1/webhooks/{webhook}/resend': [
+      { path: { webhook: 'failing' }, cleanUp: (door) => door.call('DELETE', '/webhooks/failing') },
+    ],
     'DELETE /api/v1/webhooks/{webhook}': [{ prepare: subscribed }],
   };
 }
 
-/** Accepts the deliveries of webhooks until the process ends. @returns its URL */
-async function startReceiver(): Promise<string> {
-  const server = createServer((request, response) => request.resume().on('end', () => response.end()));
-  server.on('connection', (socket) => socket.unref());
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+function tokenSamples(part: Part): Samples {
+  const request = (name: string) => ({ name, role: 'allocator', networks: list(part(1000), (n) => `net-${n}`) });
+  const created = (token: string) => (door: Door) => door.post('/tokens', request(token)).then(() => ({ token }));
+  return {
+    'POST /api/v1/tokens': [{ body: () => request('created') }],
+    'POST /api/v1/tokens/{token}/rotate': [{ prepare: created('rotated') }],
+    'DELETE /api/v1/tokens/{token}': [{ prepare: created('revoked') }],
+  };
 }
