@@ -5,6 +5,7 @@ import { areApart, rowsText, unitsText } from './judgement.ts';
 import { Lane, type Servers, type Session } from './connection.ts';
 import { bytes, bytesArray, identifier, literal, textArray } from './literal.ts';
 import { migrate, refuseOther, stateOf } from './migration.ts';
+import { Subscription } from './subscription.ts';
 
 /** What a client waits for: see replicated/writer.ts. */
 const TIMEOUT_MS = 2000;
@@ -51,6 +52,7 @@ export class PostgresEngine implements Engine {
   readonly #writes: Lane;
   readonly #follows: Lane;
   readonly #pages: Lane;
+  readonly #subscription: Subscription;
   readonly #poll: NodeJS.Timeout;
   /** Name of the fence of this node. */
   #fence = '';
@@ -65,6 +67,12 @@ export class PostgresEngine implements Engine {
     this.#writes = new Lane(servers, options.changeMs ?? TIMEOUT_MS);
     this.#follows = new Lane(servers, TIMEOUT_MS, (session) => this.#listen(session));
     this.#pages = new Lane(servers, PAGE_TIMEOUT_MS);
+    this.#subscription = new Subscription({
+      lane: this.#follows,
+      channel: this.#place,
+      isAppending: () => this.#isAppending,
+      resumed: () => void this.#read(),
+    });
     this.#poll = setInterval(() => void this.#read(), POLL_MS).unref();
   }
 
@@ -101,8 +109,10 @@ export class PostgresEngine implements Engine {
     const segment = numbered(SEGMENT, numberIn(RECORD, name));
     const words = [literal(name), bytes(value), literal(fence), bytes(word), literal(segment), literal(next)];
     const values = [...words, literal(unitsText(units)), String(areApart(units))];
-    const [row] = await this.#call(this.#writes, `append(${[this.#seen(), ...values].join()})`);
-    const [outcome, position, mark, logged, judged] = row as [
+    const call = `SELECT * FROM ${this.#place}.append(${[this.#seen(), ...values].join()})`;
+    const after = this.#watch?.position ?? Number.POSITIVE_INFINITY;
+    const [called, ...rest] = await this.#writes.query(call + this.#readAfterCommit(after, name));
+    const [outcome, position, mark, logged, judged] = called?.rows[0] as [
       'appended' | 'present' | 'fenced' | 'closed',
       ...[position: string, mark: string, logged: string],
       judged: string | null,
@@ -110,10 +120,23 @@ export class PostgresEngine implements Engine {
     this.#learn(position, mark);
     if (outcome === 'present') return 'appended';
     if (outcome === 'appended') {
-      const outcome = judged ?? undefined;
-      this.#deliverOwn({ name, value, position: Number(position), outcome }, Number(logged));
+      if (Number(logged) > after) this.#subscription.pause(); // other nodes are writing, too
+      const own = { name, value, position: Number(position), outcome: judged ?? undefined };
+      this.#deliverOwn(own, Number(logged), rest.at(-1)?.rows.map(documentOf) ?? []);
     }
     return outcome;
+  }
+
+  /**
+   * Statements that follow an append in the same message, and read other nodes' records without another round trip.
+   *
+   * BEGIN and COMMIT end the append's transaction first, so that a client that is slow to receive the records does not hold the lock.
+   * If BEGIN came before the append, an error would leave the connection in an aborted transaction.
+   */
+  #readAfterCommit(after: number, own: string): string {
+    // The append verifies only up to the known change that the database has what was delivered.
+    if (!this.#subscription.isPaused || after > (this.#known?.position ?? 0)) return '';
+    return `; BEGIN; COMMIT; ${this.#documentsQuery(`name <> ${literal(own)} AND ${loggedAfter(after)}`)}`;
   }
 
   async change({ when = [], put = [], remove = [], state = [] }: Change): Promise<Changed> {
@@ -123,9 +146,9 @@ export class PostgresEngine implements Engine {
     const [row] = await this.#call(this.#writes, `change_documents(${this.#seen()}, ${values})`);
     const [isDone, position, mark, found] = row as [boolean, string, string, ([number, string] | null)[] | null];
     this.#learn(position, mark);
-    const documentOf = (there: [number, string] | null, i: number): Document | undefined =>
+    const foundOf = (there: [number, string] | null, i: number): Document | undefined =>
       there ? { name: when[i]?.[0] ?? '', position: there[0], value: Buffer.from(there[1], 'hex') } : undefined;
-    return { isDone, position: Number(position), found: isDone ? [] : (found ?? []).map(documentOf) };
+    return { isDone, position: Number(position), found: isDone ? [] : (found ?? []).map(foundOf) };
   }
 
   async view(): Promise<View> {
@@ -206,8 +229,7 @@ export class PostgresEngine implements Engine {
       while (watch.isBehind) {
         watch.isBehind = false;
         const after = watch.position;
-        const isNew = `name >= '${WATCHED}' AND name < 'log0' AND revision > ${after}`;
-        const documents = await this.#documents(this.#follows, `${isNew} ORDER BY revision`, after);
+        const documents = await this.#documents(this.#follows, loggedAfter(after), after);
         for (const document of documents) this.#deliver(watch, document);
         if (documents.length === PAGE) watch.isBehind = true;
       }
@@ -221,10 +243,17 @@ export class PostgresEngine implements Engine {
     }
   }
 
-  /** A record that follows directly on what was delivered needs no read. @param before position of the newest one before it */
-  #deliverOwn(document: Document, before: number): void {
+  /**
+   * A record that follows directly on what was delivered needs no read.
+   *
+   * @param before position of the newest one before it
+   * @param others what was read with the append. A gap in their positions may be a purged record, which only a read of the watch detects
+   */
+  #deliverOwn(own: Document, before: number, others: readonly Document[]): void {
     const watch = this.#watch;
-    if (watch && watch.position >= before) this.#deliver(watch, document);
+    if (!watch) return;
+    for (const other of others) if (other.position === watch.position + 1) this.#deliver(watch, other);
+    if (watch.position >= before) this.#deliver(watch, own);
     else void this.#read();
   }
 
@@ -236,12 +265,12 @@ export class PostgresEngine implements Engine {
 
   /** @param condition with an order. @param position whose versions must still be there */
   async #documents(lane: Lane, condition: string, position: number): Promise<Document[]> {
-    const text = `SELECT name, revision, value, outcome FROM ${this.#place}.document WHERE ${condition} LIMIT ${PAGE}`;
-    const rows = await this.#select(lane, text, `${this.#place}.require_versions(${position}), `);
-    return rows.map((row) => {
-      const [name, at, value, outcome] = row as [string, string, Buffer, string | null];
-      return { name, position: Number(at), value, outcome: outcome ?? undefined };
-    });
+    const checks = `${this.#place}.require_versions(${position}), `;
+    return (await this.#select(lane, this.#documentsQuery(condition), checks)).map(documentOf);
+  }
+
+  #documentsQuery(condition: string): string {
+    return `SELECT name, revision, value, outcome FROM ${this.#place}.document WHERE ${condition} LIMIT ${PAGE}`;
   }
 
   /** The rows of a query in a database that has what this node has seen: both are one statement, with one view of the data. */
@@ -261,4 +290,14 @@ export class PostgresEngine implements Engine {
   #learn(position: string, mark: string): void {
     if (Number(position) > (this.#known?.position ?? 0)) this.#known = { position: Number(position), mark };
   }
+}
+
+/** The condition for the documents that a watch delivers after a position, with their order. */
+function loggedAfter(position: number): string {
+  return `name >= '${WATCHED}' AND name < 'log0' AND revision > ${position} ORDER BY revision`;
+}
+
+function documentOf(row: unknown[]): Document {
+  const [name, at, value, outcome] = row as [string, string, Buffer, string | null];
+  return { name, position: Number(at), value, outcome: outcome ?? undefined };
 }

@@ -1,0 +1,49 @@
+import type { Lane } from './connection.ts';
+
+/** How long a pause lasts, and so how much later a node that has stopped writing may learn of other nodes' records. */
+export const PAUSE_MS = 50;
+
+export interface SubscriptionOptions {
+  /** Its connections listen when they are opened. */
+  readonly lane: Lane;
+  /** As an SQL identifier. */
+  readonly channel: string;
+  readonly isAppending: () => boolean;
+  /** Called when a pause has ended, to read what was written during it. */
+  readonly resumed: () => void;
+}
+
+/**
+ * Turns notifications off while this node and others keep writing. Each notification wakes a server process and this node, which
+ * gets the same records with its next append anyway.
+ */
+export class Subscription {
+  readonly #options: SubscriptionOptions;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: SubscriptionOptions) {
+    this.#options = options;
+  }
+
+  get isPaused(): boolean {
+    return this.#timer !== undefined;
+  }
+
+  /** Begins a pause, or extends it. */
+  pause(): void {
+    if (!this.isPaused) this.#send('UNLISTEN');
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => (this.#options.isAppending() ? this.pause() : this.#resume()), PAUSE_MS).unref();
+  }
+
+  #resume(): void {
+    this.#timer = undefined;
+    this.#send('LISTEN');
+    this.#options.resumed();
+  }
+
+  #send(command: 'LISTEN' | 'UNLISTEN'): void {
+    const { lane, channel } = this.#options;
+    lane.query(`${command} ${channel}`).catch(() => undefined); // the next connection listens again
+  }
+}

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import { Client } from 'pg';
+import { Session } from '../../../src/store/postgres/connection.ts';
+import type { PostgresEngine } from '../../../src/store/postgres/engine.ts';
+import { PAUSE_MS } from '../../../src/store/postgres/subscription.ts';
+import { recordOf } from '../../../src/store/replicated/record.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Site } from './site.ts';
+
+const RECORD = 'log/record/1/';
+
+function append(engine: PostgresEngine, name: string): Promise<string> {
+  const fence = [`log/fence/${name[0]}`, 'w'] as const;
+  return engine.append({ name: RECORD + name, value: recordOf([]), units: [], fence, next: 'log/segment/2' });
+}
+
+describe('a node of PostgreSQL that writes while others do', { skip: missingPostgres() }, () => {
+  let site: Site;
+  before(async () => {
+    site = await Site.start();
+  });
+  after(() => site.stop());
+
+  /** The nodes a and b. Only a watches, and no timer runs by itself. */
+  async function nodes(t: TestContext) {
+    t.mock.timers.enable({ apis: ['setInterval', 'setTimeout'] });
+    const schema = site.schema();
+    const [a, b] = [site.engine(schema), site.engine(schema)];
+    t.after(() => [a, b].forEach((engine) => engine.close()));
+    await a.open();
+    await b.change({ put: [['log/fence/b', 'w']] });
+    const { position } = await a.change({ put: [['log/fence/a', 'w']] });
+    const delivered: string[] = [];
+    a.watch(position, {
+      put: ({ name }) => delivered.push(name.slice(RECORD.length)),
+      ended: ({ failure }) => delivered.push(failure),
+    });
+    /** What was delivered since the last call, after the queries of the watch and the notifications that were sent before. */
+    const news = async () => {
+      await a.ask('SELECT');
+      await a.ask('SELECT');
+      return delivered.splice(0);
+    };
+    await news();
+    const query = t.mock.method(Session.prototype, 'query');
+    /** The messages that the nodes send to the database during some work. */
+    const sentBy = async (work: () => Promise<unknown>) => {
+      query.mock.resetCalls();
+      await work();
+      await a.ask('SELECT');
+      return query.mock.calls.map(({ arguments: [text] }) => text).filter((text) => text !== 'SELECT');
+    };
+    return { schema, a, b, news, sentBy };
+  }
+
+  /** The same, after another record has arrived just before one of a. */
+  async function overtaken(t: TestContext) {
+    const all = await nodes(t);
+    const client = new Client(site.postgres.url);
+    await client.connect();
+    await client.query(
+      `BEGIN; SELECT "${all.schema}".change_documents(NULL, NULL, '{}', '{}', '{${RECORD}c0}', '{""}', '{}', '{}')`,
+    );
+    await Promise.all([append(all.a, 'a0'), client.query('COMMIT')]);
+    await client.end();
+    assert.deepEqual(await all.news(), ['c0', 'a0']);
+    return all;
+  }
+
+  it('gets their records with its append, in one round trip', async (t) => {
+    const { a, b, news, sentBy } = await overtaken(t);
+    for (const round of [1, 2]) {
+      await append(b, `b${round}`);
+      await append(b, `b${round}x`);
+      assert.deepEqual(await news(), []);
+      assert.equal((await sentBy(() => append(a, `a${round}`))).length, 1);
+      assert.deepEqual(await news(), [`b${round}`, `b${round}x`, `a${round}`]);
+      t.mock.timers.tick(PAUSE_MS - 1);
+    }
+  });
+
+  it('catches up and listens again when it stops writing', async (t) => {
+    const { b, news } = await overtaken(t);
+    await append(b, 'b1');
+    t.mock.timers.tick(PAUSE_MS);
+    assert.deepEqual(await news(), ['b1']);
+    await append(b, 'b2');
+    assert.deepEqual(await news(), ['b2']);
+  });
+
+  it('does not listen again during a slow append', async (t) => {
+    const { a, sentBy } = await overtaken(t);
+    const sent = await sentBy(() => {
+      const appended = append(a, 'a1');
+      t.mock.timers.tick(PAUSE_MS);
+      return appended;
+    });
+    assert.equal(sent.length, 1);
+  });
+
+  it('catches up at once for a read that must be current', async (t) => {
+    const { a, b, news } = await overtaken(t);
+    await append(b, 'b1');
+    await a.last();
+    assert.deepEqual(await news(), ['b1']);
+  });
+
+  it('gets more records than fit in a page, and those after other changes', async (t) => {
+    const { a, b, news } = await overtaken(t);
+    const names = Array.from({ length: 40 }, (_, n) => `b${n}`);
+    for (const name of names) await append(b, name);
+    await append(a, 'a1');
+    assert.deepEqual(await news(), [...names, 'a1']);
+    await b.announce('node/b', '');
+    await append(b, 'b');
+    await append(a, 'a2');
+    assert.deepEqual(await news(), ['b', 'a2']);
+  });
+
+  it('does not skip a record that was purged', async (t) => {
+    const { schema, a, b, news } = await overtaken(t);
+    await append(b, 'b1');
+    await append(b, 'b2');
+    await b.change({ remove: [`${RECORD}b1`] });
+    await site.postgres.sql(`SELECT "${schema}".purge('0 s', '1 day')`);
+    await append(a, 'a1');
+    assert.deepEqual(await news(), ['compacted']);
+  });
+
+  it('can write again after the database has refused a record', async (t) => {
+    const { schema, a, news } = await overtaken(t);
+    await site.postgres.sql(`ALTER TABLE "${schema}".document ADD CHECK (name NOT LIKE '%/a1')`);
+    await assert.rejects(append(a, 'a1'), { failure: 'refused' });
+    assert.equal(await append(a, 'a2'), 'appended');
+    assert.deepEqual(await news(), ['a2']);
+  });
+
+  it('sends nothing but its appends while nobody overtakes them', async (t) => {
+    const { a, b, news, sentBy } = await nodes(t);
+    await append(b, 'b1');
+    assert.deepEqual(await news(), ['b1']);
+    const sent = await sentBy(async () => [await append(a, 'a1'), await append(a, 'a2')]);
+    assert.deepEqual(
+      sent.map((text) => text.includes(';')),
+      [false, false],
+    );
+  });
+});
