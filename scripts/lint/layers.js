@@ -12,8 +12,8 @@ export const LAYERS = {
   'claim.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
-  'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   // layer 1
+  'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['errors.ts', 'claim.ts'] },
