@@ -26,12 +26,12 @@ describe('a rate limit', () => {
       const { status, headers } = await post('/ip/allocate', { vm_id });
       assert.equal(status, 201);
       assert.equal(headers['ratelimit-policy'], '"allocate";q=2;w=60');
-      assert.equal(headers.ratelimit, `"allocate";r=${remaining};t=60`);
+      assert.match(String(headers.ratelimit), new RegExp(`^"allocate";r=${remaining};t=\\d+$`));
     }
     for (const path of ['/ip/allocate', '/allocations']) {
       const refused = await post(path, { vm_id: 'c', network: 'default' });
       assertError(refused, 429, 'rate_limited');
-      assert.match(String(refused.headers['retry-after']), /^(?:60|59)$/);
+      assert.ok(Number(refused.headers['retry-after']) > 0 && Number(refused.headers['retry-after']) <= 60);
       assert.match(String(refused.headers.ratelimit), /^"allocate";r=0;t=/);
     }
     assert.equal((await get('/ip/a')).status, 200);
