@@ -10,9 +10,7 @@ import { readText, type Warn } from './file.ts';
 
 /** Leaves room for comments and indentation beyond what the service accepts. */
 const MAX_BYTES = 2 * BULK_BODY_LIMIT;
-/** Maximum number of lines and inline items of YAML. */
-const MAX_ITEMS = 25 * PLAN_LIMIT;
-/** The parser needs about 1,900 bytes of the heap for each item, so a small heap lowers the limit. */
+/** Limits the lines and inline items of YAML. The parser needs about 1,900 bytes of the heap for each. */
 const HEAP_PER_ITEM = 3500;
 /** Maximum number of aliases. The parser searches all earlier ones for each. */
 const MAX_ALIASES = 3 * PLAN_LIMIT;
@@ -58,13 +56,13 @@ function yamlOf(text: string, file: string): unknown {
 }
 
 function checkSize(text: string, file: string): void {
-  const maxItems = Math.min(MAX_ITEMS, Math.floor(getHeapStatistics().heap_size_limit / HEAP_PER_ITEM));
+  const maxItems = Math.floor(getHeapStatistics().heap_size_limit / HEAP_PER_ITEM);
   let [items, depth] = [0, 0];
   for (const [mark] of text.matchAll(/[\n,[\]{}]|(?:[-?] +){256}/g)) {
     if (mark === ']' || mark === '}') depth = Math.max(depth - 1, 0);
     else if (mark === '[' || mark === '{') depth++;
     else if (++items > maxItems) {
-      const remedy = 'use count for similar networks, or split the plan';
+      const remedy = 'use count for similar networks, split the plan, or raise --max-old-space-size in NODE_OPTIONS';
       throw planError(`${file} has more than the limit of ${maxItems} lines and inline items: ${remedy}`);
     }
     // Brackets in texts count too, hence the margin.

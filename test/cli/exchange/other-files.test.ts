@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { truncateSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { getHeapStatistics } from 'node:v8';
 import { readPlan } from '../../../src/cli/plan-file.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { CONFIGURATIONS, SAVED } from '../../input/samples.ts';
@@ -149,6 +150,12 @@ describe('the file of a plan', () => {
     assert.equal(stdout.match(/\/24,network/g)?.length, 150, stderr);
   });
 
+  it('may have as many items as the heap allows', async (t) => {
+    const { write } = await startSite(t);
+    const commented = `# ${','.repeat(260_000)}\n${HEAD}  - { name: a, prefix_length: 24 }`;
+    assert.equal(readPlan(write(commented)).requirements?.length, 1);
+  });
+
   it('is refused if it is endless, too deep, too large, or ambiguous', async (t) => {
     const { write } = await startSite(t);
     const doubling = Array.from({ length: 40 }, (_, level) => `a${level + 1}: &a${level + 1} [*a${level}, *a${level}]`);
@@ -158,7 +165,7 @@ describe('the file of a plan', () => {
       [`a: ${'['.repeat(100_000)}`, /nested deeper/],
       ['- '.repeat(100_000), /nested deeper/],
       [Array.from({ length: 1500 }, (_, level) => `${' '.repeat(level)}a:`).join('\n'), /nested deeper/],
-      [HEAD + '  - { name: a, prefix_length: 24 }\n'.repeat(200_000), /more than the limit of \d+ lines/],
+      [`a: [${'1,'.repeat(getHeapStatistics().heap_size_limit / 3000)}]`, /more than the limit of \d+ lines/],
       ['name: a\nname: b', /line 2 repeats the key name/],
     ] as const)
       assert.throws(() => readPlan(write(text)), { code: 'usage', message });
