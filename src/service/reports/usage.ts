@@ -72,7 +72,7 @@ export interface UsageOptions extends HoursOfUseOptions {
 /** 26 weeks. */
 const DAYS_OF_FORECAST = 182;
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Of one response: about 10 MB of JSON. */
+/** Of one response: about 10 MB of JSON. One step for each group is always allowed, because no request can ask for less. */
 const MAX_STEPS = 100_000;
 /** The work of listing a network, and that for each step of its use, as the time slicer counts it. */
 const [LIST, STEP] = [20, 4] as const;
@@ -162,7 +162,7 @@ export class Usage {
     const names = new Set<string | undefined>();
     await slicer.each(networks, (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
     const count = names.size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
-    if (count > MAX_STEPS) {
+    if (count > Math.max(MAX_STEPS, names.size)) {
       const text =
         `from is too early for steps of one ${span.step}: the response would have ${count} steps, ` +
         `but the limit is ${MAX_STEPS}; use a later from or a larger step`;
