@@ -107,10 +107,10 @@ export class DriftProposals {
     const cause = { drift: drift.id, severity: drift.severity, ...(reason !== undefined && { reason }) };
     if (action === 'create_subnet') {
       const choice = { network: drift.block?.id ?? '' };
-      const { proposing } = await this.#realizations.realize(scope, choice, {}, this.#creationOf(drift), {
-        ...cause,
-        isDryRun,
-      });
+      const [request, terms] = [this.#creationOf(drift), { ...cause, isDryRun }];
+      // Each proposal outdates the diff, but not its domains, and a new diff visits every network.
+      const domains = this.#options.reports.last?.domains;
+      const { proposing } = await this.#realizations.realize(scope, choice, {}, request, terms, domains);
       const [{ proposal } = {}] = proposing;
       return proposal ? { outcome: 'proposed' as const, proposal } : { outcome: 'unchanged' as const };
     }

@@ -1,3 +1,4 @@
+import type { MappedDomain } from '../../../drift/diff/domain.ts';
 import { PoolError } from '../../../errors.ts';
 import type { Realization } from '../../../drift/realizations/events.ts';
 import { decideUpdateNetwork, type NetworkSpec } from '../../../pool/decide/network.ts';
@@ -83,20 +84,27 @@ export class Realizations {
     );
   }
 
-  /** Changes a network, and realizes it. A repeated call proposes nothing. @throws PoolError as {@link RealizationChange.realize} */
+  /**
+   * Changes a network, and realizes it. A repeated call proposes nothing.
+   *
+   * @param domains of a diff that the caller has just computed; undefined: a new one is computed
+   * @throws PoolError as {@link RealizationChange.realize}
+   */
   async realize(
     scope: Scope,
     choice: NetworkChoice,
     spec: NetworkSpec,
     request: RealizationRequest,
     terms: Terms,
+    domains?: readonly MappedDomain[],
   ): Promise<Realized> {
-    const providers = await this.#load(scope, () => {
+    const names = () => {
       const known = this.find(scope, this.#resolve(scope, choice));
       return request.provider === undefined && request.rangeOf === undefined
         ? [known?.provider]
         : this.#providersOf(scope, request);
-    });
+    };
+    const providers = await this.#load(scope, names, domains);
     return this.#change(scope, choice, terms, providers, (change, batch, network, origin) => {
       // The guard leaves this network to us, but what it refuses is refused here too; only the status is ours to set.
       const others = decideUpdateNetwork(
@@ -144,9 +152,13 @@ export class Realizations {
     return this.#options.visibility.resolveNetwork(scope, network, vrf);
   }
 
-  async #load(scope: Scope, names: () => (string | undefined)[]): Promise<LoadedProviders> {
+  async #load(
+    scope: Scope,
+    names: () => (string | undefined)[],
+    known?: readonly MappedDomain[],
+  ): Promise<LoadedProviders> {
     requireWholeSite(scope, 'providers');
-    const { domains } = await this.#options.reports.latest();
+    const domains = known ?? (await this.#options.reports.latest()).domains;
     return loadProviders(this.#options, scope, names(), domains);
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MARK_TAG } from '../../../../src/drift/action.ts';
 import { statusOf } from '../../../../src/drift/proposals/proposal.ts';
+import { DriftReports } from '../../../../src/service/cloud/drift/reports.ts';
 import { LAB, refused, startLab } from './site.ts';
 
 const CIDR = '10.0.1.0/24';
@@ -59,6 +60,15 @@ describe('a proposal from drift', () => {
     await lab.settle();
     await lab.sync();
     assert.deepEqual([lab.subnets().length, await lab.lines()], [2, []]);
+  });
+
+  it('compares the plan with the providers once for all its proposals', async (t) => {
+    const lab = await startLab();
+    for (const cidr of ['10.0.3.0/24', '10.0.4.0/24', '10.0.5.0/24']) await lab.add(cidr, LAB);
+    await lab.sync();
+    const latest = t.mock.method(DriftReports.prototype, 'latest');
+    assert.equal((await lab.propose({ action: 'create_subnet', dry_run: false })).proposed, 3);
+    assert.equal(latest.mock.callCount(), 1);
   });
 
   it('deletes only what ippool has created, or a policy names', async () => {
