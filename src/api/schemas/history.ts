@@ -72,7 +72,7 @@ export const ReconcileRequest = Type.Object(
     ),
     live: Type.Array(Type.String({ minLength: 1, maxLength: 128 }), {
       maxItems: 200_000,
-      description: 'a list of the vm_id of every existing VM',
+      description: 'a list of the vm_id of every existing VM, at most 200000',
     }),
     grace_seconds: Type.Optional(
       Type.Integer({ minimum: 0, maximum: 31_536_000, description: 'a whole number of seconds; default 600' }),

@@ -81,7 +81,7 @@ const Values = (what: string) =>
       minItems: 1,
       maxItems: 1000,
       uniqueItems: true,
-      description: `a list of ${what}`,
+      description: `a list of at most 1000 ${what}`,
     }),
   );
 const Blueprint = Type.Array(
@@ -96,7 +96,7 @@ const Blueprint = Type.Array(
   {
     maxItems: 3,
     description:
-      'a list of container levels such as [{"region":["eu","us"]},{"environment":["prd","stg"]}]; ' +
+      'a list of at most 3 container levels such as [{"region":["eu","us"]},{"environment":["prd","stg"]}]; ' +
       'the requirements are repeated in each innermost container',
   },
 );

@@ -26,7 +26,7 @@ export const ProviderRequest = Type.Object(
     settings: Type.Optional(
       nullable(
         Type.Record(Type.String(), Text(8192, 'a string'), { maxProperties: 64 }),
-        'an object with the settings of the provider type, each a string of at most 8192 characters; never put a secret here',
+        'an object with at most 64 settings of the provider type, each a string of at most 8192 characters; never put a secret here',
       ),
     ),
     interval_seconds: Type.Optional(

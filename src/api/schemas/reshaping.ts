@@ -24,7 +24,7 @@ export const SplitRequest = Type.Object(
     gateways: Type.Optional(
       nullable(
         Type.Array(Type.String({ maxLength: 64 }), { maxItems: 256 }),
-        'a list of addresses; each becomes the gateway of the part that contains it',
+        'a list of at most 256 addresses; each becomes the gateway of the part that contains it',
       ),
     ),
     dry_run: DRY_RUN,

@@ -27,7 +27,7 @@ export const TokenRequest = Type.Object(
     networks: Type.Optional(
       nullable(
         Type.Array(Type.String({ minLength: 1, maxLength: 64 }), { minItems: 1, maxItems: 1000 }),
-        'a list of the networks that the token is limited to, each by id, name, or CIDR',
+        'a list of 1 to 1000 networks that the token is limited to, each by id, name, or CIDR',
       ),
     ),
     tenant: Type.Optional(
@@ -108,11 +108,11 @@ const Names = Type.Array(Type.String({ minLength: 1, maxLength: 64 }), { maxItem
 export const TenantRequest = Type.Object(
   {
     name: Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$', description: TENANT_RULE }),
-    vrfs: Type.Optional(nullable(Names, 'a list of the VRFs that belong to the tenant')),
+    vrfs: Type.Optional(nullable(Names, 'a list of at most 1000 VRFs that belong to the tenant')),
     networks: Type.Optional(
       nullable(
         Names,
-        'a list of the networks in shared VRFs that are delegated to the tenant, each by id, name, or CIDR',
+        'a list of at most 1000 networks in shared VRFs that are delegated to the tenant, each by id, name, or CIDR',
       ),
     ),
     addresses: Most("the maximum number of addresses across all of the tenant's networks; default: unlimited"),

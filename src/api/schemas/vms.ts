@@ -26,7 +26,7 @@ export const NicRequest = Type.Object(
     ips: Type.Optional(
       nullable(
         Type.Array(Reference, { maxItems: 4 }),
-        "a list of addresses, at most one in each of the NIC's networks",
+        "a list of up to 4 addresses, at most one in each of the NIC's networks",
       ),
     ),
     pool: PoolOfRequest,

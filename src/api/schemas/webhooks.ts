@@ -18,7 +18,7 @@ export const WebhookRequest = Type.Object(
     types: Type.Optional(
       nullable(
         Type.Array(Type.Enum([...EVENT_TYPES]), { minItems: 1, maxItems: 100 }),
-        `a list of event types; default: all of ${EVENT_TYPES.join(', ')}`,
+        `a list of at most 100 event types; default: all of ${EVENT_TYPES.join(', ')}`,
       ),
     ),
   },
