@@ -56,6 +56,10 @@ export function isHarmless(name: string, value: unknown, purpose: 'list' | 'chan
   return !PARAMETERS.has(plain) && !SETTINGS.has(plain) && !words.some((word) => REQUEST_WORDS.has(word));
 }
 
+export function isDryRunName(name: string): boolean {
+  return DRY_RUN.test(name);
+}
+
 /**
  * Refuses an unknown name that asks for a dry run: ignoring it would make the change.
  *
@@ -68,7 +72,7 @@ export function refuseDryRun(
   operation: Pick<Operation, 'parameters' | 'body'> = {},
   field = name,
 ): void {
-  if (!DRY_RUN.test(name) || FALSE.includes(value)) return;
+  if (!isDryRunName(name) || FALSE.includes(value)) return;
   let remedy = 'this call has no dry run';
   if (queryNamesOf(operation).includes('dry_run')) remedy = 'for a dry run, write ?dry_run=true in the URL';
   if (bodyNamesOf(operation).includes('dry_run')) remedy = 'for a dry run, write "dry_run": true in the body';

@@ -18,7 +18,7 @@ export const BULK_BODY_LIMIT = 8 * 1024 * 1024;
 export const MAX_LEVELS = 1000;
 /** Maximum number of objects and lists in a body. The members that the API knows are too long for more to fit in 8 MiB. */
 export const MAX_CONTAINERS = 1_000_000;
-/** Maximum number of names in one object of a body. No more fit into a body of {@link BODY_LIMIT}. */
+/** Names in one object of a body, after which unknown ones are skipped. No more fit into a body of {@link BODY_LIMIT}. */
 export const MAX_NAMES = 10_000;
 
 /** Of a container whose free space is listed in the tree. With more, it is left out. */

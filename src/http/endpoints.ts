@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import Router from '@koa/router';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
+import { essentialNames } from '../api/essential-names.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
 import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
@@ -117,7 +118,7 @@ function bodyOf(operation: Operation): ReadBody {
       return { query, body: undefined };
     };
   }
-  const read = bodyReader(bodyLimit);
+  const read = bodyReader(bodyLimit, essentialNames(schema));
   const check = checker(schema);
   const ignoredIn = stepwiseMemberRule(operation);
   const acceptsVrf = acceptsVrfInBody(operation);

@@ -4,6 +4,7 @@ import { BODY_LIMIT } from '../../api/limits.ts';
 import type { Checked } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
+import type { IsEssential } from './large-json.ts';
 import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
 
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
@@ -13,12 +14,14 @@ export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T>
 
 /**
  * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
+ *
+ * @param isEssential see {@link IsEssential}
  */
-export function bodyReader(limit = BODY_LIMIT): BodyReader {
+export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyReader {
   const readBytes = bytesReader(limit);
   const decoded = async (ctx: Context): Promise<Body> => {
     try {
-      return await parsedBody(await readBytes(ctx));
+      return await parsedBody(await readBytes(ctx), isEssential);
     } catch (error) {
       throw error instanceof PoolError ? error : bodyError(error as Error, limit);
     }
@@ -26,7 +29,7 @@ export function bodyReader(limit = BODY_LIMIT): BodyReader {
   return async (ctx, check) => {
     const isPlain = hasPlainBody(ctx.req.headers, limit);
     if (!isPlain) refuseHeaders(ctx.req.headers, limit);
-    const body = await (isPlain ? readPlainBody(ctx.req, limit) : decoded(ctx));
+    const body = await (isPlain ? readPlainBody(ctx.req, limit, isEssential) : decoded(ctx));
     return validOf(await check(valueOf(body)));
   };
 }

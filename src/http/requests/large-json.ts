@@ -17,6 +17,18 @@ const [SCANNED, PARSED] = [32, 8] as const;
 const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c] as const;
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d] as const;
 
+/**
+ * Which names an object keeps after its first {@link MAX_NAMES}. Without this test, such an object is refused. It is never built
+ * whole, because growing or listing an object of 600,000 names takes half a second and cannot be interrupted.
+ */
+export type IsEssential = (name: string) => boolean;
+
+/** The state of the second pass. */
+interface Parsing {
+  readonly isEssential: IsEssential;
+  isAmbiguous: boolean;
+}
+
 /** Adjacent entries of a list or an object, without the commas around them. */
 interface Piece {
   readonly from: number;
@@ -33,7 +45,6 @@ class Container {
   to = 0;
   /** Undefined: it is small, and lies within a piece. */
   pieces: Piece[] | undefined;
-  entries = 0;
   /** The value of the current entry, if that has pieces. */
   inner: Container | undefined;
   #pieceStart: number;
@@ -48,8 +59,6 @@ class Container {
 
   /** @param at the place of a comma, or of the closing bracket if `isLast` */
   endEntry(at: number, isLast: boolean): void {
-    if (++this.entries > MAX_NAMES && this.isObject)
-      throw invalid(`An object in the body has more than ${MAX_NAMES} names: remove those that the API does not know`);
     const { inner } = this;
     if (inner && this.#pieceStart < this.#entryStart) this.#add({ from: this.#pieceStart, to: this.#entryStart - 1 });
     if (inner) this.#add({ from: this.#entryStart, to: at, inner });
@@ -65,13 +74,13 @@ class Container {
 }
 
 /** Parses valid UTF-8 as {@link parseJson} does. @throws SyntaxError; PoolError `invalid_json` beyond a limit */
-export function* parseStepwise(bytes: Buffer): Steps<Body> {
-  const found = { isAmbiguous: false };
-  const values = (yield* parse(bytes, yield* divide(bytes), found)) as unknown[];
+export function* parseStepwise(bytes: Buffer, isEssential: IsEssential = refuseName): Steps<Body> {
+  const parsing = { isEssential, isAmbiguous: false };
+  const values = (yield* parse(bytes, yield* divide(bytes), parsing)) as unknown[];
   const [value] = values;
   if (values.length !== 1 || typeof value !== 'object' || value === null)
     throw new SyntaxError('neither an object nor a list');
-  return { value, ...found };
+  return { value, isAmbiguous: parsing.isAmbiguous };
 }
 
 /** @returns a list that has the whole text as its content */
@@ -139,10 +148,11 @@ class Divider {
 }
 
 /** The second pass. */
-function* parse(bytes: Buffer, container: Container, found: { isAmbiguous: boolean }): Steps<object> {
+function* parse(bytes: Buffer, container: Container, parsing: Parsing): Steps<object> {
   const { isObject, pieces = [] } = container;
   const list: unknown[] = [];
   const object: Record<string, unknown> = {};
+  let names = 0;
   for (const { from, to, inner } of pieces) {
     const content = inner
       ? `${bytes.toString('utf8', from, inner.from)}[]${bytes.toString('utf8', inner.to, to)}`
@@ -150,18 +160,23 @@ function* parse(bytes: Buffer, container: Container, found: { isAmbiguous: boole
     if (pieces.length > 1 && content.trim() === '') throw new SyntaxError('a comma is next to no entry');
     const text = isObject ? `{${content}}` : `[${content}]`;
     const entries = parseJson(text) as Record<string, unknown>;
-    found.isAmbiguous ||= hasDuplicateName(text, entries);
+    parsing.isAmbiguous ||= hasDuplicateName(text, entries);
     yield Math.ceil(text.length / PARSED);
-    const value = inner && (yield* parse(bytes, inner, found));
+    const value = inner && (yield* parse(bytes, inner, parsing));
     if (Array.isArray(entries)) for (const entry of entries) list.push(value ?? entry);
     else {
       for (const name in entries) {
-        found.isAmbiguous ||= Object.hasOwn(object, name);
+        if (++names > MAX_NAMES && !parsing.isEssential(name)) continue;
+        parsing.isAmbiguous ||= Object.hasOwn(object, name);
         object[name] = value ?? entries[name];
       }
     }
   }
   return isObject ? object : list;
+}
+
+function refuseName(): never {
+  throw invalid(`An object in the body has more than ${MAX_NAMES} names: remove those that the API does not know`);
 }
 
 function invalid(text: string): PoolError {

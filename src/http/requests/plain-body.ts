@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { PoolError } from '../../errors.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { type Body, bodyError, hasDuplicateName, parseJson } from './json.ts';
-import { parseStepwise } from './large-json.ts';
+import { type IsEssential, parseStepwise } from './large-json.ts';
 
 const BYTE_ORDER_MARK = 0xfeff;
 /** Bytes that are parsed at once: too few to take long, however they nest. */
@@ -32,11 +32,11 @@ export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boole
  *
  * @throws PoolError `invalid_json`, or `invalid_request` if the client disconnected
  */
-export async function readPlainBody(request: IncomingMessage, limit: number): Promise<Body> {
+export async function readPlainBody(request: IncomingMessage, limit: number, isEssential?: IsEssential): Promise<Body> {
   try {
     const chunks = await chunksOf(request);
     const [first] = chunks;
-    const body = parsedBody(first && chunks.length === 1 ? first : Buffer.concat(chunks));
+    const body = parsedBody(first && chunks.length === 1 ? first : Buffer.concat(chunks), isEssential);
     return body instanceof Promise ? await body : body;
   } catch (error) {
     throw error instanceof PoolError ? error : bodyError(error as Error, limit);
@@ -60,8 +60,8 @@ function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
  *
  * @throws SyntaxError, PoolError `invalid_json`
  */
-export function parsedBody(bytes: Buffer): Body | Promise<Body> {
-  if (bytes.length > SMALL) return parsedInSlices(bytes);
+export function parsedBody(bytes: Buffer, isEssential?: IsEssential): Body | Promise<Body> {
+  if (bytes.length > SMALL) return parsedInSlices(bytes, isEssential);
   const text = bytes.toString();
   // Invalid bytes are decoded as U+FFFD, which is also a valid character.
   if (text.includes('\ufffd')) requireUtf8(bytes);
@@ -72,10 +72,10 @@ export function parsedBody(bytes: Buffer): Body | Promise<Body> {
   return { value, isAmbiguous: hasDuplicateName(json, value) };
 }
 
-async function parsedInSlices(bytes: Buffer): Promise<Body> {
+async function parsedInSlices(bytes: Buffer, isEssential?: IsEssential): Promise<Body> {
   requireUtf8(bytes);
   const hasMark = bytes.toString('utf8', 0, 3).charCodeAt(0) === BYTE_ORDER_MARK;
-  return new TimeSlicer().run(parseStepwise(hasMark ? bytes.subarray(3) : bytes));
+  return new TimeSlicer().run(parseStepwise(hasMark ? bytes.subarray(3) : bytes, isEssential));
 }
 
 function requireUtf8(bytes: Buffer): void {

@@ -185,7 +185,6 @@ function importSamples(part: Part): Samples {
       {
         name: 'unknown names',
         body: () => ({ allocations: [{ ...row(IMPORT_LIMIT), ...unknownNames(part(600_000)) }] }),
-        isRefused: true,
       },
       { name: 'too many rows', body: () => ({ allocations: list(part(2_700_000), () => ({})) }), isRefused: true },
     ],

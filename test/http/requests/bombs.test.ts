@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { MAX_NAMES } from '../../../src/api/limits.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 
@@ -44,6 +45,18 @@ describe('a body that grows', () => {
       );
     }
     await api.get('/readyz').expect(200);
+  });
+
+  it('by unknown names is accepted, and what follows them still counts', async () => {
+    const { post, get } = await startSite();
+    const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES + 1 }, (_, n) => [`x${n}`, 0]));
+    const row = { ...unknown, network: 'default', vm_id: 'last', labels: { team: 'web' } };
+    const { ip } = (await post<{ ip: string }>('/allocations', { network: 'default', vm_id: 'first' })).body;
+    const next = ip.replace(/\d+$/, '77');
+    assertError(await post('/import', { allocations: [{ ...row, ip: next, dryRun: true }] }), 409, 'import_refused');
+    assert.equal((await post('/import', { allocations: [{ ...row, ip: next }] })).status, 200);
+    const [imported] = (await get<{ ip: string; labels: object }[]>('/allocations?vm_id=last')).body;
+    assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
   });
 
   it('by the count or the blueprint of a plan is refused before it is multiplied', async () => {

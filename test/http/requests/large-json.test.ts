@@ -66,12 +66,12 @@ describe('parseStepwise', () => {
     assert.ok(parsed.mock.calls.every(({ arguments: [text] }) => text.length < 20_000));
   });
 
-  it('refuses an object with too many names before parsing anything', (t) => {
-    const objectOf = (length: number) => `[{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}]`;
+  it('keeps only the essential names after the first ones of an object, and refuses it without knowing them', () => {
+    const objectOf = (length: number) => `{${Array.from({ length }, (_, n) => `"x${n}":0`).join()}}`;
     assert.equal(parse(objectOf(MAX_NAMES)).isAmbiguous, false);
-    const parsed = t.mock.method(JSON, 'parse');
     assert.throws(() => parse(objectOf(MAX_NAMES + 1)), { code: 'invalid_json', message: /10000 names/ });
-    assert.equal(parsed.mock.callCount(), 0);
+    const { value } = finish(parseStepwise(Buffer.from(objectOf(2 * MAX_NAMES)), (name) => name === 'x15000'));
+    assert.deepEqual(Object.keys(value as object).slice(MAX_NAMES - 1), ['x9999', 'x15000']);
   });
 
   it('gets a large body without its byte order mark, and only if it is UTF-8', async () => {

@@ -1,0 +1,26 @@
+import { isDryRunName } from './intent.ts';
+import { AllocationRow, NetworkRow } from './schemas/imports.ts';
+
+interface Described {
+  readonly properties?: Readonly<Record<string, Described>>;
+  readonly items?: Described;
+  readonly anyOf?: readonly Described[];
+}
+
+/**
+ * Makes a test for the names that must not get lost among thousands of unknown ones: those that a body or a row of an import
+ * declares, at any depth, and those that ask for a dry run.
+ */
+export function essentialNames(body: object): (name: string) => boolean {
+  let declared: ReadonlySet<string> | undefined;
+  return (name) => {
+    declared ??= new Set([body, NetworkRow, AllocationRow].flatMap(namesIn));
+    return declared.has(name) || isDryRunName(name);
+  };
+}
+
+function namesIn(schema: object): string[] {
+  const { properties = {}, items, anyOf = [] } = schema as Described;
+  const inner = [...Object.values(properties), ...(items ? [items] : []), ...anyOf];
+  return [...Object.keys(properties), ...inner.flatMap(namesIn)];
+}
