@@ -11,13 +11,14 @@ export const LAYERS = {
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
   'retry.ts': { imports: [] },
+  'shell-quote.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['errors.ts', 'claim.ts'] },
-  'guest/': { imports: ['net/', 'errors.ts'] },
+  'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
   'input/': {
     imports: ['net/', 'errors.ts'],
@@ -134,6 +135,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/virsh.ts', 'provider/proxmox/properties.ts'],
+      'shell-quote.ts',
     ],
     packages: ['typebox', 'async-mutex', 'pino'],
     node: true,
@@ -142,7 +144,10 @@ export const LAYERS = {
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
   'importer/': { imports: ['net/', 'errors.ts', 'input/', 'api/', 'client/'] },
-  'web/': { imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/'], packages: ['preact', 'uplot'] },
+  'web/': {
+    imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'shell-quote.ts'],
+    packages: ['preact', 'uplot'],
+  },
   'compose/': {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],

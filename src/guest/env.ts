@@ -1,5 +1,6 @@
 import { familyOf, type Guest, type GuestInterface, withPrefix } from './guest.ts';
 import { netmaskOf } from '../net/netmask.ts';
+import { shellQuoted } from '../shell-quote.ts';
 
 /** Variables for a POSIX shell. All are always set, so that `set -u` works; lists are separated by spaces. */
 export function renderEnv({ id, hostname, interfaces }: Guest): string[] {
@@ -34,5 +35,5 @@ function variablesOf(nic: GuestInterface): Record<string, string | number | unde
 }
 
 function assign(name: string, value: string | number = ''): string {
-  return `${name}='${String(value).replaceAll("'", String.raw`'\''`)}'`;
+  return `${name}=${shellQuoted(String(value))}`;
 }

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
+import { shellQuoted } from '../shell-quote.ts';
 import { amount } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { timeFormat } from './dates.ts';
@@ -30,10 +31,6 @@ export function Command({ method = 'GET', path, body }: { method?: string; path:
   const data = body ? ` -H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}` : '';
   const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
   return <CommandLine text={text} />;
-}
-
-export function shellQuoted(text: string): string {
-  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 /** Any command, to copy. */

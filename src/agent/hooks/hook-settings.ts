@@ -1,3 +1,4 @@
+import { shellQuoted } from '../../shell-quote.ts';
 import type { AgentSettings } from '../settings.ts';
 
 /** Where the hooks in config/libvirt/ and config/proxmox/ look for their settings. */
@@ -17,9 +18,9 @@ export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' 
   const names = (key: 'libvirt_network' | 'bridge') => bindings.flatMap((binding) => binding[key] ?? []);
   return [
     '# Settings of the hook, which ippool setup derives from those of the agent.',
-    `IPPOOL_HOOK_SOCKET=${quoted(socket)}`,
-    `IPPOOL_HOOK_NETWORKS=${quoted(names('libvirt_network').map(asInXml).join('\n'))}`,
-    `IPPOOL_HOOK_BRIDGES=${quoted(names('bridge').map(asInXml).join('\n'))}`,
+    `IPPOOL_HOOK_SOCKET=${shellQuoted(socket)}`,
+    `IPPOOL_HOOK_NETWORKS=${shellQuoted(names('libvirt_network').map(asInXml).join('\n'))}`,
+    `IPPOOL_HOOK_BRIDGES=${shellQuoted(names('bridge').map(asInXml).join('\n'))}`,
     ...(WAIT.exec(installed) ?? []),
     '',
   ].join('\n');
@@ -34,8 +35,4 @@ export function matchesHookSettings(text: string, settings: Pick<AgentSettings, 
 /** The hook searches the XML for a name, so the name must be escaped exactly as libvirt does it. */
 function asInXml(name: string): string {
   return name.replaceAll(/[&<>"']/g, (character) => `&${ENTITIES[character] ?? ''};`);
-}
-
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -2,7 +2,8 @@ import { useState } from 'preact/hooks';
 import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
 import type { Table } from '../../input/table.ts';
-import { Check, Field, Select, shellQuoted } from '../parts.tsx';
+import { shellQuoted } from '../../shell-quote.ts';
+import { Check, Field, Select } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';
 
