@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
 import { allocationsPage } from './pages/allocations.ts';
 import { consolePage } from './pages/console.ts';
 import { driftPage } from './pages/drift.ts';
@@ -28,6 +29,15 @@ describe('the overview', () => {
     await client.allocations.create({ network: 'roomy', vm_id: 'watched' });
     await fullest.filter({ hasText: 'roomy' }).getByText('0.4 %').waitFor();
     assert.deepEqual(problems, []);
+  });
+
+  it('leads to a hypervisor that is out of step', async (t) => {
+    const { client, page } = await openNewSite(t, '');
+    await client.hosts.report('hv-ill', { bindings: [], problems: ['dnsmasq is not running'] });
+    await page.reload();
+    await overviewPage(page).link('1 hypervisor is offline or out of step').click();
+    await page.getByText('dnsmasq is not running').waitFor();
+    assert.match(page.url(), /#\/hypervisors$/);
   });
 
   it('leads to critical drift', async () => {

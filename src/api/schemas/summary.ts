@@ -70,6 +70,13 @@ export const Summary = Type.Object({
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",
   }),
+  hosts: Type.Object(
+    {
+      total: Type.Integer({ description: 'hypervisors with an agent, except those that were declared dead' }),
+      out_of_step: Type.Integer({ description: 'those that are offline, or whose DHCP and DNS do not match the pool' }),
+    },
+    { description: "covers all hypervisors, regardless of the request's filters; 0 for a limited token" },
+  ),
   groups: Type.Object(
     { vrf: Groups('by VRF'), tenant: Groups('by tenant'), account: Groups('by account'), label: Groups('by label') },
     { description: "covers all networks, regardless of the request's filters" },

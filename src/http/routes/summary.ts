@@ -5,7 +5,8 @@ import type { Summary, SummaryForecast } from '../../api/schemas/summary.ts';
 import { PoolError } from '../../errors.ts';
 import type { Cluster } from '../../service/cluster/cluster.ts';
 import { labelKeysOf } from '../../service/networks/network-map.ts';
-import type { Scope } from '../../service/core/scope.ts';
+import { isLimited, type Scope } from '../../service/core/scope.ts';
+import type { Hosts } from '../../service/hosts/hosts.ts';
 import type { NetworkGroup, Summaries } from '../../service/reports/summaries.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import { roundedCounts } from '../../net/count.ts';
@@ -38,6 +39,7 @@ interface Services {
   readonly containers: Containers;
   readonly realizations: Realizations;
   readonly networks: Networks;
+  readonly hosts: Hosts;
 }
 
 /** The handlers of the summaries. @param cluster undefined: this is a single node */
@@ -94,6 +96,7 @@ export function summaryHandlers(
         ...counts,
         critical_drift: await drifts.countLastCritical(scope, { vrf: selection.vrf, account: selection.account }),
         pending_proposals: reviews.countPending(scope),
+        hosts: countHosts(services.hosts, scope),
         addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
           family,
           networks,
@@ -129,6 +132,11 @@ export function summaryHandlers(
 }
 
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
+
+function countHosts(hosts: Hosts, scope: Scope): Summary['hosts'] {
+  const living = isLimited(scope) ? [] : hosts.list(scope).filter(({ status }) => status !== 'dead');
+  return { total: living.length, out_of_step: living.filter(({ isInStep }) => !isInStep).length };
+}
 
 function nameOf({ id, vrf, settings }: { id: string; vrf: string; settings: { readonly name?: string } }) {
   return { id, name: settings.name ?? '', vrf };

@@ -35,7 +35,7 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 }
 
 function concernsOf(
-  { status, reason, levels, missing, critical_drift, pending_proposals }: Summary,
+  { status, reason, levels, missing, critical_drift, pending_proposals, hosts }: Summary,
   { vrf = '', account = '' }: FacetSelection,
 ): Concern[] {
   const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
@@ -43,6 +43,10 @@ function concernsOf(
   const found: Concern[] = [];
   if (status !== 'healthy') found.push({ text: `${status}: ${reason ?? 'see the log'}`, isUrgent: true });
   if (full > 0) found.push({ text: `${networks(full)} full`, href: fullest, isUrgent: true });
+  if (hosts.out_of_step > 0) {
+    const text = `${counted(hosts.out_of_step, 'hypervisor')} ${hosts.out_of_step === 1 ? 'is' : 'are'} offline or out of step`;
+    found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
+  }
   if (critical_drift > 0) {
     const href = linkTo('drift', undefined, { severity: 'critical', vrf, account });
     found.push({ text: counted(critical_drift, 'critical drift'), href, isUrgent: true });

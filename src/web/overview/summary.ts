@@ -4,7 +4,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import type { FacetSelection } from './facets.tsx';
 
-/** A member of a cluster that fails or lags causes no event, so the page asks again after this time; milliseconds. */
+/** A failing cluster member or a silent agent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
 
 /** The summary of the selected networks, with the members of the cluster if there is one. */
@@ -16,7 +16,8 @@ export function useSummary(
   const load = () => client.summary({ ...selection, include: 'cluster' });
   const loaded = useLoaded(live, load, [client, JSON.stringify(selection), round]);
   useEffect(() => {
-    if (loaded.value?.cluster_mode !== true) return;
+    const { value } = loaded;
+    if (!value || (!value.cluster_mode && value.hosts.total === 0)) return;
     const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
     return () => clearTimeout(timer);
   }, [loaded]);

@@ -154,8 +154,10 @@ describe('hosts', () => {
     await hv1.confirm([]);
     const states = async () => (await admin.hosts.list()).map(({ status, in_step }) => `${status} ${in_step}`);
     assert.deepEqual(await states(), ['online true', 'offline false']);
+    assert.deepEqual((await admin.summary()).hosts, { total: 2, out_of_step: 1 });
     await assert.rejects(admin.hosts.remove('hv2'), { code: 'host_alive' });
     assert.equal((await admin.hosts.declareDead('hv2')).held_addresses, 0);
+    assert.deepEqual((await admin.summary()).hosts, { total: 1, out_of_step: 0 });
     assert.deepEqual(await placeOf('vm1'), ['hv1', null]);
     await admin.hosts.remove('hv2');
     assert.deepEqual(await states(), ['online true']);
