@@ -1,4 +1,5 @@
 import { PoolError } from '../errors.ts';
+import { Backlog } from './backlog.ts';
 import {
   type History,
   type HistoryQuery,
@@ -18,6 +19,7 @@ const RING_SIZE = 10_000;
 
 /** Stores nothing on disk: for a trial, and for tests. All data is lost when the process ends. */
 export class MemoryStore implements Store {
+  readonly backlog = new Backlog();
   readonly #history = new Ring();
   #deliver: Deliver | undefined;
 

@@ -1,3 +1,4 @@
+import type { Backlog } from './backlog.ts';
 import type { Deliver } from './delivered.ts';
 import type { DomainEvent } from './reducers.ts';
 import type { History } from './history.ts';
@@ -21,11 +22,15 @@ export interface StoreHealth {
 export interface Store {
   /** What was committed, newest first. Empty before the store is open. */
   readonly history: History;
+  /** Where the receiver of a delivery may put off applying it. Absent: the store needs the state to follow every delivery at once. */
+  readonly backlog?: Backlog;
   /**
    * Delivers everything that was ever committed, once and in order: first what leads to the stored state, with source
    * `replay`, then live. Resolves when the stored state has been delivered.
    */
   open(deliver: Deliver): Promise<void>;
+  /** Does in advance, and in slices, what would delay other commits when this very list of many events is committed. */
+  prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
    * Makes one batch durable, all or nothing. Resolves after its own delivery.
    * Rejects with `conflict` when another writer was first, and with `storage_full` when there is no room; then nothing of

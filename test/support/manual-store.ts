@@ -1,5 +1,6 @@
 import { PoolError } from '../../src/errors.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
+import { Backlog } from '../../src/store/backlog.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { Delivery, type Deliver, type Source } from '../../src/store/delivered.ts';
 import type { Store, StoreHealth } from '../../src/store/store.ts';
@@ -23,6 +24,7 @@ export class ManualStore implements Store {
   writable = true;
   /** Stays empty. */
   readonly history = new MemoryStore().history;
+  readonly backlog = new Backlog();
   #deliver: Deliver = () => undefined;
   #count = 0;
 

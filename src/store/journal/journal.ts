@@ -1,11 +1,14 @@
 import type { FileHandle } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
+import { Backlog } from '../backlog.ts';
 import { Delivery, type Deliver } from '../delivered.ts';
 import type { OnBatch } from '../batches.ts';
 import type { Store, StoreHealth } from '../store.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { History } from '../history.ts';
 import { Compaction, type CompactionOptions } from './compaction.ts';
+import { encodeCommit, type EncodedCommit } from './codec/encoded-commit.ts';
 import { FORMAT_VERSION } from './codec/format.ts';
 import { deleteUnfinished, ioError, makeFolder, syncFolder } from './folder.ts';
 import { JournalHistory } from './history/history.ts';
@@ -13,7 +16,7 @@ import type { Committed } from './history/indexes.ts';
 import { LoadProgress } from './load-progress.ts';
 import { LOCKING } from './file.ts';
 import { isSigned, lockFolder, signLock } from './lock.ts';
-import { Log } from './log.ts';
+import { Log, type LogCommit } from './log.ts';
 import { recover, type RecordSink } from './recover.ts';
 import { lostJournalError, openError, refuseEmpty, unavailable, unregisteredError } from './refusals.ts';
 import { endCrash } from './torn.ts';
@@ -30,8 +33,7 @@ export interface JournalOptions extends CompactionOptions {
   readonly onBatch?: OnBatch | undefined;
 }
 
-interface Commit {
-  readonly events: readonly DomainEvent[];
+interface Commit extends LogCommit {
   readonly resolve: () => void;
   readonly reject: (error: PoolError) => void;
 }
@@ -64,6 +66,9 @@ export class Journal implements Store {
   /** What a search may see: records after it have not been acknowledged yet. */
   #committed: Committed | undefined;
   readonly history: History;
+  readonly backlog = new Backlog();
+  /** See {@link prepare}. */
+  readonly #encoded = new WeakMap<readonly DomainEvent[], EncodedCommit>();
   #pending: Commit[] = [];
   /** The only piece of work that may use the log at the moment. */
   #running: Promise<void> | undefined;
@@ -71,7 +76,10 @@ export class Journal implements Store {
 
   constructor(options: JournalOptions) {
     this.#options = options;
-    this.history = new JournalHistory(options.dir, () => this.#committed);
+    this.history = new JournalHistory(options.dir, async () => {
+      await this.backlog.pending; // a search must find every commit that has been acknowledged
+      return this.#committed;
+    });
   }
 
   async open(deliver: Deliver): Promise<void> {
@@ -90,12 +98,17 @@ export class Journal implements Store {
     }
   }
 
+  async prepare(events: readonly DomainEvent[]): Promise<void> {
+    this.#encoded.set(events, await new TimeSlicer().run(encodeCommit(events)));
+  }
+
   commit(events: readonly DomainEvent[]): Promise<void> {
     if (this.#state === 'closed' || this.#state === 'dead') return Promise.reject(unavailable(REASONS[this.#state]));
     const { reducers } = this.#options;
     for (const { type } of events) if (!reducers.hasType(type)) return Promise.reject(unregisteredError(type));
     return new Promise((resolve, reject) => {
-      this.#pending.push({ events, resolve, reject });
+      this.#pending.push({ events, encoded: this.#encoded.get(events), resolve, reject });
+      this.#encoded.delete(events); // the feed keeps the events for a while
       // At the end of this turn of the event loop, so that all its requests share one sync.
       if (this.#pending.length === 1) setImmediate(() => this.#run(() => this.#drain()));
     });
@@ -116,6 +129,7 @@ export class Journal implements Store {
     clearTimeout(this.#probe);
     this.#run(() => this.#drain());
     while (this.#running) await this.#running;
+    await this.backlog.pending;
     await this.#compaction?.abort();
     await this.#log?.close();
     await this.#lock?.close();
@@ -165,14 +179,20 @@ export class Journal implements Store {
       const batch = this.#pending;
       this.#pending = [];
       await this.#write(this.#log, batch);
-      if (this.#state === 'open' && this.#compaction?.isDue(this.#log)) await this.#rotate(this.#compaction, this.#log);
+      if (this.#isCompactionDue) await this.#rotate();
     }
+  }
+
+  /** While there is a backlog, the state is not that of any record. */
+  get #isCompactionDue(): boolean {
+    if (this.#state !== 'open' || this.backlog.pending || !this.#log) return false;
+    return this.#compaction?.isDue(this.#log) ?? false;
   }
 
   async #write(log: Log, batch: readonly Commit[]): Promise<void> {
     let { seq } = log;
     try {
-      const written = log.append(batch);
+      const written = log.append(batch, this.backlog);
       this.#options.onBatch?.(batch.length, written);
       await written;
     } catch (error) {
@@ -190,10 +210,18 @@ export class Journal implements Store {
       this.#deliver(new Delivery(seq, 'own', events));
       resolve();
     }
-    if (this.#committed) this.#committed = { ...this.#committed, bytes: log.bytes };
+    const { bytes } = log;
+    this.backlog.after(() => {
+      if (this.#committed) this.#committed = { ...this.#committed, bytes };
+    });
+    void this.backlog.pending?.then(() => {
+      if (this.#isCompactionDue) this.#run(() => this.#rotate());
+    });
   }
 
-  async #rotate(compaction: Compaction, log: Log): Promise<void> {
+  async #rotate(): Promise<void> {
+    const [compaction, log] = [this.#compaction, this.#log];
+    if (!compaction || !log) return;
     try {
       this.#log = await compaction.rotate(log);
       this.#committed = endOf(this.#log, log);

@@ -1,9 +1,12 @@
 import { join } from 'node:path';
+import { finish, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { nextSlice } from '../../time-slicer.ts';
+import type { Backlog } from '../backlog.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
 import { ioError, journalName, publish } from './folder.ts';
+import { type EncodedCommit, type Lines, sealCommit } from './codec/encoded-commit.ts';
 import { FastEncoder } from './codec/fast-encode.ts';
 import { encodeHeader, encodeRecord } from './codec/format.ts';
 import { Indexer } from '../history-index/history-index.ts';
@@ -17,7 +20,14 @@ const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG']);
 const PROBE_BYTES = 4096;
 const NEWLINE = 0x0a;
 /** Records that are encoded between two turns of the event loop: a few milliseconds of work. */
-const SLICE = 2000;
+const SLICE = 1000;
+/** The cost of indexing an event; see {@link Steps}. */
+const INDEX = 12;
+
+export interface LogCommit {
+  readonly events: readonly DomainEvent[];
+  readonly encoded?: EncodedCommit | undefined;
+}
 
 /**
  * Whether an error of the operating system means that there was no room. It may also come from the sync within the write;
@@ -101,7 +111,7 @@ export class Log {
     return this.#file.position;
   }
 
-  /** The index for searches of the history; undefined: it has to be made from the file. Call it after the last append. */
+  /** The index for searches of the history; undefined: it has to be made from the file. Call it after the last append is indexed. */
   index(): SegmentIndex | undefined {
     const { base, seq: last_seq, bytes, places } = this;
     const index = this.#indexer?.index(Date.parse(this.#created) || 0);
@@ -111,10 +121,11 @@ export class Log {
   /**
    * Writes one batch of commits, durably.
    *
+   * @param backlog indexes the batch; undefined: that is done at once
    * @throws PoolError `storage_full` when there was no room: the file ends where it ended before, durably.
    *         `data_io` when it is unknown what is on the disk: do not continue
    */
-  async append(commits: readonly { readonly events: readonly DomainEvent[] }[]): Promise<void> {
+  async append(commits: readonly LogCommit[], backlog?: Backlog): Promise<void> {
     const pieces: Buffer[] = [];
     let [seq, crc] = [this.#seq, this.#crc];
     for (const piece of this.#encode(commits)) {
@@ -136,17 +147,12 @@ export class Log {
         { errno: code },
       );
     }
+    const isLarge = seq - this.#seq > SLICE;
     this.#seq = seq;
     this.#crc = crc;
-    let end = 0;
-    for (const { events } of commits) {
-      const from = end;
-      for (let left = events.length; left > 0; left--) end = bytes.indexOf(NEWLINE, end) + 1;
-      for (const event of events) {
-        addEvent(this.places, event, began + from, began + end);
-        this.#indexer?.add(event);
-      }
-    }
+    const indexing = this.#addToIndex(commits, bytes, began);
+    if (backlog && (isLarge || backlog.pending)) backlog.add(indexing);
+    else finish(indexing);
   }
 
   /** Whether there is room for a batch: writes zeros and truncates them again. @throws PoolError `data_io` */
@@ -177,23 +183,51 @@ export class Log {
     await this.#file.sync();
   }
 
-  /** The lines of a batch in pieces, each with the number and the crc of its last record. */
-  *#encode(commits: readonly { readonly events: readonly DomainEvent[] }[]) {
+  /** @param bytes the lines of the commits @param began where they are in the file */
+  *#addToIndex(commits: readonly LogCommit[], bytes: Buffer, began: number): Steps {
+    let end = 0;
+    for (const { events } of commits) {
+      const from = end;
+      for (let left = events.length; left > 0; left--) {
+        end = bytes.indexOf(NEWLINE, end) + 1;
+        if (left % SLICE === 0) yield SLICE;
+      }
+      for (const event of events) {
+        addEvent(this.places, event, began + from, began + end);
+        this.#indexer?.add(event);
+        yield INDEX;
+      }
+    }
+  }
+
+  /** The lines of a batch, in pieces. */
+  *#encode(commits: readonly LogCommit[]): Generator<Lines> {
     const g = this.#file.position;
     let lines = '';
     let seq = this.#seq;
     let crc = this.#crc;
-    for (const { events } of commits) {
+    const take = (): Lines => {
+      const bytes = Buffer.from(lines);
+      lines = '';
+      return { bytes, seq, crc };
+    };
+    for (const { events, encoded } of commits) {
+      if (encoded) {
+        if (lines !== '') yield take();
+        for (const piece of sealCommit(encoded, { seq, crc }, g)) {
+          ({ seq, crc } = piece);
+          yield piece;
+        }
+        continue;
+      }
       let left = events.length;
       for (const event of events) {
         const sealed = encodeRecord(++seq, event, --left > 0, g, crc, this.#encoder);
         lines += sealed.line;
         crc = sealed.crc;
-        if ((seq - this.#seq) % SLICE !== 0) continue;
-        yield { bytes: Buffer.from(lines), seq, crc };
-        lines = '';
+        if ((seq - this.#seq) % SLICE === 0) yield take();
       }
     }
-    yield { bytes: Buffer.from(lines), seq, crc };
+    if (lines !== '') yield take();
   }
 }

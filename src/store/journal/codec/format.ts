@@ -64,7 +64,12 @@ export interface JournalRecord {
 /** Seals the start of a line (`{…` without its closing brace) with its chained crc. Returns the whole line and its crc. */
 export function seal(open: string, chain: number): { line: string; crc: number } {
   const crc = crc32(open, chain);
-  return { line: `${open}${CRC_FIELD}${hex32(crc)}"}\n`, crc };
+  return { line: open + sealOf(crc), crc };
+}
+
+/** The end of a line. */
+export function sealOf(crc: number): string {
+  return `${CRC_FIELD}${hex32(crc)}"}\n`;
 }
 
 /** The first line of a journal. */
@@ -87,7 +92,17 @@ export function encodeRecord(
   chain: number,
   encoder = new FastEncoder(),
 ) {
-  return seal(`{"seq":${seq},"event":${encoder.encode(event)}${more ? ',"more":true' : ''},"g":${g}`, chain);
+  return seal(recordHead(seq) + encoder.encode(event) + recordTail(more, g), chain);
+}
+
+/** What precedes the event of a record. */
+export function recordHead(seq: number): string {
+  return `{"seq":${seq},"event":`;
+}
+
+/** What lies between the event of a record and its seal. */
+export function recordTail(more: boolean, g: number): string {
+  return `${more ? ',"more":true' : ''},"g":${g}`;
 }
 
 /** Parses a sealed line; `undefined` when it does not have that form. Does not check the crc. */

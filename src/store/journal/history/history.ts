@@ -25,6 +25,8 @@ const CHUNK_TO_SEARCH = 1 << 20;
 const CHUNK_TO_READ = 1 << 16;
 const WHOLE: readonly ByteRange[] = [{ from: 0, end: Infinity }];
 
+type CommittedNow = () => Committed | undefined | Promise<Committed | undefined>;
+
 interface Opened {
   readonly handle: FileHandle;
   readonly size: number;
@@ -41,17 +43,17 @@ interface Opened {
  */
 export class JournalHistory implements History {
   readonly #dir: string;
-  readonly #committed: () => Committed | undefined;
+  readonly #committed: CommittedNow;
   readonly #indexes: Indexes;
 
-  constructor(dir: string, committed: () => Committed | undefined) {
+  constructor(dir: string, committed: CommittedNow) {
     this.#dir = dir;
     this.#committed = committed;
     this.#indexes = new Indexes(dir);
   }
 
   async *search(query: HistoryQuery): AsyncGenerator<Recorded> {
-    const committed = this.#committed();
+    const committed = await this.#committed();
     if (!committed) return;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
     let newer = Number.POSITIVE_INFINITY; // base of the file behind
@@ -73,7 +75,7 @@ export class JournalHistory implements History {
   }
 
   async *after(position?: string, where: Where = {}): AsyncGenerator<Delivered> {
-    const committed = this.#committed();
+    const committed = await this.#committed();
     if (!committed) return;
     const bases = (await this.#bases(committed.base)).reverse();
     let seq = position === undefined ? (bases[0] ?? 0) : (parsePosition(position) ?? -1);
@@ -95,7 +97,7 @@ export class JournalHistory implements History {
   }
 
   async *use(): AsyncGenerator<PartOfUse> {
-    const committed = this.#committed();
+    const committed = await this.#committed();
     if (!committed) return;
     const finished = (await this.#bases(committed.base)).slice(1).reverse();
     // The newest ones have no index yet if an earlier process began them. An older one without an index is damaged.

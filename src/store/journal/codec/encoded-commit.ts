@@ -1,0 +1,79 @@
+import { crc32 } from 'node:zlib';
+import type { Steps } from '../../../collections/steps.ts';
+import type { DomainEvent } from '../../reducers.ts';
+import { FastEncoder } from './fast-encode.ts';
+import { recordHead, recordTail, SEAL_LENGTH, sealOf } from './format.ts';
+
+/** Events in a piece: sealing them takes a few milliseconds. */
+const PIECE = 1000;
+/** The cost of encoding an event; see {@link Steps}. */
+const ENCODE = 20;
+
+/** Some events as JSON, one after the other. */
+interface Piece {
+  readonly bytes: Buffer;
+  /** Where each event ends. */
+  readonly ends: readonly number[];
+}
+
+/** Lines of a journal, with the number and the crc of their last record. */
+export interface Lines {
+  readonly bytes: Buffer;
+  readonly seq: number;
+  readonly crc: number;
+}
+
+/**
+ * A large commit whose events were encoded before it joined the queue. Later commits then wait only for what depends on its place
+ * in the journal: numbers, offsets, and the chain of checksums.
+ */
+export type EncodedCommit = readonly Piece[];
+
+export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedCommit> {
+  const encoder = new FastEncoder();
+  const pieces: Piece[] = [];
+  for (let first = 0; first < events.length; first += PIECE) {
+    const ends: number[] = [];
+    let [text, end] = ['', 0];
+    for (const event of events.slice(first, first + PIECE)) {
+      const json = encoder.encode(event);
+      ends.push((end += Buffer.byteLength(json)));
+      text += json;
+      yield ENCODE;
+    }
+    pieces.push({ bytes: Buffer.from(text), ends });
+  }
+  return pieces;
+}
+
+/**
+ * The same lines as {@link ./format.ts encodeRecord} makes, piece by piece.
+ *
+ * @param before the record before the commit
+ */
+export function* sealCommit(commit: EncodedCommit, before: Omit<Lines, 'bytes'>, g: number): Generator<Lines> {
+  let { seq, crc } = before;
+  const last = commit.reduce((sum, { ends }) => sum + ends.length, seq);
+  const [tail, lastTail] = [recordTail(true, g), recordTail(false, g)];
+  const overhead = recordHead(last).length + tail.length + SEAL_LENGTH + 1;
+  for (const { bytes, ends } of commit) {
+    const lines = Buffer.allocUnsafe(bytes.length + ends.length * overhead);
+    let [from, at] = [0, 0];
+    for (const end of ends) {
+      const start = at;
+      at = writeAscii(lines, at, recordHead(++seq));
+      at += bytes.copy(lines, at, from, end);
+      at = writeAscii(lines, at, seq === last ? lastTail : tail);
+      crc = crc32(new Uint8Array(lines.buffer, lines.byteOffset + start, at - start), crc);
+      at = writeAscii(lines, at, sealOf(crc));
+      from = end;
+    }
+    yield { bytes: lines.subarray(0, at), seq, crc };
+  }
+}
+
+/** Faster than `Buffer.write` for short texts. @returns the offset after it */
+function writeAscii(bytes: Buffer, at: number, text: string): number {
+  for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
+  return at + text.length;
+}

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Backlog } from '../../src/store/backlog.ts';
+
+describe('Backlog', () => {
+  it('does short work at once while it is empty', () => {
+    const backlog = new Backlog();
+    const done: string[] = [];
+    backlog.after(() => done.push('short'));
+    assert.deepEqual([done, backlog.pending], [['short'], undefined]);
+  });
+
+  it('keeps the order of all work, including what is added while it pauses', async () => {
+    const backlog = new Backlog();
+    const done: string[] = [];
+    function* long(name: string) {
+      done.push(`${name} begins`);
+      setImmediate(() => backlog.after(() => done.push(`during ${name}`)));
+      yield Infinity;
+      done.push(`${name} ends`);
+    }
+    backlog.add(long('a'));
+    backlog.after(() => done.push('short'));
+    backlog.add(long('b'));
+    assert.deepEqual(done, []);
+    await backlog.pending;
+    assert.deepEqual(done, ['a begins', 'a ends', 'short', 'b begins', 'b ends', 'during a', 'during b']);
+    assert.equal(backlog.pending, undefined);
+  });
+});
