@@ -167,8 +167,10 @@ export function* findContradiction(pool: AddressSpace, events: readonly PoolEven
   for (const event of events) {
     if (event.type === 'network_added') added.add(event.network);
     if (event.type === 'reservation_removed') removed.add(event.reservation);
+    yield 1;
   }
   for (const event of events) {
+    yield 1;
     if (!INDEPENDENT.has(event.type) || ('network' in event && added.has(event.network))) continue;
     // Events before it make it valid.
     if (event.type === 'network_removed' && events.length > 1) continue;

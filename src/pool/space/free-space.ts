@@ -5,7 +5,7 @@ import { ownBounds } from '../../collections/own-bounds.ts';
 import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import type { AllocationTable } from '../table/allocation-table.ts';
 import type { Cooldown } from './cooldown.ts';
-import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
+import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Offsets that are not free. */
 interface Claim {
@@ -55,6 +55,12 @@ export class FreeSpace {
     if (!this.#holds || this.#holds.size === 0) return available;
     for (const { offset, last } of this.#holds.values()) {
       // It may have been delivered already, or was cooling before.
+      if (offset === last) {
+        // An import holds tens of thousands of single addresses.
+        const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
+        if (!claim && spanAt(this.#assignable.spans, offset)) available++;
+        continue;
+      }
       const claims = [...this.#claimsWithin(offset, last)].map((claim) => ({ first: claim.offset, last: claim.last }));
       const assignable = [...clipSpans(this.#assignable.spans, offset, last)];
       for (const span of subtractSpans(assignable, joinSpans(claims))) available += span.last - span.first + 1n;
