@@ -19,7 +19,7 @@ import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
 import type { Origin } from '../pool/events.ts';
 import { AddressSpace } from '../pool/address-space.ts';
-import { Applier } from '../service/core/applier.ts';
+import { Applier, type Receivers } from '../service/core/applier.ts';
 import { ChangeCounts } from '../service/reports/change-counts.ts';
 import { Clock } from '../service/core/clock.ts';
 import { Feed } from '../service/core/feed.ts';
@@ -201,6 +201,7 @@ async function build(
     position: () => feed.position,
     store,
     feed,
+    applier,
     onCommit: dnsmasq?.noteCommit,
     heapShare: heap && (() => heap.share),
     clock,
@@ -274,13 +275,15 @@ async function build(
   ];
   const open = async () => {
     await node?.open();
-    await store.open((delivered) => {
-      applier.apply(delivered);
-      changes.add(delivered);
-      dnsmasq?.add(delivered);
-      siteDns?.add(delivered);
-      feed.publish(delivered);
-    });
+    const receivers: Receivers = {
+      applied: (delivered) => {
+        changes.add(delivered);
+        dnsmasq?.add(delivered);
+        siteDns?.add(delivered);
+      },
+      publish: (delivered) => feed.publish(delivered),
+    };
+    await store.open(applier.deliverTo(receivers, store.backlog));
     searchOrigin?.moveAll();
     clock.notBefore(pool.time);
     logClock(log, clock, pool.time);

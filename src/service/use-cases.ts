@@ -148,6 +148,7 @@ export interface UseCasesOptions {
   readonly position: () => string;
   readonly store: Store;
   readonly feed: Feed;
+  readonly applier?: TransactionsOptions['applier'];
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly heapShare?: TransactionsOptions['heapShare'];
   readonly clock: Clock;
@@ -194,6 +195,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     onCommit: options.onCommit,
     heapShare: options.heapShare,
     store,
+    applier: options.applier,
     clock,
     atOnce,
     timeoutMs,

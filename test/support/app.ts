@@ -23,6 +23,7 @@ import { HostTable } from '../../src/system/hosts/table.ts';
 import { SystemState } from '../../src/system/state.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import type { Cluster } from '../../src/service/cluster/cluster.ts';
+import { Applier } from '../../src/service/core/applier.ts';
 import { Clock } from '../../src/service/core/clock.ts';
 import type { Feed } from '../../src/service/core/feed.ts';
 import { Health } from '../../src/service/core/health.ts';
@@ -143,10 +144,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const hosts = new HostTable();
   const reducers = reducersOf(pool, tokens, system, plans, observed, records, proposalTable, hosts);
   const feed = feedOf(store);
-  await store.open((batch) => {
-    for (const event of batch.events) reducers.apply(event);
-    feed.publish(batch);
-  });
+  const applier = new Applier(reducers);
+  await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
   if (!cidr) throw new Error(`${options.cidr ?? ''} is not a network`);
   const gateway = request.gateway === undefined ? { family: cidr.family, value: firstHost(cidr) } : request.gateway;
@@ -167,6 +166,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     position: () => feed.position,
     store,
     feed,
+    applier,
     clock: new Clock(now, () => clock.elapsed),
     random,
     timeoutMs,

@@ -45,7 +45,7 @@ type Committing = Omit<AllocationsOptions, 'transactions'> & {
 };
 
 /** The cost of deciding about one address, in the steps of a time slicer. */
-const PART = 30;
+const PART = 80;
 
 /** The use cases that change allocations. */
 export class Allocations {

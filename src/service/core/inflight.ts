@@ -48,6 +48,8 @@ export interface Exclusive {
   share<T>(reserved: Reserved, work: () => Promise<T>): Promise<T>;
   /** Lets them run until the end. @param quotas the keys of those that it counts against */
   open(reserved: Reserved, quotas: readonly LockKey[]): void;
+  /** Makes later changes in some more networks wait until the end. @param networks IDs */
+  keepOut(networks: Iterable<string>): void;
   end(): void;
 }
 
@@ -64,7 +66,7 @@ export class InFlight {
   /** Decisions are synchronous and need no mutex; changes of networks wait, and run one at a time. */
   readonly #mutex = new Mutex();
   /** The change of a network that is under way, or waits for earlier changes in it. */
-  #alone: { readonly closed: ReadonlySet<string>; readonly ended: Promise<void> } | undefined;
+  #alone: { readonly closed: Set<string>; readonly ended: Promise<void> } | undefined;
   /** The owners that a change has decided about, while it lets others run. */
   #shared: { readonly has: (owner: LockKey) => boolean; readonly ended: Promise<void> } | undefined;
 
@@ -107,6 +109,9 @@ export class InFlight {
         close([network]);
         await this.#idle(network);
         return result;
+      },
+      keepOut: (networks) => {
+        for (const id of networks) this.#alone?.closed.add(id);
       },
       end: () => {
         this.#shared = undefined;

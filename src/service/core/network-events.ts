@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 
 /** The fields in which the events of networks and renumberings have the IDs of networks. */
@@ -11,11 +12,12 @@ interface EventNetworks {
 const NETWORK_EVENTS = /^(?:networks?|renumbering)_/;
 
 /** The IDs of the networks in which some events change anything. */
-export function networksChangedBy(events: readonly DomainEvent[]): string[] {
+export function* networksChangedBy(events: readonly DomainEvent[]): Steps<string[]> {
   const ids = new Set<string>();
   for (const event of events) {
     if (event.network !== undefined) ids.add(event.network);
     for (const id of networkIdsOf(event)) ids.add(id);
+    yield 2;
   }
   return [...ids];
 }

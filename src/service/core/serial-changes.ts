@@ -29,7 +29,7 @@ export class SerialChanges {
   /** Runs a change that commits by itself on the newest state, while none of these is under way. It must not call {@link run}. */
   exclusively<T>(change: () => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(async () => {
-      await this.#store.barrier();
+      await this.#transactions.latest();
       return change();
     });
   }
@@ -38,12 +38,12 @@ export class SerialChanges {
   run<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     return this.#mutex.runExclusive(async () => {
       for (let attempt = 1; ; attempt++) {
-        await this.#store.barrier();
+        await this.#transactions.latest();
         const events = decide({ at: this.#transactions.now(), actor, request_id: requestId });
         if (events.length === 0) return events;
         try {
           await this.#store.commit(events);
-          return events;
+          return await this.#transactions.readWhole(() => events); // they are applied after a large commit before them
         } catch (error) {
           if (!(error instanceof PoolError) || error.code !== 'conflict' || attempt >= ATTEMPTS) throw error;
         }

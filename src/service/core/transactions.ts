@@ -4,9 +4,11 @@ import type { NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
 import { contradictionOf, findContradiction } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AgentGuard } from './agent-guard.ts';
+import type { Applier } from './applier.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
 import {
@@ -35,6 +37,8 @@ import type { Visibility } from './visibility.ts';
 const ATTEMPTS = 16;
 /** Parts of a change, or events, that take a few milliseconds. */
 const FEW = 500;
+/** The cost of ending the hold of an address; see {@link Steps}. */
+const UNHOLD = 20;
 
 /** Checks every change of networks before it is committed. Allocations do not pass through it. */
 export interface NetworkGuard {
@@ -55,6 +59,8 @@ export interface TransactionsOptions {
   /** How much of the heap's limit is in use, 0 to 1. Absent: networks are added however full it is. */
   readonly heapShare?: (() => number) | undefined;
   readonly store: Store;
+  /** Absent: every commit is applied when it is delivered. */
+  readonly applier?: Pick<Applier, 'applyInSlices'> | undefined;
   readonly clock: Clock;
   /** Leases that one commit ends at most. */
   readonly atOnce?: number | undefined;
@@ -76,6 +82,7 @@ export class Transactions {
   readonly #onCommit: TransactionsOptions['onCommit'];
   readonly #heapShare: TransactionsOptions['heapShare'];
   readonly #store: Store;
+  readonly #applier: TransactionsOptions['applier'];
   readonly #clock: Clock;
   readonly #inFlight: InFlight;
   readonly #expiry: Expiry;
@@ -94,6 +101,7 @@ export class Transactions {
     onCommit,
     heapShare,
     store,
+    applier,
     clock,
     atOnce,
     timeoutMs,
@@ -108,6 +116,7 @@ export class Transactions {
     this.#timeoutMs = timeoutMs;
     this.#pool = pool;
     this.#store = store;
+    this.#applier = applier;
     this.#clock = clock;
     this.#inFlight = new InFlight(pool);
     this.#expiry = new Expiry({
@@ -129,13 +138,25 @@ export class Transactions {
     return this.#clock.now();
   }
 
-  /** The newest state: everything that any node had committed before this call. */
+  /** The newest state: everything that any node had committed before this call. Waits while a large commit is being applied. */
   async latest(): Promise<AddressSpace> {
     await this.#store.barrier();
-    return this.local();
+    return this.readWhole(() => this.local());
   }
 
-  /** The state as this node knows it, without asking the store: for lists, which may be stale. */
+  /** As {@link latest}, before a {@link commit}. That waits for a large commit only if it is in the same network. */
+  async catchUp(): Promise<void> {
+    await this.#store.barrier();
+    this.local();
+  }
+
+  /** Reads at a moment when the state is exactly that of the feed's position, with no commit partly applied. */
+  async readWhole<T>(read: () => T): Promise<T> {
+    while (this.#backlog) await this.#backlog;
+    return read();
+  }
+
+  /** The state as this node knows it, without asking the store: for lists, which may be stale or have part of a large commit. */
   local(): AddressSpace {
     this.#pool.advance(this.now());
     return this.#pool;
@@ -265,27 +286,37 @@ export class Transactions {
       }
       const access = await this.#inFlight.alone(network);
       const holds: (() => void)[] = [];
+      const heldIn = new Set<string>();
+      const hold: Hold = (some) => {
+        holds.push(this.#inFlight.hold(some));
+        for (const event of some) if ('network' in event) heldIn.add(event.network);
+      };
       let leftovers: Steps | undefined;
       try {
         if (draft && id() === network) leftovers = await this.#prepare(draft(this.#origin(scope)), access);
         if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now
         const origin = this.#origin(scope);
         this.#pool.advance(origin.at);
-        const decided = await decide(origin, (some) => holds.push(this.#inFlight.hold(some)), access);
+        const decided = await decide(origin, hold, access);
         const decision = this.#guard.permit(scope, decided);
         if (decided.uncommitted) this.#agents?.protect(decided.uncommitted, origin, decided.assurances);
         const guarded = this.#agents?.protect(decision.events, origin, decided.assurances) ?? decision.events;
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, guarded));
         if (this.#heapShare) refuseGrowth(events, this.#heapShare);
         if (decided.reserved) access.open(decided.reserved, this.#quotas.lockKeysFor(scope, events));
-        if (hasEvents(decision)) await this.#commitLarge(events, decision.also);
-        this.#onCommit?.(scope, [
-          ...networksChangedBy([...events, ...(decision.also ?? [])]),
-          ...(decided.concerns ?? []),
-        ]);
+        const all = decision.also?.length ? [...events, ...decision.also] : events;
+        const isLarge = events.length > FEW && !this.#isShared;
+        const changed = isLarge ? await this.inSlices(networksChangedBy(all)) : finish(networksChangedBy(all));
+        if (isLarge) await this.#commitLarge(events, all, () => access.keepOut(changed));
+        else if (hasEvents(decision)) await this.#commitUnless(contradictionOf(this.#pool, events), all);
+        this.#onCommit?.(scope, [...changed, ...(decided.concerns ?? [])]);
+        if (isLarge) await this.#backlog;
         return { decision, committed: undefined };
       } finally {
-        for (const release of holds) release();
+        if (holds.length > FEW && !this.#isShared) {
+          access.open({ networks: heldIn }, []);
+          await new TimeSlicer().each(holds, (release) => release(), UNHOLD);
+        } else for (const release of holds) release();
         access.end();
         if (leftovers) void new TimeSlicer().run(leftovers); // no request depends on it
       }
@@ -311,6 +342,11 @@ export class Transactions {
 
   get #isShared(): boolean {
     return this.#timeoutMs !== undefined;
+  }
+
+  /** Resolves when every delivery has been applied and published; undefined: it has. */
+  get #backlog(): Promise<void> | undefined {
+    return this.#store.backlog?.pending;
   }
 
   /** Whether a shared store is known to be out of reach: waiting for it again would only repeat the error. */
@@ -348,6 +384,10 @@ export class Transactions {
       } catch (error) {
         const code = codeOf(error);
         if (code === 'conflict' && attempt++ < ATTEMPTS) continue;
+        if (code === 'network_not_found' && this.#backlog) {
+          await this.#backlog; // an import may have removed the network, and not yet added its replacement
+          continue;
+        }
         if (isExact || code === undefined || !NEEDS_BARRIER.has(code)) throw this.#visibility.conceal(scope, error);
         await makeRoom?.(code);
       }
@@ -396,25 +436,30 @@ export class Transactions {
   }
 
   /** Checks the events against the state once more, because a journal that contradicts itself is refused at the next start. */
-  #commit(events: readonly PoolEvent[], also?: Decision<unknown>['also']): Promise<void> {
-    return this.#commitUnless(contradictionOf(this.#pool, events), events, also);
+  #commit(events: readonly PoolEvent[]): Promise<void> {
+    return this.#commitUnless(contradictionOf(this.#pool, events), events);
   }
 
-  /** As {@link #commit}, with exclusive access. Many events are checked, and prepared for being applied, in slices. */
-  async #commitLarge(events: readonly PoolEvent[], also: Decision<unknown>['also']): Promise<void> {
-    if (events.length <= FEW || this.#isShared) return this.#commit(events, also);
+  /**
+   * As {@link #commit}, with exclusive access. Many events are checked, encoded, and applied in slices.
+   *
+   * @param all the same events, followed by those of other reducers
+   * @param closeNetworks keeps later changes out of their networks. Earlier ones are in the store's queue, and so are applied first
+   */
+  async #commitLarge(events: readonly PoolEvent[], all: readonly DomainEvent[], closeNetworks: () => void) {
     await this.inSlices(this.#pool.prepareAdditions(events));
-    return this.#commitUnless(await this.inSlices(findContradiction(this.#pool, events)), events, also);
+    await this.#store.prepare?.(all);
+    const contradiction = await this.inSlices(findContradiction(this.#pool, events));
+    closeNetworks();
+    const applied = this.#applier?.applyInSlices(all);
+    await this.#commitUnless(contradiction, all);
+    if (this.#backlog) await applied;
   }
 
-  #commitUnless(
-    contradiction: string | undefined,
-    events: readonly PoolEvent[],
-    also: Decision<unknown>['also'] = [],
-  ): Promise<void> {
+  #commitUnless(contradiction: string | undefined, events: readonly DomainEvent[]): Promise<void> {
     if (contradiction !== undefined)
       throw new PoolError('internal', `A decision contradicts the state: ${contradiction}`);
-    const committed = this.#store.commit(also.length === 0 ? events : [...events, ...also]);
+    const committed = this.#store.commit(events);
     committed.then(this.#noteCommit, this.#noteCommit);
     return committed;
   }

@@ -101,7 +101,7 @@ export class HostVms {
       const all = this.#local(scope, host).allocationsOf(vmId);
       return { ...affectedOf(vmId, all, []), all };
     };
-    await transactions.latest();
+    await transactions.catchUp();
     await transactions.commit(scope, affected, (origin, _hold, { all }) => {
       return { events: decide(all, origin), assurances, result: undefined };
     });

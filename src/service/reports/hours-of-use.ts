@@ -3,6 +3,7 @@ import { hourOf, type StoredHours, UseByHour } from '../../pool/use-by-hour.ts';
 import { PoolError } from '../../errors.ts';
 import type { History, Within } from '../../store/history.ts';
 import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
+import type { Transactions } from '../core/transactions.ts';
 
 /** What changed in networks by hour, as far as the history goes back. */
 export interface Hours<State> {
@@ -17,6 +18,7 @@ export interface HoursOfUseOptions {
   readonly history: Pick<History, 'use' | 'after'>;
   /** The position of the last delivery that was applied. */
   readonly position: () => string;
+  readonly transactions: Pick<Transactions, 'readWhole'>;
 }
 
 /** The counts of the commits that follow the parts. */
@@ -65,7 +67,7 @@ export class HoursOfUse {
     slicer: TimeSlicer,
     within?: Within,
   ): Promise<Hours<State>> {
-    const { history, position } = this.#options;
+    const { history, position, transactions } = this.#options;
     const changes = new UseByHour();
     const merge = async <T>(items: Iterable<T>, hoursOf: (item: T) => StoredHours | undefined) => {
       for (const item of items) {
@@ -84,7 +86,7 @@ export class HoursOfUse {
     this.#after = after;
     const key = within ? JSON.stringify([[...within.networks], [...within.vrfs]]) : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
-    const [end, state] = [position(), stateOf()];
+    const [end, state] = await transactions.readWhole(() => [position(), stateOf()] as const);
     await this.#continue(recent, end, within).catch((error: unknown) => {
       // In memory, only the newest events are kept.
       if (!(error instanceof PoolError) || error.code !== 'position_gone' || recent.until === after) throw error;

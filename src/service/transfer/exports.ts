@@ -33,11 +33,13 @@ export class Exports {
     const only = network === undefined ? undefined : this.#visibility.resolveNetwork(scope, network, vrf).id;
     for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
       await this.#transactions.settle(each);
-    const now = this.#transactions.now();
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
-    const ids = isPartial && only === undefined ? this.#visibleIds(scope, now, vrf) : undefined;
-    const includes = (id: string) => (only === undefined ? (ids?.has(id) ?? true) : id === only);
-    return exportText(this.#reducers.export({ now, includes, isPartial }));
+    return this.#transactions.readWhole(() => {
+      const now = this.#transactions.now();
+      const ids = isPartial && only === undefined ? this.#visibleIds(scope, now, vrf) : undefined;
+      const includes = (id: string) => (only === undefined ? (ids?.has(id) ?? true) : id === only);
+      return exportText(this.#reducers.export({ now, includes, isPartial }));
+    });
   }
 
   #visibleIds(scope: Scope, now: number, vrf: string | undefined): Set<string> {

@@ -49,7 +49,11 @@ export interface ImportResult extends ImportSummary {
 }
 
 /** The cost of reading or deciding a row; see {@link TimeSlicer.isDue}. */
-const ROW = 20;
+const costOf = ({ list }: Listed) => (list === 'networks' ? 300 : 60);
+
+interface Listed {
+  readonly list: string;
+}
 
 interface Run<R> {
   readonly scope: Scope;
@@ -90,16 +94,19 @@ export class Imports {
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
-  async #run<R>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
+  async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
     const rows: R[] = [];
-    await new TimeSlicer().each(all, (row) => rows.push(row), ROW); // each is checked when it is read
+    const slicer = new TimeSlicer();
+    for (const row of all) {
+      rows.push(row); // each is checked when it is read
+      if (slicer.isDue(costOf(row))) await slicer.pause();
+    }
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
     const { summary, removed } = await this.#commit(run, async (draft, access) => {
-      const slicer = new TimeSlicer();
       for (const row of rows) {
         draft.add(row);
-        if (!slicer.isDue(ROW)) continue;
+        if (!slicer.isDue(costOf(row))) continue;
         const { reserved } = draft;
         await (reserved ? access.share(reserved, () => slicer.pause()) : slicer.pause());
       }

@@ -107,7 +107,7 @@ export class Attachments {
       const all = finder.visible(scope, { vmId });
       return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };
     };
-    await transactions.latest();
+    await transactions.catchUp();
     await transactions.commit(scope, affected, (origin, _hold, { attached }) => {
       const events = attached.flatMap((located) => {
         const { network, allocation } = located;

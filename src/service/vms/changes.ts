@@ -158,7 +158,7 @@ export class VmChanges {
   ): Promise<T> {
     const { transactions } = this.#options;
     // No claim covers an address that a hook has just allocated through another node.
-    await transactions.latest();
+    await transactions.catchUp();
     return dryRun ? transactions.dryRun(scope, affected, decide) : transactions.commit(scope, affected, decide);
   }
 

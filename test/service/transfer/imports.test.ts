@@ -106,10 +106,10 @@ describe('imports.import', () => {
     assert.deepEqual([await isPending(known), await isPending(taken)], [true, true]);
     const meanwhile = ask('meanwhile', { ip: '10.0.200.2' });
     await settled();
-    commit(1).succeed();
-    assert.equal((await meanwhile).created, true, 'also while the import is written');
+    assert.equal(store.commits.length, 1, 'its network waits once the import is being written');
     commit().succeed();
     assert.equal((await imported).allocations, 1000);
+    assert.equal((await service.durable(meanwhile)).created, true);
     assert.deepEqual([ipOf(await known), (await known).created], ['10.0.0.2', false]);
     await rejects(taken, 'address_taken');
   });
