@@ -1,0 +1,250 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { Steps } from '../../../src/collections/steps.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { TokenTable } from '../../../src/access/token-table.ts';
+import type { JournalOptions } from '../../../src/store/journal/journal.ts';
+import { verifyFolder } from '../../../src/store/journal/verify.ts';
+import { Place, stateOf } from '../../store/journal/place.ts';
+import { createTestApp } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { reducersOf } from '../../support/reducers.ts';
+import { ipOf, isPending, rejects, requestOf, SCOPE, startService } from '../../support/service.ts';
+
+/** More than the journal indexes at once. */
+const MANY = 1200;
+const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
+const requests = () => many((n) => requestOf(`vm-${n}`, { network: 'large' }));
+const ipAt = (n: number) => `10.1.${n >> 7}.${2 + (n % 128)}`;
+const importRows = () => many((index) => ({ list: 'allocations', index, row: { ...requests()[0], ...rowOf(index) } }));
+const rowOf = (n: number) => ({ owner: { vm_id: `vm-${n}`, nic: '' }, ip: ipAt(n) });
+
+async function until(isTrue: () => boolean): Promise<void> {
+  while (!isTrue()) await settled();
+}
+
+async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const list: T[] = [];
+  for await (const item of items) list.push(item);
+  return list;
+}
+
+/** A service on a journal, with the networks `default` and `large`. */
+async function start(t: TestContext, options: Partial<JournalOptions> = {}) {
+  const place = await Place.make(t);
+  const [pool, tokens] = [new AddressSpace(), new TokenTable()];
+  const first = await place.open();
+  const origin = { at: 1, actor: 'test', request_id: 'start' };
+  for (const [network, cidr] of Object.entries({ default: '10.0.0.0/24', large: '10.1.0.0/20' }))
+    await first.commit({ type: 'network_added', network, cidr, excluded: [], strategy: 'round-robin', ...origin });
+  await first.close();
+  const logs: string[] = [];
+  const log = (_level: string, _facts: object, message: string) => void logs.push(message);
+  const store = place.journal({ reducers: reducersOf(pool, tokens), log, ...options });
+  const app = await createTestApp({ store, pool, tokens });
+  return {
+    ...app,
+    store,
+    place,
+    logs,
+    allocate: (vm_id: string, network = 'default') => app.allocations.allocate(SCOPE, requestOf(vm_id, { network })),
+    /**
+     * Starts a change, and stops the backlog as soon as a condition holds.
+     *
+     * @returns a function that lets it continue, and resolves with the change
+     */
+    stopped: async <T>(change: () => Promise<T>, isThere = () => pool.network('large').count >= MANY / 2) => {
+      let state: 'before' | 'stopped' | 'after' = 'before';
+      t.after(() => (state = 'after'));
+      function* stopping(steps: Steps): Steps {
+        for (const cost of steps) {
+          if (state === 'before' && isThere()) state = 'stopped';
+          while (state === 'stopped' && !t.signal.aborted) yield Infinity;
+          yield cost;
+        }
+      }
+      const add = store.backlog.add.bind(store.backlog);
+      store.backlog.add = (steps) => add(stopping(steps));
+      const ended = change();
+      while (state === 'before') assert.ok(await isPending(ended), 'the change has ended without a pause');
+      return () => {
+        state = 'after';
+        return ended;
+      };
+    },
+  };
+}
+
+type Service = Awaited<ReturnType<typeof start>>;
+
+/** Closes the journal, and compares the state with its snapshots and with a replay. */
+async function assertStored({ store, place, pool }: Service): Promise<void> {
+  await store.close();
+  assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
+  assert.deepEqual((await place.open()).state(), stateOf(pool));
+}
+
+describe('while a large commit is being applied', () => {
+  it('other networks allocate and release, and the feed and the history keep the order of the journal', async (t) => {
+    const service = await start(t);
+    const { allocations, allocate, feed, store } = service;
+    const published: number[] = [];
+    feed.subscribe({ name: 'test', receive: ({ events }) => published.push(events.length) });
+    const before = feed.position;
+    const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
+    await allocate('hook');
+    await allocate('hook');
+    await allocations.release(SCOPE, { network: 'default', owner: { vm_id: 'hook', nic: '' } });
+    const history = all(store.history.after(before, { network: 'default' }));
+    await settled();
+    assert.deepEqual([published, feed.position], [[], before]);
+    await resume();
+    await until(() => published.length === 3);
+    assert.deepEqual(published, [MANY, 1, 1]);
+    assert.deepEqual(
+      (await history).slice(-2).map(({ events }) => events[0]?.type),
+      ['ip_allocated', 'ip_released'],
+    );
+    assert.equal((await all(store.history.search({ network: 'large', types: ['ip_allocated'] }))).length, MANY);
+    await assertStored(service);
+  });
+
+  it('its own network waits, so that no address is given twice', async (t) => {
+    const service = await start(t);
+    const { allocations, allocate, store } = service;
+    const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
+    const commit = t.mock.method(store, 'commit');
+    const [other, repeated] = [allocate('other', 'large'), allocate(`vm-${MANY - 1}`, 'large')];
+    const released = allocations.release(SCOPE, { network: 'large', owner: { vm_id: 'vm-0', nic: '' } });
+    await settled();
+    assert.equal(commit.mock.callCount(), 0);
+    const ips = (await resume()).map(ipOf);
+    assert.ok(!ips.slice(1).includes(ipOf(await other)));
+    assert.deepEqual([ipOf(await repeated), ipOf(await released)], [ips.at(-1), ips[0]]);
+    await assertStored(service);
+  });
+
+  it('its quota counts all of it', async (t) => {
+    const service = await start(t);
+    const { allocations, allocate, tokens } = service;
+    await tokens.setTenant(SCOPE, { name: 'acme', vrfs: [], networks: ['default', 'large'], addresses: MANY });
+    const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
+    const refused = rejects(allocate('hook'), 'quota_exceeded');
+    await settled();
+    await Promise.all([resume(), refused]);
+  });
+
+  it('a lookup, an export, and a backup wait for all of it', async (t) => {
+    const service = await start(t);
+    const { imports, listing, exports, backups } = service;
+    const resume = await service.stopped(() => imports.import(SCOPE, importRows(), false));
+    const lookup = listing.get(SCOPE, { network: 'large', owner: rowOf(MANY - 1).owner });
+    const exported = exports.export(SCOPE).then((pieces) => [...pieces]);
+    const backup = backups.backup(SCOPE, 'test', false).then(all);
+    assert.ok(await isPending(Promise.race([lookup, exported, backup])));
+    await resume();
+    assert.equal(ipOf(await lookup), ipAt(MANY - 1));
+    for (const pieces of [await exported, await backup]) assert.equal(pieces.join('').match(/"vm-\d+"/g)?.length, MANY);
+  });
+
+  it('no snapshot is taken until it has ended', async (t) => {
+    const service = await start(t, { compactBytes: 4096, compactRatio: 0 });
+    const { allocations, allocate, logs } = service;
+    const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
+    await allocate('first');
+    await allocate('second');
+    await resume();
+    await until(() => logs.includes('journal compacted'));
+    await assertStored(service);
+  });
+
+  it('a shutdown waits for it', async (t) => {
+    const service = await start(t);
+    const { allocations, allocate, store, pool } = service;
+    const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
+    const count = store.close().then(() => pool.network('large').count);
+    await rejects(allocate('late'), 'store_unavailable');
+    for (let turn = 0; turn < 100; turn++) await settled();
+    await resume();
+    assert.equal(await count, MANY);
+    await assertStored(service);
+  });
+
+  it('a hook waits for a network that an import is replacing', async (t) => {
+    const service = await start(t);
+    const { imports, allocate, pool } = service;
+    const settings = { vrf: 'default', excluded: [], strategy: 'lowest', created_at: 1, updated_at: 1 };
+    const network = { id: 'large', cidr: '10.1.0.0/19', ...settings };
+    const rows = many((n) => ({ network: 'large', ip: ipAt(n), vm_id: `vm-${n}`, nic: '', allocated_at: 1 }));
+    const resume = await service.stopped(
+      () =>
+        imports.restore(
+          SCOPE,
+          [
+            { list: 'networks', index: 0, row: network },
+            ...rows.map((row, index) => ({ list: 'allocations', index, row })),
+          ],
+          false,
+        ),
+      () => !pool.find('large'),
+    );
+    const hook = allocate('hook', 'large');
+    assert.ok(await isPending(hook));
+    await resume();
+    assert.equal((await hook).network.count, MANY + 1);
+  });
+});
+
+describe('a large commit in a store that the test controls', () => {
+  async function start() {
+    const service = await startService('10.0.0.0/24');
+    await service.add('10.1.0.0/20', 'large');
+    return service;
+  }
+
+  it('is applied before a later commit of other state, which resolves only then', async () => {
+    const { askAll, commit, store, tokens, pool } = await start();
+    const allocated = askAll(...requests());
+    await until(() => store.commits.length === 1);
+    const counted = tokens
+      .setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [] })
+      .then(() => pool.network('large').count);
+    await until(() => store.commits.length === 2);
+    commit().succeed();
+    commit().succeed();
+    assert.deepEqual(await tokens.tenants(), []);
+    assert.equal(await counted, MANY);
+    await allocated;
+  });
+
+  it('shows nothing if it fails, and frees its addresses before its network allocates again', async () => {
+    const { ask, askAll, commit, durable, store, pool } = await start();
+    const failed = rejects(askAll(...requests()), 'storage_full');
+    await until(() => store.commits.length === 1);
+    const { ip } = commit().events.at(-1) as { ip: string };
+    commit().fail();
+    await settled();
+    const [inside, outside] = [ask('inside', { network: 'large', ip }), ask('outside')];
+    assert.deepEqual(
+      store.commits.map(({ events }) => events[0]?.network),
+      ['default'],
+    );
+    await durable(Promise.all([failed, outside]));
+    assert.equal(ipOf(await durable(inside)), ip);
+    assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
+  });
+
+  it('lets other networks allocate while a dry run frees its addresses', async () => {
+    const { imports, pool, allocate, store, durable } = await start();
+    const { free } = pool.network('large');
+    const [total, dryRun] = [free.count, imports.import(SCOPE, importRows(), true)];
+    let least = total;
+    await until(() => free.count > (least = free.count < least ? free.count : least));
+    assert.ok(free.count < total);
+    assert.equal(pool.network('large').available, total);
+    const hook = allocate('hook');
+    assert.equal(store.commits.length, 1);
+    await durable(Promise.all([dryRun, hook]));
+    assert.equal(free.count, total);
+  });
+});
