@@ -40,6 +40,8 @@ export interface FeedOptions {
 }
 
 const RING_SIZE = 4096;
+/** How many events are kept, since one delivery may have thousands: enough for the largest import. */
+const RING_EVENTS = 65_536;
 /** Before the first delivery. */
 const START = formatPosition(0);
 /** Deliveries to one listener between two turns of the event loop. */
@@ -62,6 +64,8 @@ export class Feed {
   readonly #ringSize: number;
   readonly #cursors = new Set<Cursor>();
   #ring: Delivered[] = [];
+  /** How many events the ring holds. */
+  #events = 0;
   /** The number of the first delivery in the ring: how many have left it. */
   #first = 0;
   /** The last delivery before the ring: everything after it is in the ring. */
@@ -83,21 +87,16 @@ export class Feed {
     this.#last = delivered;
     if (this.#cursors.size === 0 || delivered.source === 'replay') return;
     this.#ring.push(delivered);
+    this.#events += delivered.events.length;
     // The ring grows to twice its size before it is cut, which spreads the cost of the cut.
-    if (this.#ring.length >= 2 * this.#ringSize) {
-      const cut = this.#ring.length - this.#ringSize;
-      this.#before = this.#ring[cut - 1];
-      this.#ring = this.#ring.slice(cut);
-      this.#first += cut;
-    }
+    if (this.#ring.length >= 2 * this.#ringSize || this.#events >= 2 * RING_EVENTS) this.#cut();
     for (const cursor of this.#cursors) cursor.wake();
   }
 
   /** Adds a listener, once the store is open. @param after the position after which to begin; undefined: only new deliveries */
   subscribe(listener: Listener, after?: string): Subscription {
     if (this.#cursors.size === 0) {
-      this.#first += this.#ring.length;
-      this.#ring = [];
+      this.#clear();
       this.#before = this.#last;
     }
     const cursor = new Cursor(listener, after ?? this.position, this.#source);
@@ -126,13 +125,31 @@ export class Feed {
     for (const cursor of [...this.#cursors]) cursor.end();
   }
 
+  /** Drops the oldest deliveries until the ring is within both limits, but never the newest. */
+  #cut(): void {
+    let dropped = 0;
+    for (const delivered of this.#ring) {
+      const left = this.#ring.length - dropped;
+      if (left === 1 || (left <= this.#ringSize && this.#events <= RING_EVENTS)) break;
+      this.#events -= delivered.events.length;
+      this.#before = delivered;
+      dropped++;
+    }
+    this.#ring = this.#ring.slice(dropped);
+    this.#first += dropped;
+  }
+
+  #clear(): void {
+    this.#first += this.#ring.length;
+    this.#ring = [];
+    this.#events = 0;
+  }
+
   readonly #source: CursorSource = {
     log: (facts, message) => this.#options.log.warn(facts, message),
     remove: (cursor) => {
       this.#cursors.delete(cursor);
-      if (this.#cursors.size > 0) return;
-      this.#first += this.#ring.length;
-      this.#ring = []; // no listener needs the events any more
+      if (this.#cursors.size === 0) this.#clear(); // no listener needs the events any more
     },
     at: (number) => this.#ring[number - this.#first],
     numberAfter: (position) => {

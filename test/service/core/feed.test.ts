@@ -125,6 +125,23 @@ describe('service.feed', () => {
     assert.deepEqual(seen, upTo(50));
   });
 
+  it('keeps only the latest large commits in memory', async () => {
+    const { store, feed } = await site(4096);
+    feed.subscribe(noting({ receive: () => undefined }).listener);
+    const positions = [];
+    for (let commit = 0; commit < 4; commit++) {
+      positions.push(feed.position);
+      await store.commit(Array(40_000).fill(event(commit)));
+    }
+    // The history of this store is shorter than one of these commits, so only the ring can serve them.
+    const [early, late] = [noting(), noting()];
+    feed.subscribe(early.listener, positions[1]);
+    feed.subscribe(late.listener, positions[3]);
+    await quiet();
+    assert.deepEqual([early.ended, early.seen.length], [['position_gone'], 0]);
+    assert.deepEqual([late.ended, late.seen.length], [[], 40_000]);
+  });
+
   it('ends with position_gone if the history does not go back that far, or is empty', async () => {
     const { feed, commit } = await site();
     await commit(10_050);
