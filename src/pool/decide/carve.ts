@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastHost, sizeOf } from '../../net/cidr.ts';
@@ -47,6 +48,12 @@ export class PendingBlocks {
     this.#excluded = this.#blocks.length;
   }
 
+  /** Reverses {@link exclude}, for a pause in which others may read the free blocks. */
+  suspend(): void {
+    for (const { free, cidr } of this.#blocks.slice(0, this.#excluded)) free.add(cidr);
+    this.#excluded = 0;
+  }
+
   /** Sets those free again that were added last. @param count how many stay */
   release(count: number): void {
     for (const { free, cidr } of this.#blocks.slice(count, this.#excluded)) free.add(cidr);
@@ -55,6 +62,8 @@ export class PendingBlocks {
   }
 }
 
+/** The cost of deciding about one block; see {@link Steps}. */
+const ADD = 120;
 /** How many free blocks an error names at most. */
 const NAMED = 10;
 /** Every IPv6 network for hosts has this prefix length (RFC 4291, section 2.5.1), however few there are. */
@@ -113,7 +122,7 @@ export function refuseTooSmall(cidr: Cidr, hosts: number, overhead: Overhead): v
  * @throws PoolError `network_draining` unless the container is active; `pool_exhausted` with the largest free blocks; `network_overlap` for a CIDR that is not free; as
  *   {@link decideAddNetwork} and {@link decideAddContainer}
  */
-export function decideCarve(
+export function* decideCarve(
   pool: AddressSpace,
   container: Container,
   spec: CarveSpec,
@@ -121,21 +130,32 @@ export function decideCarve(
   pending: PendingBlocks,
   random: () => number,
   origin: Origin,
-): PoolEvent[] {
+): Steps<PoolEvent[]> {
   refuseInactive(container);
   refuseMisplaced(container, spec);
   const free = pool.tree.free(container);
-  return children.flatMap(({ id, name }, nth) => {
+  const add = ({ id, name }: ChildName, cidr: Cidr): PoolEvent[] => {
+    const decide = spec.kind === 'container' ? decideAddContainer : decideAddNetwork;
+    return decide(pool, id, { ...spec.settings, cidr, name, vrf: container.vrf }, origin);
+  };
+  // In one step, because all earlier choices would have to be excluded again after a pause.
+  const chosen = children.map((child, nth) => {
     pending.exclude();
     const cidr = spec.cidr ?? free.choose(spec.prefixLength, spec.strategy, random);
     if (!cidr) throw noRoom(container, spec.prefixLength, children.length, nth, free);
-    const all = { ...spec.settings, cidr, name, vrf: container.vrf };
-    const add = spec.kind === 'container' ? decideAddContainer : decideAddNetwork;
-    const events = add(pool, id, all, origin);
-    if (spec.cidr && !free.has(cidr)) throw takenError(pool, container, cidr);
+    if (spec.cidr && !free.has(cidr)) {
+      add(child, cidr); // its errors are more specific
+      throw takenError(pool, container, cidr);
+    }
     pending.hold(free, cidr);
-    return events;
+    return { child, cidr };
   });
+  const events: PoolEvent[] = [];
+  for (const { child, cidr } of chosen) {
+    events.push(...add(child, cidr));
+    yield ADD;
+  }
+  return events;
 }
 
 function refuseMisplaced(container: Container, { kind, cidr, prefixLength }: CarveSpec): void {

@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { PendingBlocks } from '../../pool/decide/carve.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
@@ -21,7 +22,7 @@ export class CarveDraft {
   }
 }
 
-type Decide<T> = (origin: Origin, draft: CarveDraft) => Decision<T>;
+type Decide<T> = (origin: Origin, draft: CarveDraft) => Steps<Decision<T>>;
 
 interface Waiting {
   readonly scope: Scope;
@@ -35,6 +36,8 @@ type Outcome = { readonly result: unknown } | { readonly error: unknown } | unde
 
 /** Networks that one commit adds at most, unless one request has more. */
 const MAX_BATCH = 100;
+/** A request that takes fewer steps than this is decided without a pause; see {@link Steps}. */
+const PAUSE = 4000;
 
 /**
  * Decides requests together that arrive while a commit is on its way, and commits them at once: changes of networks run one at a
@@ -86,28 +89,44 @@ export class CarveBatches {
     return this.#transactions.commitExclusive(
       own,
       () => '',
-      (origin) => {
-        const draft = new CarveDraft();
-        const events: PoolEvent[] = [];
-        try {
-          const result = batch.map(({ scope, decide }): Outcome => {
-            if (events.length >= MAX_BATCH) return undefined;
-            const pending = draft.pending.count;
-            try {
-              const decision = decide({ ...origin, actor: scope.actor, request_id: scope.requestId }, draft);
-              events.push(...decision.events);
-              return { result: decision.result };
-            } catch (error) {
-              draft.pending.release(pending);
-              // The next batch sees what it collides with, or that there is room: this one may not become durable.
-              return events.length > 0 && error instanceof PoolError ? undefined : { error };
-            }
-          });
-          return { events, result };
-        } finally {
-          draft.pending.release(0); // until the events are applied
-        }
-      },
+      (origin) => this.#transactions.inSlices(decideBatch(batch, origin)),
     );
+  }
+}
+
+function* decideBatch(batch: readonly Waiting[], origin: Origin): Steps<Decision<Outcome[]>> {
+  const draft = new CarveDraft();
+  const events: PoolEvent[] = [];
+  const result: Outcome[] = [];
+  try {
+    for (const [nth, { scope, decide }] of batch.entries()) {
+      if (events.length >= MAX_BATCH) break;
+      const pending = draft.pending.count;
+      try {
+        const steps = decide({ ...origin, actor: scope.actor, request_id: scope.requestId }, draft);
+        const decision = yield* withPauses(steps, draft.pending);
+        events.push(...decision.events);
+        result[nth] = { result: decision.result };
+      } catch (error) {
+        draft.pending.release(pending);
+        // The next batch sees what it collides with, or that there is room: this one may not become durable.
+        if (events.length === 0 || !(error instanceof PoolError)) result[nth] = { error };
+      }
+    }
+    return { events, result };
+  } finally {
+    draft.pending.release(0); // until the events are applied
+  }
+}
+
+/** During each pause, readers see the pending blocks as free. The mutex keeps other changes of networks from taking them. */
+function* withPauses<T>(steps: Steps<T>, pending: PendingBlocks): Steps<T> {
+  for (let cost = 0; ;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    if ((cost += step.value) < PAUSE) continue;
+    pending.suspend();
+    yield cost;
+    cost = 0;
   }
 }

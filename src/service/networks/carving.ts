@@ -1,3 +1,4 @@
+import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { type Cidr, contains, formatCidr, sizeOf } from '../../net/cidr.ts';
 import { isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
@@ -13,15 +14,15 @@ import {
   refuseTooSmall,
   refuseLength,
 } from '../../pool/decide/carve.ts';
+import { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
-import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
-import type { Occupancy } from '../core/occupied.ts';
+import type { FindOccupied, Occupancy } from '../core/occupied.ts';
 import { gatewayOf } from './networks.ts';
 import { findFree } from './free-space.ts';
 import type { Scope } from '../core/scope.ts';
@@ -59,6 +60,8 @@ export interface Carved {
 }
 
 const NAME_LENGTH = 64;
+/** The cost of looking up a block, and of making one for the response; see {@link Steps}. */
+const [FIND, MAKE] = [10, 120] as const;
 /** Blocks that a list visits between two turns of the event loop: about a millisecond of work. */
 const SLICE = 100;
 
@@ -89,7 +92,7 @@ export class Carving {
     return (origin: Origin): Decision<Carved> => {
       const draft = new CarveDraft();
       try {
-        return decide(origin, draft);
+        return finish(decide(origin, draft));
       } finally {
         draft.pending.release(0);
       }
@@ -97,39 +100,46 @@ export class Carving {
   }
 
   async #decider(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
-    const { pool, visibility, random, defaultGateway, occupancy } = this.#options;
+    const { pool, visibility, occupancy } = this.#options;
     const findOccupied = await occupancy.load();
     const parent = visibility.findBlock(scope, text, vrf);
     if (parent?.kind === 'container') await findFree(pool.tree, parent);
-    return (origin: Origin, draft: CarveDraft): Decision<Carved> => {
-      const container = visibility.resolveContainer(scope, text, vrf);
-      visibility.requireVrf(scope, container.vrf);
-      const provider = request.subnet && this.#options.endsKeptBy(request.subnet.provider);
-      const overhead = request.kind === 'network' ? { ...request.settings, defaultGateway, provider } : {};
-      const prefixLength = prefixLengthOf(request, container, overhead);
-      if (request.hosts !== undefined) refuseTooSmall({ ...container.cidr, prefixLength }, request.hosts, overhead);
-      const size = sizeOf({ ...container.cidr, prefixLength });
-      const gateway = gatewayOf(request.settings.gateway, size, defaultGateway);
-      const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
-      const children = childrenOf(request, random);
-      const known = children.map((child) => this.#existing(scope, container, spec, child));
-      const missing = children.filter((_, nth) => !known[nth]);
-      const isChosen = missing.length > 0 && !spec.cidr;
-      const events = this.#avoiding(
-        container,
-        isChosen ? findOccupied(container.vrf, container.cidr) : [],
-        draft,
-        () => (missing.length === 0 ? [] : decideCarve(pool, container, spec, missing, draft.pending, random, origin)),
-      );
-      visibility.requireAccounts(scope, events);
-      draft.name(
-        container.vrf,
-        missing.flatMap(({ id, name }) => (name === undefined ? [id] : [id, name])),
-      );
-      const fresh = stateOf(events);
-      const blocks = children.map(({ id }, nth) => known[nth] ?? fresh.find(id) ?? fresh.tree.container(id));
-      return { events, result: { blocks, isNew: missing.length > 0 } };
-    };
+    return (origin: Origin, draft: CarveDraft) =>
+      this.#decide(scope, visibility.resolveContainer(scope, text, vrf), request, { origin, draft, findOccupied });
+  }
+
+  *#decide(
+    scope: Scope,
+    container: Container,
+    request: CarveRequest,
+    { origin, draft, findOccupied }: { origin: Origin; draft: CarveDraft; findOccupied: FindOccupied },
+  ): Steps<Decision<Carved>> {
+    const { pool, visibility, random, defaultGateway } = this.#options;
+    visibility.requireVrf(scope, container.vrf);
+    const provider = request.subnet && this.#options.endsKeptBy(request.subnet.provider);
+    const overhead = request.kind === 'network' ? { ...request.settings, defaultGateway, provider } : {};
+    const prefixLength = prefixLengthOf(request, container, overhead);
+    if (request.hosts !== undefined) refuseTooSmall({ ...container.cidr, prefixLength }, request.hosts, overhead);
+    const size = sizeOf({ ...container.cidr, prefixLength });
+    const gateway = gatewayOf(request.settings.gateway, size, defaultGateway);
+    const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
+    const children = childrenOf(request, random);
+    const known = yield* mapStepwise(children, FIND, (child) => this.#existing(scope, container, spec, child));
+    const missing = children.filter((_, nth) => !known[nth]);
+    const isChosen = missing.length > 0 && !spec.cidr;
+    const occupied = isChosen ? findOccupied(container.vrf, container.cidr) : [];
+    const carve = decideCarve(pool, container, spec, missing, draft.pending, random, origin);
+    const events = missing.length === 0 ? [] : yield* this.#avoiding(container, occupied, draft, carve);
+    visibility.requireAccounts(scope, events);
+    draft.name(
+      container.vrf,
+      missing.flatMap(({ id, name }) => (name === undefined ? [id] : [id, name])),
+    );
+    // Another node may remove them from the shared state before the response.
+    const fresh = new AddressSpace();
+    yield* mapStepwise(events, MAKE, (event) => fresh.apply(event));
+    const blocks = children.map(({ id }, nth) => known[nth] ?? fresh.find(id) ?? fresh.tree.container(id));
+    return { events, result: { blocks, isNew: missing.length > 0 } };
   }
 
   /**
@@ -174,7 +184,7 @@ export class Carving {
   }
 
   /** Runs a decision that must not choose any of these blocks. They stay held until the draft is released. */
-  #avoiding<T>(container: Container, occupied: readonly Cidr[], { pending }: CarveDraft, decide: () => T): T {
+  *#avoiding<T>(container: Container, occupied: readonly Cidr[], { pending }: CarveDraft, decide: Steps<T>): Steps<T> {
     const before = pending.count;
     for (const block of occupied) {
       const free = this.#options.pool.tree.free(container);
@@ -183,7 +193,7 @@ export class Carving {
     }
     const hasSkipped = pending.count > before;
     try {
-      return decide();
+      return yield* decide;
     } catch (error) {
       if (!hasSkipped || !(error instanceof PoolError) || error.code !== 'pool_exhausted') throw error;
       const note =

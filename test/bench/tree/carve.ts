@@ -1,3 +1,4 @@
+import { finish } from '../../../src/collections/steps.ts';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
@@ -94,7 +95,7 @@ class Site {
     const spec = { kind: 'network', prefixLength: 30, strategy, settings: {} } as const;
     const began = performance.now();
     const container = this.#pool.tree.container('all');
-    const events = decideCarve(this.#pool, container, spec, [{ id }], pending, Math.random, ORIGIN);
+    const events = finish(decideCarve(this.#pool, container, spec, [{ id }], pending, Math.random, ORIGIN));
     pending.release(0);
     this.#apply(events);
     const time = performance.now() - began;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { finish } from '../../../src/collections/steps.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { BITS } from '../../../src/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, parseCidr, sizeOf } from '../../../src/net/cidr.ts';
@@ -58,7 +59,7 @@ it(`carves where a list of all blocks says, seed ${SEED}`, () => {
       const decide = () => {
         const pending = new PendingBlocks();
         try {
-          return decideCarve(pool, container, spec, children, pending, () => random.next(), ORIGIN);
+          return finish(decideCarve(pool, container, spec, children, pending, () => random.next(), ORIGIN));
         } finally {
           pending.release(0);
         }

@@ -173,6 +173,28 @@ describe('a change with many parts', () => {
     });
   }
 
+  it('carves in slices, which readers of the free space do not notice, and gives no block twice', async () => {
+    const { carving, pool, store, durable } = await startService();
+    store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
+    const carve = (count: number) =>
+      carving.carve(SCOPE, 'top', { kind: 'network', prefixLength: 24, strategy: 'first', settings: {}, count });
+    // Those after the first share a batch, which pauses while blocks of its earlier requests are pending.
+    const first = carve(1);
+    await untilCommit({ store });
+    const carved = Promise.all([first, carve(2), carve(90), carve(MANY), carve(1)]);
+    await settled();
+    store.commits[0]?.succeed();
+    let turns = 0;
+    for (; store.commits.length === 0; turns++) {
+      const [lowest] = pool.tree.free(pool.tree.container('top')).from(0n);
+      assert.equal(lowest?.base, parseCidr('11.0.1.0/24')?.base);
+      await settled();
+    }
+    assert.ok(turns > 30);
+    const cidrs = (await durable(carved)).flatMap(({ blocks }) => blocks.map(({ cidrText }) => cidrText));
+    assert.equal(new Set(cidrs).size, MANY + 94);
+  });
+
   it('plans in slices, which other readers of the free space do not notice', async () => {
     const { plans, pool, store, allocate, commit } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
