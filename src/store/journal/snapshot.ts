@@ -39,6 +39,8 @@ interface FullHead extends SnapshotHead {
 const NEWLINE = 0x0a;
 /** Characters per write. */
 const WRITE_CHARACTERS = 64 * 1024;
+/** Bytes between two syncs. On ext4, a commit waits for the sync of any file, which takes 0.4 s for 200 MB. */
+const SYNC_BYTES = 4 * 1024 * 1024;
 /** Events between two checks of the clock. */
 const CLOCK_INTERVAL = 8;
 
@@ -62,7 +64,7 @@ export async function writeSnapshot(
   const temporary = join(dir, `${name}.tmp`);
   const handle = await open(temporary, REPLACING, 0o600);
   try {
-    const out = new SnapshotFile(handle);
+    const out = new SnapshotFile(handle, temporary);
     const encoder = new FastEncoder();
     const head = { v: FORMAT_VERSION, snapshot: 'ippool', seq, chain: hex32(chain), created, families };
     out.text = `${JSON.stringify(head).slice(0, -1)},"events":[`;
@@ -80,9 +82,7 @@ export async function writeSnapshot(
     await out.flush();
     out.text = `,"crc":"${hex32(out.crc)}"}\n`;
     await out.flush();
-    await handle.sync().catch((error: unknown) => {
-      throw ioError(`sync ${temporary}`, error);
-    });
+    await out.sync();
     await publish(dir, temporary, name);
     return out.size;
   } finally {
@@ -92,12 +92,15 @@ export async function writeSnapshot(
 
 class SnapshotFile {
   readonly #handle: FileHandle;
+  readonly #path: string;
+  #synced = 0;
   text = '';
   crc = 0;
   size = 0;
 
-  constructor(handle: FileHandle) {
+  constructor(handle: FileHandle, path: string) {
     this.#handle = handle;
+    this.#path = path;
   }
 
   async flush(): Promise<void> {
@@ -106,6 +109,14 @@ class SnapshotFile {
     this.crc = crc32(bytes, this.crc);
     this.size += bytes.length;
     await this.#handle.writeFile(bytes);
+    if (this.size - this.#synced >= SYNC_BYTES) await this.sync();
+  }
+
+  async sync(): Promise<void> {
+    this.#synced = this.size;
+    await this.#handle.sync().catch((error: unknown) => {
+      throw ioError(`sync ${this.#path}`, error);
+    });
   }
 }
 

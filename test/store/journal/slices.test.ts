@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -26,5 +27,16 @@ describe('journal.writeSnapshot', () => {
       turn,
     });
     assert.equal(turns, COUNT / 8);
+  });
+
+  it('syncs a large snapshot part by part', async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-slices-'));
+    t.after(() => rmSync(dir, { recursive: true, force: true }));
+    const handle = await open(dir);
+    await handle.close();
+    const sync = t.mock.method(Object.getPrototypeOf(handle), 'sync', () => Promise.resolve());
+    const events = Array.from({ length: 9 }, () => ({ type: 'x'.repeat(2 ** 20) }));
+    await writeSnapshot(dir, { seq: 1, chain: 0 }, { families: ['pool'], events }, 'now');
+    assert.equal(sync.mock.callCount(), 4, 'after 4 and 8 MiB, at the end, and the folder');
   });
 });
