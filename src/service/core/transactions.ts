@@ -245,7 +245,7 @@ export class Transactions {
    * Takes the steps of a decision with exclusive access. A node of a cluster takes them at once: the changes of other nodes do not
    * wait for it, and its claims must be those of the state on which it has decided.
    */
-  async inSlices<T>(steps: Steps<T>): Promise<T> {
+  inSlices<T>(steps: Steps<T>): T | Promise<T> {
     return this.#isShared ? finish(steps) : new TimeSlicer().run(steps);
   }
 

@@ -176,8 +176,16 @@ describe('a change with many parts', () => {
   it('carves in slices, which readers of the free space do not notice, and gives no block twice', async () => {
     const { carving, pool, store, durable } = await startService();
     store.deliver({ type: 'container_added', ...ELSEWHERE, network: 'top', cidr: '11.0.0.0/8', excluded: [] });
+    let keys = 0;
     const carve = (count: number) =>
-      carving.carve(SCOPE, 'top', { kind: 'network', prefixLength: 24, strategy: 'first', settings: {}, count });
+      carving.carve(SCOPE, 'top', {
+        kind: 'network',
+        prefixLength: 24,
+        strategy: 'first',
+        settings: {},
+        count,
+        key: `k${keys++}`,
+      });
     // Those after the first share a batch, which pauses while blocks of its earlier requests are pending.
     const first = carve(1);
     await untilCommit({ store });
@@ -190,7 +198,7 @@ describe('a change with many parts', () => {
       assert.equal(lowest?.base, parseCidr('11.0.1.0/24')?.base);
       await settled();
     }
-    assert.ok(turns > 30);
+    assert.ok(turns > 30, `${turns} turns`);
     const cidrs = (await durable(carved)).flatMap(({ blocks }) => blocks.map(({ cidrText }) => cidrText));
     assert.equal(new Set(cidrs).size, MANY + 94);
   });

@@ -119,7 +119,7 @@ describe('while a large commit is being applied', () => {
     await settled();
     assert.equal(commit.mock.callCount(), 0);
     const ips = (await resume()).map(ipOf);
-    assert.ok(!ips.slice(1).includes(ipOf(await other)));
+    assert.equal(ips.slice(1).includes(ipOf(await other)), false);
     assert.deepEqual([ipOf(await repeated), ipOf(await released)], [ips.at(-1), ips[0]]);
     await assertStored(service);
   });
@@ -141,7 +141,7 @@ describe('while a large commit is being applied', () => {
     const lookup = listing.get(SCOPE, { network: 'large', owner: rowOf(MANY - 1).owner });
     const exported = exports.export(SCOPE).then((pieces) => [...pieces]);
     const backup = backups.backup(SCOPE, 'test', false).then(all);
-    assert.ok(await isPending(Promise.race([lookup, exported, backup])));
+    assert.equal(await isPending(Promise.race([lookup, exported, backup])), true);
     await resume();
     assert.equal(ipOf(await lookup), ipAt(MANY - 1));
     for (const pieces of [await exported, await backup]) assert.equal(pieces.join('').match(/"vm-\d+"/g)?.length, MANY);
@@ -189,7 +189,7 @@ describe('while a large commit is being applied', () => {
       () => !pool.find('large'),
     );
     const hook = allocate('hook', 'large');
-    assert.ok(await isPending(hook));
+    assert.equal(await isPending(hook), true);
     await resume();
     assert.equal((await hook).network.count, MANY + 1);
   });
@@ -240,7 +240,7 @@ describe('a large commit in a store that the test controls', () => {
     const [total, dryRun] = [free.count, imports.import(SCOPE, importRows(), true)];
     let least = total;
     await until(() => free.count > (least = free.count < least ? free.count : least));
-    assert.ok(free.count < total);
+    assert.notEqual(free.count, total);
     assert.equal(pool.network('large').available, total);
     const hook = allocate('hook');
     assert.equal(store.commits.length, 1);
