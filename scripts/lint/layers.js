@@ -51,7 +51,7 @@ export const LAYERS = {
   },
   'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   'provider/': {
-    imports: ['net/', 'errors.ts', 'retry.ts', 'drift/resource.ts', 'drift/action.ts'],
+    imports: ['net/', 'errors.ts', 'retry.ts', 'time-slicer.ts', 'drift/resource.ts', 'drift/action.ts'],
     packages: [
       'async-mutex',
       '@rgrove/parse-xml',

@@ -35,6 +35,8 @@ interface StartOptions {
   /** A module that is loaded first, and answers {@link OwnServer.ask}. */
   readonly probe?: string;
   readonly nodeArgs?: readonly string[];
+  /** Variables that are added to its environment. */
+  readonly env?: NodeJS.ProcessEnv;
   /** Another built checkout, whose ippool is started instead. */
   readonly build?: string | undefined;
 }
@@ -81,6 +83,7 @@ export class Servers {
       watched = false,
       probe = watched ? HOLDS : undefined,
       nodeArgs = [],
+      env,
       build,
     }: StartOptions,
   ): Promise<OwnServer> {
@@ -93,10 +96,12 @@ export class Servers {
     const began = performance.now();
     const watch = probe === undefined ? [] : ['--import', probe];
     const script = build === undefined ? SCRIPTS[kind] : join(build, 'dist/main.js');
-    const child = this.#spawn([...nodeArgs, ...watch, script, ...own], pin ? SERVER_CORE : undefined, [
-      ...(['ignore', 'pipe', 'inherit'] as const),
-      ...(probe === undefined ? [] : (['ipc'] as const)),
-    ]);
+    const child = this.#spawn(
+      [...nodeArgs, ...watch, script, ...own],
+      pin ? SERVER_CORE : undefined,
+      [...(['ignore', 'pipe', 'inherit'] as const), ...(probe === undefined ? [] : (['ipc'] as const))],
+      env,
+    );
     const url = await ready(child, kind);
     const startMs = performance.now() - began;
     child.stdout?.resume(); // a full pipe would stop the server
@@ -132,12 +137,18 @@ export class Servers {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  #spawn(args: string[], core: string | undefined, stdio: ('ignore' | 'pipe' | 'inherit' | 'ipc')[]): ChildProcess {
+  #spawn(
+    args: string[],
+    core: string | undefined,
+    stdio: ('ignore' | 'pipe' | 'inherit' | 'ipc')[],
+    added?: NodeJS.ProcessEnv,
+  ): ChildProcess {
+    const env = { ...cleanEnvironment(), ...added };
     // taskset replaces itself by the program, so the pid is the server's.
     const child =
       core !== undefined && this.pinned
-        ? spawn('taskset', ['-c', core, process.execPath, ...args], { stdio, env: cleanEnvironment() })
-        : spawn(process.execPath, args, { stdio, env: cleanEnvironment() });
+        ? spawn('taskset', ['-c', core, process.execPath, ...args], { stdio, env })
+        : spawn(process.execPath, args, { stdio, env });
     this.#children.add(child);
     child.once('exit', () => this.#children.delete(child));
     return child;

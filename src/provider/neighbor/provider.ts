@@ -1,11 +1,11 @@
-import type { Static, TSchema } from 'typebox';
+import { nextSlice } from '../../time-slicer.ts';
 import { ProviderError } from '../error.ts';
 import { parseJson } from '../json.ts';
 import { ownAccount } from '../own-account.ts';
 import { runProgram } from '../program.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
-import { addressesOf, type Link, Links, Neighbors, subnetsOf } from './table.ts';
+import { addressesOf, type Link, Links, Neighbors, neighborsOn, piecesOf, subnetsOf } from './table.ts';
 
 /**
  * The interfaces of this machine, and who has responded on them. It sends no packet.
@@ -13,7 +13,7 @@ import { addressesOf, type Link, Links, Neighbors, subnetsOf } from './table.ts'
  * @param names of the interfaces; undefined: all that have a prefix
  */
 export function neighborProvider(names: readonly string[] | undefined, context: ProviderContext): Provider {
-  const show = <Schema extends TSchema>(object: string, schema: Schema, signal: AbortSignal): Promise<Static<Schema>> =>
+  const show = (object: string, signal: AbortSignal): Promise<string> =>
     context.call(object, signal, async (attempt) => {
       const run = { program: 'ip', args: ['-json', '-statistics', object, 'show'], package: 'iproute2' };
       const { isSuccess, stdout, stderr } = await runProgram({
@@ -21,13 +21,14 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
         environment: context.environment,
         signal: attempt,
       });
-      if (isSuccess) return withShape(schema, parseJson(stdout), `ip ${object}`);
+      if (isSuccess) return stdout;
       const failure = /not (?:permitted|supported)|denied/.test(stderr) ? 'denied' : 'transient';
       throw new ProviderError(failure, `ip ${object} failed: ${stderr.trim()}`);
     });
   const isChosen = (link: Link) =>
     names?.includes(link.ifname) ?? (link.link_type !== 'loopback' && subnetsOf(link).length > 0);
-  const readLinks = async (signal: AbortSignal) => (await show('address', Links, signal)).filter(isChosen);
+  const readLinks = async (signal: AbortSignal) =>
+    withShape(Links, parseJson(await show('address', signal)), 'ip address').filter(isChosen);
 
   return {
     name: 'neighbor',
@@ -51,9 +52,14 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
     },
     async *listAddresses({ signal }) {
       const links = await readLinks(signal);
-      const neighbors = await show('neighbor', Neighbors, signal);
+      const ifnames = new Set(links.map(({ ifname }) => ifname));
+      const resources = links.flatMap(addressesOf);
+      for (const piece of piecesOf(await show('neighbor', signal))) {
+        resources.push(...neighborsOn(ifnames, withShape(Neighbors, parseJson(piece), 'ip neighbor')));
+        await nextSlice();
+      }
       // The kernel knows only those with which this machine has talked lately: an address that it lacks may well be in use.
-      yield { resources: links.flatMap((link) => addressesOf(link, neighbors)), isSample: true };
+      yield { resources, isSample: true };
     },
   };
 }

@@ -43,6 +43,10 @@ type Neighbor = Static<typeof Neighbors>[number];
 const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
 /** The kernel never removes a stale entry while its table has fewer than 128 (gc_thresh1), so that it may be months old. */
 const MAX_AGE_SECONDS = 3600;
+/** Between two entries. It cannot be inside a string, where the quotes would be escaped. */
+const NEXT_ENTRY = '},{"dst":';
+/** Characters: about a hundred entries. */
+const PIECE = 16 * 1024;
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
 /** The prefixes of an interface, without those of a single address. Where it has a peer, the prefix is that of the peer. */
@@ -58,21 +62,38 @@ export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
   }));
 }
 
-/** The addresses of an interface, without the temporary ones of RFC 8981, and those that have responded on it. */
-export function addressesOf({ ifname, address, addr_info }: Link, neighbors: readonly Neighbor[]): ObservedAddress[] {
-  const toAddress = (source: 'interface' | 'neighbor', text: string | undefined, mac = ''): ObservedAddress[] => {
-    const ip = canonicalAddress(text);
-    if (ip === undefined || LINK_LOCAL.test(ip)) return [];
-    return [
-      { kind: 'address', id: `${ifname}/${ip}`, ip, source, network: ifname, ...present({ mac: parseMac(mac) }) },
-    ];
-  };
+/** The addresses of an interface, without the temporary ones of RFC 8981. */
+export function addressesOf({ ifname, address, addr_info }: Link): ObservedAddress[] {
   const own = addr_info.filter(({ scope, temporary }) => scope === 'global' && temporary !== true);
-  const others = neighbors.filter((each) => each.dev === ifname && hasResponded(each));
-  return [
-    ...[...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', local, address)),
-    ...others.flatMap(({ dst, lladdr }) => toAddress('neighbor', dst, lladdr)),
-  ];
+  return [...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', ifname, local, address));
+}
+
+/** The addresses that have responded on some interfaces. */
+export function neighborsOn(ifnames: ReadonlySet<string>, neighbors: readonly Neighbor[]): ObservedAddress[] {
+  return neighbors
+    .filter((each) => ifnames.has(each.dev) && hasResponded(each))
+    .flatMap(({ dev, dst, lladdr }) => toAddress('neighbor', dev, dst, lladdr));
+}
+
+/** Divides the JSON of a neighbor table into short lists, because parsing and checking 50,000 entries takes a second. */
+export function* piecesOf(json: string): Generator<string> {
+  let [opening, from] = ['', 0];
+  for (let end = json.indexOf(NEXT_ENTRY, PIECE); end >= 0; end = json.indexOf(NEXT_ENTRY, from + PIECE)) {
+    yield `${opening}${json.slice(from, end)}}]`;
+    [opening, from] = ['[', end + 2];
+  }
+  yield opening + json.slice(from);
+}
+
+function toAddress(
+  source: 'interface' | 'neighbor',
+  ifname: string,
+  text: string | undefined,
+  mac = '',
+): ObservedAddress[] {
+  const ip = canonicalAddress(text);
+  if (ip === undefined || LINK_LOCAL.test(ip)) return [];
+  return [{ kind: 'address', id: `${ifname}/${ip}`, ip, source, network: ifname, ...present({ mac: parseMac(mac) }) }];
 }
 
 function hasResponded({ state = [], confirmed = 0, updated = 0 }: Neighbor): boolean {

@@ -9,7 +9,7 @@ const MAX_TAGS = 50;
 /** Where the first network of a fake provider is. */
 const LOCATION = { account: 'onprem:fake-1', region: 'region-1' } as const;
 
-/** Operations that read or change a provider. All use the type `fake`, which runs inside the server. */
+/** Operations that read or change a provider. The type `fake` runs inside the server, and `neighbor` reads the files of the site. */
 export function providerSamples(part: Part): Samples {
   return { ...syncSamples(part), ...proposalSamples(part), ...realizationSamples(part) };
 }
@@ -42,11 +42,19 @@ function syncSamples(part: Part): Samples {
     prepare: async (door) => void (await addFake(door, 'synced', { accounts: part(200), regions: 20, subnets: 50 })),
     cleanUp: (door) => remove(door, 'synced'),
   };
+  // A sync rests as long as hooks keep coming.
+  const syncing: Sample = { pauseMs: 250, finish: (door) => untilSynced(door, 'synced') };
   return {
     'POST /api/v1/providers/{provider}/test': [largest],
-    // A sync rests as long as hooks keep coming.
     'POST /api/v1/providers/{provider}/sync': [
-      { ...largest, pauseMs: 250, finish: (door) => untilSynced(door, 'synced') },
+      { ...largest, ...syncing },
+      {
+        ...largest,
+        ...syncing,
+        name: 'one long listing',
+        prepare: async (door) =>
+          void (await door.post('/providers', { name: 'synced', type: 'neighbor', interval_seconds: 0 })),
+      },
     ],
   };
 }

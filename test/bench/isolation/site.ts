@@ -9,6 +9,7 @@ import { MAX_FAILED } from '../../../src/system/state.ts';
 import { Door } from '../connection.ts';
 import type { OwnServer, Servers } from '../servers.ts';
 import { startIssuer, startReceiver } from './loopback.ts';
+import { writeNeighborTable } from './neighbors.ts';
 
 /**
  * What a server holds, in addition to the network `default`, in which hooks allocate, and the empty container `spare`. Its
@@ -19,7 +20,7 @@ export interface Site {
   readonly networks: number;
   /** Allocations in each of them. The first has a MAC and a host name. */
   readonly each: number;
-  /** Allocations in the network `large`, which is absent without any. */
+  /** Allocations in the network `large`, which is absent without any. The neighbor table has half as many entries. */
   readonly large: number;
   /** Undefined: the default of Node.js. */
   readonly heapMiB?: number;
@@ -63,8 +64,11 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
     ...(issuer?.args ?? []),
   ];
   const nodeArgs = ['--expose-gc', ...(heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`])];
+  const programs = servers.makeFolder();
+  writeNeighborTable(programs, Math.ceil(site.large / 2));
+  const env = { PATH: `${programs}:${process.env.PATH}` };
   const start = async (): Promise<SiteServer> => {
-    const server = await servers.start('ippool', { args, pin: false, data, probe: PROBE, nodeArgs, build });
+    const server = await servers.start('ippool', { args, pin: false, data, probe: PROBE, nodeArgs, env, build });
     return { ...server, ...tokens, data, restart: () => server.kill().then(start) };
   };
   const server = await start();

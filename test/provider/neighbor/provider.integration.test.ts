@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Resource } from '../../../src/drift/resource.ts';
-import { addressesOf } from '../../../src/provider/neighbor/table.ts';
+import { neighborsOn } from '../../../src/provider/neighbor/table.ts';
 import { NEIGHBOR } from '../../../src/provider/neighbor/type.ts';
 import { missingChroot } from '../../support/programs/chroot.ts';
 import { SCOPE } from '../../support/service.ts';
@@ -106,7 +106,7 @@ describe('the neighbor table', () => {
       { ...entry, dst: '10.1.0.3', updated: 3601 },
     ];
     assert.deepEqual(
-      addressesOf({ ifname: 'wire', addr_info: [] }, neighbors).map(({ ip }) => ip),
+      neighborsOn(new Set(['wire']), neighbors).map(({ ip }) => ip),
       ['10.1.0.2'],
     );
   });
