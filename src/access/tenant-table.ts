@@ -55,9 +55,9 @@ export class TenantTable {
   }
 
   /** Whether a tenant may see a network, or an event in it. What happened before it had the network belongs to others. */
-  has(name: string, { at = Infinity, ...network }: InNetwork): boolean {
+  has(name: string, network: InNetwork): boolean {
     const since = this.since(name, network);
-    return since !== undefined && since <= at;
+    return since !== undefined && since <= (network.at ?? Infinity);
   }
 
   /** Since when a tenant has a network, or has had its VRF; milliseconds since 1970. Undefined: it has not. */

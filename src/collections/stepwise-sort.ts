@@ -13,6 +13,7 @@ export function* sortStepwise<T extends object>(
   const half = entries.length >>> 1;
   const left = yield* sortStepwise(entries.slice(0, half), compare);
   const right = yield* sortStepwise(entries.slice(half), compare);
+  if (compare(right[0] as T, left.at(-1) as T) >= 0) return left.concat(right); // many lists are nearly in order
   const merged: T[] = [];
   for (let [l, r] = [0, 0]; ;) {
     const [a, b] = [left[l], right[r]];

@@ -40,7 +40,6 @@ export class AddressSpace {
   readonly #views = new NetworkViews();
   readonly #seed: number;
   #time = 0;
-  /** How many networks have been added. */
   #added = 0;
   /** See {@link prepare}. */
   #prepared: Replacement | undefined;
@@ -70,8 +69,13 @@ export class AddressSpace {
   }
 
   /** What `capture` returns for each of some networks as they are now, however late it is read; see {@link NetworkViews}. */
-  view<T>(networks: readonly Network[], capture: (network: Network) => T): Generator<T> {
+  view<T>(networks: Iterable<Network>, capture: (network: Network) => T): Generator<T> {
     return this.#views.open(networks, this.#added, capture);
+  }
+
+  /** How many networks have been added: the {@link Network.sequence} of the next one. */
+  get added(): number {
+    return this.#added;
   }
 
   /** The latest time of an event; milliseconds since 1970. */
@@ -253,7 +257,7 @@ export class AddressSpace {
       case 'ip_allocated': {
         const allocation = allocationOf(network, event);
         network.put(allocation);
-        this.#cooling.add(network);
+        if (network.released) this.#cooling.add(network);
         if (!event.requested) cursorAt(network, allocation.offset).moveTo(allocation.last);
         return;
       }

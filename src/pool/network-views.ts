@@ -24,11 +24,12 @@ export class NetworkViews {
   #open: View[] = [];
 
   /**
+   * @param networks iterated when the reader begins
    * @param sequences more than the sequence of every existing network
    * @param capture copies what the reader needs of a network
    * @returns what `capture` returns for each network as it is now
    */
-  open<T>(networks: readonly Network[], sequences: number, capture: (network: Network) => T): Generator<T> {
+  open<T>(networks: Iterable<Network>, sequences: number, capture: (network: Network) => T): Generator<T> {
     const reader = { capture, kept: new Map<Network, T>() };
     const view = { isCaptured: new Uint8Array(sequences), reader: new WeakRef(reader) };
     this.#open = [...this.#open.filter((each) => each.reader.deref()), view];
@@ -45,7 +46,7 @@ export class NetworkViews {
     }
   }
 
-  *#read<T>(view: View, reader: Reader<T>, networks: readonly Network[]): Generator<T> {
+  *#read<T>(view: View, reader: Reader<T>, networks: Iterable<Network>): Generator<T> {
     try {
       for (const network of networks) {
         const isKept = view.isCaptured[network.sequence] === 1;

@@ -1,49 +1,47 @@
 import type { TenantSet } from '../../access/events.ts';
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
+import { compareVrfs } from '../../net/vrf.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Metadata } from '../../pool/metadata.ts';
-import type { Network } from '../../pool/network.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';
 
-/** Where networks or containers are found; see {@link ../../pool/address-space.ts}. */
-interface BlockIndex<T> {
-  find(id: string): T | undefined;
-  inVrf(vrf: string): readonly T[];
+/** A VRF in which a scope may see something. */
+export interface OwnVrf {
+  readonly vrf: string;
+  /** The networks and containers that it may see there, in the order of {@link byPosition}; undefined: all. */
+  readonly only?: readonly Block[];
 }
 
 /**
- * What a scope may see, and little else, in the order in which it was added. To look at everything takes time, which would show how
- * much others have.
+ * What a scope may see, by VRF, `default` first. It looks at nothing else, because the time for that would show how much others have.
  *
  * @returns undefined for a scope that may see every network
  */
-export function ownBlocks<T extends Block>(
-  index: BlockIndex<T>,
-  tenants: TenantTable,
-  { networks, tenant }: Pick<Scope, 'networks' | 'tenant'>,
-): T[] | undefined {
-  if (networks === undefined && tenant === undefined) return undefined;
-  const known = tenant === undefined ? undefined : tenants.find(tenant);
-  const found = new Set(networks ? [] : known?.vrfs.flatMap(([vrf]) => index.inVrf(vrf)));
-  for (const id of networks ?? known?.networks.map(([id]) => id) ?? []) {
-    const block = index.find(id);
-    if (block) found.add(block);
-  }
-  return [...found].sort((a, b) => a.created_at - b.created_at);
-}
-
-/** As {@link ownBlocks}, but in the order of {@link byPosition}; for a scope that may see every network, from the index. */
-export function orderedNetworks(
+export function ownVrfs(
   pool: AddressSpace,
   tenants: TenantTable,
-  scope: Pick<Scope, 'networks' | 'tenant'>,
-): Network[] {
-  return ownBlocks(pool, tenants, scope)?.sort(byPosition) ?? pool.ordered();
+  { networks, tenant }: Pick<Scope, 'networks' | 'tenant'>,
+): OwnVrf[] | undefined {
+  if (networks === undefined && tenant === undefined) return undefined;
+  const known = tenant === undefined ? undefined : tenants.find(tenant);
+  const whole = new Set(networks ? [] : known?.vrfs.map(([vrf]) => vrf));
+  const single = new Map<string, Block[]>();
+  for (const id of networks ?? known?.networks.map(([id]) => id) ?? []) {
+    const block = pool.find(id) ?? pool.tree.find(id);
+    if (!block || whole.has(block.vrf) || (tenant !== undefined && !tenants.has(tenant, block))) continue;
+    const others = single.get(block.vrf);
+    if (others) others.push(block);
+    else single.set(block.vrf, [block]);
+  }
+  return [...whole, ...single.keys()].sort(compareVrfs).map((vrf) => {
+    const only = single.get(vrf)?.sort(byPosition);
+    return only ? { vrf, only } : { vrf };
+  });
 }
 
 /**

@@ -1,4 +1,6 @@
 import { type InNetwork, TenantTable } from '../../access/tenant-table.ts';
+import type { Steps } from '../../collections/steps.ts';
+import { sortStepwise } from '../../collections/stepwise-sort.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
@@ -19,7 +21,8 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { containerError, networkNotFoundError, onlyNetwork } from './network-errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
-import { orderedNetworks, ownBlocks, ownEvents, refuseForeignAccount } from './own-blocks.ts';
+import { ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
+import { GLANCE } from '../../time-slicer.ts';
 import { isLimited, type Scope } from './scope.ts';
 
 /** What a conflict with a network outside the scope says. */
@@ -106,29 +109,77 @@ export class Visibility {
     return ownEvents(this.#tenants, scope);
   }
 
-  /** The networks in the order in which they were added. @param vrf undefined: of all VRFs */
-  networks(scope: Scope, vrf?: string, filter?: MetadataFilter): Network[] {
-    const own = ownBlocks(this.#pool, this.#tenants, scope);
-    if (!own) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
-    const visible = this.#visible(scope, own, vrf);
-    return filter ? visible.filter(({ settings }) => hasMetadata(settings.meta, filter)) : visible;
+  /** The VRFs in which a scope may see something, `default` first. @param vrf only this one */
+  vrfs(scope: Scope, vrf?: string): OwnVrf[] {
+    const own = ownVrfs(this.#pool, this.#tenants, scope);
+    if (own) return own.filter((each) => vrf === undefined || each.vrf === vrf);
+    return (vrf === undefined ? this.#pool.tree.vrfs : [vrf]).map((each) => ({ vrf: each }));
   }
 
-  /** As {@link networks}, in the order of their addresses. */
+  /** The networks in the order of their addresses. It only copies references, so it needs no steps. @param vrf undefined: of all VRFs */
   ordered(scope: Scope, vrf?: string): Network[] {
-    return this.#visible(scope, orderedNetworks(this.#pool, this.#tenants, scope), vrf);
+    return joined(
+      this.vrfs(scope, vrf).map(
+        (each) => each.only?.filter((block) => block.kind === 'network') ?? this.#pool.inVrf(each.vrf),
+      ),
+    );
+  }
+
+  /** As {@link ordered}, in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
+  networks(scope: Scope, vrf?: string, filter?: MetadataFilter): Network[] {
+    if (seesAll(scope)) return this.#visible(scope, filter ? this.#pool.matching(filter) : this.#pool.networks, vrf);
+    const own = this.ordered(scope, vrf);
+    return (filter ? own.filter(({ settings }) => hasMetadata(settings.meta, filter)) : own).sort(byAge);
+  }
+
+  /** As {@link networks}, in steps. The networks are those of the first step. */
+  *listNetworks(scope: Scope, vrf?: string): Steps<Network[]> {
+    if (!seesAll(scope)) return yield* sortStepwise(this.ordered(scope, vrf), byAge);
+    const all = [...this.#pool.networks];
+    if (vrf === undefined) return all;
+    const found: Network[] = [];
+    for (const network of all) {
+      if (network.vrf === vrf) found.push(network);
+      yield GLANCE;
+    }
+    return found;
+  }
+
+  /** As {@link listNetworks}, followed by the containers. */
+  *listBlocks(scope: Scope, vrf?: string): Steps<Block[]> {
+    const containers = seesAll(scope) ? [...this.#pool.tree.containers] : this.#containers(scope, vrf);
+    const blocks: Block[] = yield* this.listNetworks(scope, vrf);
+    for (const container of seesAll(scope) ? containers : yield* sortStepwise(containers, byAge)) {
+      if (vrf === undefined || container.vrf === vrf) blocks.push(container);
+      yield GLANCE;
+    }
+    return blocks;
+  }
+
+  /** What `capture` returns for each network of {@link listNetworks} as it is at the first step, however late it is read. */
+  *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T>> {
+    let networks: readonly Network[] = [];
+    const view = this.#pool.view({ [Symbol.iterator]: () => networks.values() }, capture);
+    networks = yield* this.listNetworks(scope);
+    return view;
   }
 
   /** The networks in which a lease or a reservation has expired by a time, and perhaps others. @param vrf undefined: of all VRFs */
   expiring(scope: Scope, now: number, vrf?: string): Network[] {
-    return this.#visible(scope, ownBlocks(this.#pool, this.#tenants, scope) ?? this.#pool.timed.at(now), vrf);
+    return this.#visible(scope, this.#pool.timed.at(now), vrf);
   }
 
-  /** The networks and containers. @param vrf undefined: of all VRFs */
+  /** The networks and containers, for callers to whom the order means nothing. @param vrf undefined: of all VRFs */
   blocks(scope: Scope, vrf?: string): Block[] {
-    const { tree } = this.#pool;
-    const containers = ownBlocks(tree, this.#tenants, scope) ?? tree.containers;
-    return [...this.networks(scope, vrf), ...this.#visible(scope, containers, vrf)];
+    return joined<Block>([this.ordered(scope, vrf), this.#containers(scope, vrf)]);
+  }
+
+  #containers(scope: Scope, vrf: string | undefined): Container[] {
+    return joined(
+      this.vrfs(scope, vrf).map(
+        (each) => each.only?.filter((block) => block.kind === 'container') ?? this.#pool.tree.inVrf(each.vrf),
+      ),
+    );
   }
 
   /** What was deleted and can be restored. @param now milliseconds since 1970 @param vrf undefined: in all VRFs */
@@ -257,4 +308,19 @@ export class Visibility {
     }
     return visible;
   }
+}
+
+function seesAll({ networks, tenant }: Scope): boolean {
+  return networks === undefined && tenant === undefined;
+}
+
+function byAge(a: Block, b: Block): number {
+  return a.created_at - b.created_at;
+}
+
+/** Several times as fast as `Array.prototype.flat`. */
+function joined<T>(lists: readonly (readonly T[])[]): T[] {
+  const all: T[] = [];
+  for (const list of lists) for (const each of list) all.push(each);
+  return all;
 }

@@ -9,7 +9,6 @@ import {
   decideUpdateContainer,
 } from '../../pool/decide/container.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
-import { byPosition } from '../../pool/tree/network-order.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -138,12 +137,11 @@ export class Containers {
         field: 'cursor',
       });
     transactions.local();
-    if ((scope.networks ?? scope.tenant) !== undefined) {
-      const own = visibility.blocks(scope, vrf).filter((block) => !position || isFrom(position, block));
-      yield* this.#entries(scope, singly(own.sort(byPosition)), isNeeded);
-      return;
-    }
-    for (const name of vrf === undefined ? pool.tree.vrfs : [vrf]) {
+    for (const { vrf: name, only } of visibility.vrfs(scope, vrf)) {
+      if (only) {
+        yield* this.#entries(scope, singly(only.filter((block) => !position || isFrom(position, block))), isNeeded);
+        continue;
+      }
       for (const family of [4, 6] as const) {
         const order = position ? compareVrfs(name, position.vrf) || family - position.family : 1;
         if (order < 0) continue;

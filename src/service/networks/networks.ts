@@ -22,6 +22,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Decision } from '../core/decision.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { type Cidr, contains, sizeOf } from '../../net/cidr.ts';
 import { type NetworkStats, statsOf } from './network-stats.ts';
@@ -70,7 +71,7 @@ export class Networks {
   /** Networks in the order in which they were added. @param vrf undefined: those of all VRFs */
   list(scope: Scope, vrf?: string): Promise<Network[]> {
     this.#transactions.local();
-    return Promise.resolve(this.#visibility.networks(scope, vrf));
+    return new TimeSlicer().run(this.#visibility.listNetworks(scope, vrf));
   }
 
   /**

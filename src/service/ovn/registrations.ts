@@ -59,8 +59,8 @@ export class Registrations {
   list(scope: Scope): Map<string, Network[]> {
     const { transactions, visibility } = this.#options;
     transactions.local();
-    const vrfs = new Set(visibility.networks(scope).map(({ vrf }) => vrf));
-    const names = [...vrfs].filter((vrf) => vrf.startsWith(VRF_PREFIX)).map((vrf) => vrf.slice(VRF_PREFIX.length));
+    const vrfs = visibility.vrfs(scope).map(({ vrf }) => vrf);
+    const names = vrfs.filter((vrf) => vrf.startsWith(VRF_PREFIX)).map((vrf) => vrf.slice(VRF_PREFIX.length));
     const all = names.map((name) => [name, networksOf(visibility, scope, name)] as const);
     return new Map(all.filter(([, networks]) => networks.length > 0));
   }

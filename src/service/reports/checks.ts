@@ -89,7 +89,9 @@ export class Checks {
     await slicer.pause();
     transactions.local();
     const blocks =
-      network === undefined ? visibility.blocks(scope, vrf) : await this.#blocksAt(scope, network, vrf, slicer);
+      network === undefined
+        ? await slicer.run(visibility.listBlocks(scope, vrf))
+        : await this.#blocksAt(scope, network, vrf, slicer);
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
     const networks: Network[] = [];
@@ -141,7 +143,9 @@ export class Checks {
     const { visibility } = this.#options;
     const block = visibility.resolveBlock(scope, text, vrf);
     if (block.kind === 'network') return [block];
-    return slicer.filter(visibility.blocks(scope, block.vrf), ({ cidr }) => contains(block.cidr, cidr));
+    return slicer.filter(await slicer.run(visibility.listBlocks(scope, block.vrf)), ({ cidr }) =>
+      contains(block.cidr, cidr),
+    );
   }
 
   /** @param view what has selected the networks @returns how many allocations there are */

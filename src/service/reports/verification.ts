@@ -80,7 +80,7 @@ export class Verification {
     const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
-    const networks = visibility.networks(scope);
+    const networks = await slicer.run(visibility.listNetworks(scope));
     const found = new Map<ConflictKind, Conflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
     const add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => {

@@ -79,7 +79,7 @@ export class SearchService {
     this.#transactions.local();
     const blocks: Block[] = [];
     const isFound = blockTest(text);
-    for (const block of this.#visibility.blocks(scope)) {
+    for (const block of await slicer.run(this.#visibility.listBlocks(scope))) {
       if (isFound(block) && blocks.push(block) > limit) break;
       if (slicer.isDue(GLANCE)) await slicer.pause();
     }

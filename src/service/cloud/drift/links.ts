@@ -4,6 +4,7 @@ import type { Link } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
 import { parseCidr } from '../../../net/cidr.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
+import { TimeSlicer } from '../../../time-slicer.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { decideLink, findLinkable, type Linkable, unlink } from './decide-link.ts';
 import { slicesOf } from './drifts.ts';
@@ -29,7 +30,7 @@ export class Links {
   async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
-    for await (const blocks of slicesOf(visibility.blocks(scope)))
+    for await (const blocks of slicesOf(await new TimeSlicer().run(visibility.listBlocks(scope))))
       yield blocks.flatMap((block) => (records.links.get(block.id) ?? []).map((link) => ({ block, link })));
   }
 
