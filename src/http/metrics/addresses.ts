@@ -1,8 +1,7 @@
-import type { AddressCount } from '../../service/reports/address-counts.ts';
+import { type AddressCount, STATES } from '../../service/reports/address-counts.ts';
 import { nextSlice } from '../../time-slicer.ts';
 
 const NAME = 'ippool_addresses';
-const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
 const POOL_NAME = 'ippool_pool_addresses';
 /** Networks whose lines are written between two turns of the event loop. */
 const SLICE = 250;

@@ -17,15 +17,14 @@ export function usageHandlers({ usage }: Services): Handlers<typeof USAGE_OPERAT
   return {
     'GET /api/v1/networks/{network}/usage': async (ctx, { params, query: { vrf, include, ...period } }) => {
       const scope = scopeOf(ctx);
-      const { network, capacity, ...use } = await usage.ofNetwork(scope, params.network, period, vrf);
+      const { network, capacity, step, steps } = await usage.ofNetwork(scope, params.network, period, vrf);
       const more = include && { forecast: viewForecast(await usage.forecast(scope, network.id)) };
-      const steps = use.steps.map(viewOf);
       respondJson(ctx, 200, {
         network_id: network.id,
         cidr: network.cidrText,
-        ...use,
+        step,
+        steps: steps.map(viewOf),
         ...roundedCounts({ capacity }),
-        steps,
         ...more,
       });
     },

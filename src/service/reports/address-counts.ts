@@ -21,12 +21,13 @@ export interface AddressCount {
   reserved: number;
 }
 
+export const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
 /** With more networks or tenants than this, they are counted together: a monitoring system keeps each count for weeks. */
 export const MAX_GROUPS = 1000;
 /** Steps that it takes to count a network. */
 const COUNT = 16;
 
-/** The use case that counts all addresses that a scope may see, for the metrics. */
+/** The use case that counts all addresses that a scope may see at one moment, for the metrics. */
 export class AddressCounts {
   readonly #visibility: Visibility;
   readonly #tenants: TenantTable;
@@ -38,24 +39,22 @@ export class AddressCounts {
 
   /** By network; with more than {@link MAX_GROUPS}, by tenant. */
   async count(scope: Scope): Promise<AddressCount[]> {
-    const networks = this.#visibility.networks(scope);
-    const groupOf = networks.length > MAX_GROUPS ? this.#byTenant() : undefined;
-    const counts: AddressCount[] = [];
-    const groups = new Map<string, AddressCount>();
+    const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
+    const capture = (network: Network): AddressCount => ({
+      family: network.cidr.family,
+      ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network) }),
+      ...statesOf(network),
+    });
+    const counts = new Map<string, AddressCount>();
     const slicer = new TimeSlicer();
-    for (const network of networks) {
-      if (slicer.isDue(COUNT)) await slicer.pause();
-      const { family } = network.cidr;
-      if (!groupOf) {
-        counts.push(add({ family, network, pools: poolStatsOf(network), ...NONE }, network));
-        continue;
-      }
-      const tenant = groupOf(network);
-      const key = `${family} ${tenant}`;
-      const group = groups.get(key) ?? { family, tenant, ...NONE };
-      groups.set(key, add(group, network));
-    }
-    return groupOf ? [...groups.values()] : counts;
+    const add = (count: AddressCount) => {
+      const key = count.network?.id ?? `${count.family} ${count.tenant ?? ''}`;
+      const sum = counts.get(key);
+      if (sum) for (const state of STATES) sum[state] += count[state];
+      else counts.set(key, count);
+    };
+    await slicer.each(await slicer.run(this.#visibility.view(scope, capture)), add, COUNT);
+    return [...counts.values()];
   }
 
   #byTenant(): (network: Network) => string {
@@ -66,14 +65,13 @@ export class AddressCounts {
   }
 }
 
-const NONE = { allocated: 0, free: 0, cooling: 0, reserved: 0 } as const;
-
-function add(count: AddressCount, { allocated, available, released, assignable }: Network): AddressCount {
+function statesOf({ allocated, available, released, assignable }: Network): Record<(typeof STATES)[number], number> {
   const { first, last } = assignable.space;
   const cooling = released?.cooling ?? 0n;
-  count.allocated += Number(allocated);
-  count.free += Number(available);
-  count.cooling += Number(cooling);
-  count.reserved += Number(last - first + 1n - allocated - available - cooling);
-  return count;
+  return {
+    allocated: Number(allocated),
+    free: Number(available),
+    cooling: Number(cooling),
+    reserved: Number(last - first + 1n - allocated - available - cooling),
+  };
 }

@@ -87,14 +87,14 @@ export class Checks {
     const { transactions, visibility, tenants, realized } = this.#options;
     const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
-    transactions.local();
+    const networks: Network[] = [];
+    const counts = transactions.local().view(networks, ({ count }) => count);
     const blocks =
       network === undefined
         ? await slicer.run(visibility.listBlocks(scope, vrf))
         : await this.#blocksAt(scope, network, vrf, slicer);
     const found = new Findings(this.#settings.switches, severity);
     const byId = new Map<string, string | undefined>();
-    const networks: Network[] = [];
     const groups = new Map<string | undefined, Network[]>();
     for (const block of blocks) {
       if (slicer.isDue(BLOCK)) await slicer.pause();
@@ -123,7 +123,9 @@ export class Checks {
       }
     }
     const view = JSON.stringify([scope.tenant, [...(scope.networks ?? [])], network, vrf]);
-    const allocations = await this.#checkAllocations(networks, view, found, byId, slicer);
+    await this.#checkAllocations(networks, view, found, byId, slicer);
+    let allocations = 0;
+    await slicer.each(counts, (count) => (allocations += count));
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
   }
 
@@ -148,25 +150,26 @@ export class Checks {
     );
   }
 
-  /** @param view what has selected the networks @returns how many allocations there are */
+  /** @param view what has selected the networks */
   async #checkAllocations(
     networks: readonly Network[],
     view: string,
     found: Findings,
     tenants: ReadonlyMap<string, string | undefined>,
     slicer: TimeSlicer,
-  ): Promise<number> {
+  ): Promise<void> {
     const { transactions, random } = this.#options;
     const hashes = (this.#hashes ??= new NameHashes(Math.floor(random() * 2 ** 32)));
     const surveys = (this.#surveys ??= new Surveys(hashes));
     const all: Part[] = [];
-    let [count, passing] = [0, 0];
+    let passing = 0;
     for (const network of networks) {
       if (slicer.isDue(GLANCE)) await slicer.pause();
-      count += network.count;
       if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
       const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
       const parts = await slicer.run(surveys.partsOf(network));
+      // One that a split, merge, or move has replaced is being emptied, and would look unused.
+      if (transactions.local().find(network.id) !== network) continue;
       for (const part of parts) all.push(part);
       if (!surveys.has(network)) passing += parts.length;
       const canShrink = !this.#options.realized.has(network.id);
@@ -190,7 +193,6 @@ export class Checks {
       if (each) found.add([each[0]], tenants.get(each[1].id));
       if (slicer.isDue(READ)) await slicer.pause();
     }
-    return count;
   }
 }
 

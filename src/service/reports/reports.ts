@@ -1,5 +1,6 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -26,7 +27,7 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 /** Steps that it takes to read an allocation, and to count a network. */
 const [READ, COUNT] = [4, 20] as const;
 
-/** Reports on the use of networks, in slices between which other requests are served. */
+/** Reports on the use of networks at one moment, in slices between which other requests are served. */
 export class Reports {
   readonly #options: ReportsOptions;
 
@@ -44,18 +45,25 @@ export class Reports {
     const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
-    for (const network of visibility.networks(scope)) {
+    const capture = (network: Network) =>
+      isPlaced(rangeOf(network.cidr), placement)
+        ? { stats: statsOf(network), tenant: tenants.nameOf(network), allocations: network.snapshotView() }
+        : undefined;
+    for (const captured of await slicer.run(visibility.view(scope, capture))) {
       if (slicer.isDue(COUNT)) await slicer.pause();
-      if (!isPlaced(rangeOf(network.cidr), placement)) continue;
-      const counts = await this.#count(network, slicer);
-      yield { ...statsOf(network), tenant: tenants.nameOf(network), ...counts };
+      if (!captured) continue;
+      const { stats, tenant, allocations } = captured;
+      yield Object.assign(stats, { tenant }, await this.#count(allocations, slicer));
     }
   }
 
-  async #count(network: Network, slicer: TimeSlicer): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
+  async #count(
+    allocations: Iterable<Allocation>,
+    slicer: TimeSlicer,
+  ): Promise<Pick<NetworkReport, 'recent' | 'expiring'>> {
     const now = this.#options.transactions.now();
     let [recent, expiring] = [0, 0];
-    for (const { allocated_at, attributes } of network.allocations()) {
+    for (const { allocated_at, attributes } of allocations) {
       if (allocated_at > now - DAY_MS) recent++;
       if ((attributes.expires_at ?? Infinity) <= now + 7 * DAY_MS) expiring++;
       if (slicer.isDue(READ)) await slicer.pause();

@@ -36,6 +36,12 @@ export interface Use {
   readonly steps: UseOfStep[];
 }
 
+interface UseOfNetwork extends Use {
+  readonly network: Network;
+  /** See {@link reachableCapacity}. */
+  readonly reachable: bigint;
+}
+
 /** The use of the networks that have something in common. */
 export interface GroupOfUse extends Use {
   /** Undefined: of those that have no tenant, account, … */
@@ -96,11 +102,13 @@ export class Usage {
   }
 
   /** @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` */
-  async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<Use & { network: Network }> {
-    const network = await this.#options.transactions.resolveNetwork(scope, text, vrf);
+  async ofNetwork(scope: Scope, text: string, period: Period, vrf?: string): Promise<UseOfNetwork> {
+    const { transactions, visibility } = this.#options;
+    const { id } = await transactions.resolveNetwork(scope, text, vrf);
     const span = this.#spanOf(period);
-    for await (const { capacity, steps } of this.#read(scope, [network], wholeOf, span))
-      return { step: span.step, capacity, steps, network };
+    const select = () => [visibility.resolveNetwork(scope, id)];
+    for await (const { network, capacity, reachable, steps } of this.#read(scope, select, wholeOf, span))
+      return { step: span.step, capacity, reachable, steps, network };
     throw new PoolError('internal', 'A network without its use');
   }
 
@@ -111,9 +119,8 @@ export class Usage {
    */
   async forecast(scope: Scope, text: string, vrf?: string): Promise<NetworkForecast> {
     const from = this.#options.transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
-    const { network, capacity, steps } = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
-    const breaks = await this.#breaks(scope, from);
-    return this.#forecastOf(network, { capacity, steps }, breaks.get(network.id));
+    const use = await this.ofNetwork(scope, text, { from, step: 'day' }, vrf);
+    return this.#forecastOf(use, await this.#breaks(scope, from));
   }
 
   /** As {@link forecast}, for all networks, one after the other, between which other requests are served. */
@@ -121,8 +128,9 @@ export class Usage {
     const { transactions, visibility } = this.#options;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
     const breaks = await this.#breaks(scope, from);
-    for await (const use of this.#read(scope, visibility.networks(scope), wholeOf, this.#spanOf({ from, step: 'day' })))
-      yield this.#forecastOf(use.network, use, breaks.get(use.network.id));
+    const span = this.#spanOf({ from, step: 'day' });
+    for await (const use of this.#read(scope, () => visibility.ordered(scope), wholeOf, span))
+      yield this.#forecastOf(use, breaks);
   }
 
   #breaks(scope: Scope, since: number): Promise<Map<string, TrendBreak[]>> {
@@ -131,12 +139,10 @@ export class Usage {
   }
 
   #forecastOf(
-    network: Network,
-    { capacity, steps }: Pick<Use, 'capacity' | 'steps'>,
-    breaks?: TrendBreak[],
+    { network, reachable, steps }: Omit<UseOfNetwork, 'step'>,
+    breaks: ReadonlyMap<string, TrendBreak[]>,
   ): NetworkForecast {
-    const levels = daysOfTrend(steps, breaks).map(({ allocated }) => allocated);
-    const reachable = network.pools ? reachableCapacity(network) : capacity;
+    const levels = daysOfTrend(steps, breaks.get(network.id)).map(({ allocated }) => allocated);
     return {
       network,
       capacity: reachable,
@@ -156,11 +162,11 @@ export class Usage {
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
     const slicer = new TimeSlicer();
-    const networks = this.#options.visibility.networks(scope);
+    const select = () => this.#options.visibility.ordered(scope);
     const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
     const names = new Set<string | undefined>();
-    await slicer.each(networks, (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
+    await slicer.each(select(), (network) => sourcesOf(network).map((source) => names.add(nameOf(source))), LIST);
     const count = names.size * (stepOf(span.step, span.last) - stepOf(span.step, span.first) + 1);
     if (count > Math.max(MAX_STEPS, names.size)) {
       const text =
@@ -169,7 +175,7 @@ export class Usage {
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();
-    for await (const { capacity, steps, createdIn, ...source } of this.#read(scope, networks, sourcesOf, span)) {
+    for await (const { capacity, steps, createdIn, ...source } of this.#read(scope, select, sourcesOf, span)) {
       const name = nameOf(source);
       const group: GroupOfUse = groups.get(name) ?? {
         name,
@@ -189,28 +195,46 @@ export class Usage {
     return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a));
   }
 
-  /** Reads the history once, and then calculates the use of one source after the other. */
-  async *#read(scope: Scope, networks: readonly Network[], sourcesOf: SourcesOf, span: Span) {
+  /**
+   * Reads the history once, and then calculates the use of one source after the other.
+   *
+   * @param select returns the networks as they are at the moment of its call
+   */
+  async *#read(scope: Scope, select: () => readonly Network[], sourcesOf: SourcesOf, span: Span) {
     const { transactions, visibility } = this.#options;
     const slicer = new TimeSlicer();
-    const keys = new Set<string>();
-    await slicer.each(networks, (network) => sourcesOf(network).map(({ key }) => keys.add(key)), LIST);
+    const [keys, ids] = [new Set<string>(), new Map<string, number>()];
     const own = visibility.within(scope);
     // With the VRFs, because the first addresses of a network that was split off come with an event of another one.
-    const within = own && { networks: new Map(networks.map(({ id }) => [id, 0])), vrfs: own.vrfs };
+    const within = own && { networks: ids, vrfs: own.vrfs };
+    const include = (network: Network) => {
+      for (const { key } of sourcesOf(network)) keys.add(key);
+      if (own) ids.set(network.id, 0);
+    };
     const capture = (network: Network) =>
-      sourcesOf(network).map(({ key, present }) => ({ key, network, now: present() }));
-    const read = await this.#hours.read(keys, () => transactions.local().view(networks, capture), slicer, within);
+      sourcesOf(network).map(({ key, present }) => {
+        const now = present();
+        return { key, network, now, reachable: network.pools ? reachableCapacity(network) : now.capacity };
+      });
+    const { added } = transactions.local();
+    await slicer.each(select(), include, LIST);
+    const open = () => {
+      // A split, merge, or move may have replaced some networks since they were selected.
+      const [pool, networks] = [transactions.local(), select()];
+      if (pool.added > added) for (const network of networks) if (network.sequence >= added) include(network);
+      return pool.view(networks, capture);
+    };
+    const read = await this.#hours.read(keys, open, slicer, within);
     const { first: oldest = span.now, changes, state } = read;
     for (const sources of state) {
-      for (const { key, network, now } of sources) {
+      for (const { key, network, now, reachable } of sources) {
         const since = visibility.seesSince(scope, network);
         // What others allocated in the hour in which a tenant got the network is not counted.
         const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
         const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
         const steps = useInSteps(now, changes.of(key), span.step, { ...span, first, countedFrom });
         const isNew = stepOf(span.step, first) === stepOf(span.step, hourOf(network.created_at));
-        yield { key, network, capacity: now.capacity, steps, createdIn: isNew ? steps[0]?.at : undefined };
+        yield { key, network, capacity: now.capacity, reachable, steps, createdIn: isNew ? steps[0]?.at : undefined };
         if (slicer.isDue(steps.length * STEP)) await slicer.pause();
       }
       if (slicer.isDue(LIST)) await slicer.pause();

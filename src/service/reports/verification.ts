@@ -80,7 +80,7 @@ export class Verification {
     const slicer = new TimeSlicer(isAbandoned);
     await slicer.pause();
     transactions.local();
-    const networks = await slicer.run(visibility.listNetworks(scope));
+    const view = await slicer.run(visibility.view(scope, (network) => ({ network, count: network.count })));
     const found = new Map<ConflictKind, Conflict[]>();
     const bySeverity = { high: 0, medium: 0, low: 0 };
     const add = (kind: ConflictKind, object: FindingSubject | undefined, problem: string) => {
@@ -95,10 +95,10 @@ export class Verification {
           problem: `${object?.at ?? 'This node'} ${problem}`,
         });
     };
-    let allocations = 0;
-    let compared = 0;
-    for (const network of networks) {
-      allocations += network.count;
+    let [networks, allocations, compared] = [0, 0, 0];
+    for (const { network, count } of view) {
+      networks++;
+      allocations += count;
       this.#checkNetwork(network, add);
       for (const each of checkConsistency(network)) {
         if (each)
@@ -113,7 +113,7 @@ export class Verification {
       add('replica_mismatch', undefined, `has another checksum than ${replicas.different} of the other nodes`);
     const conflicts = [...found.values()].flat();
     const count = bySeverity.high + bySeverity.medium + bySeverity.low;
-    return { conflicts, count, bySeverity, networks: networks.length, allocations, compared, replicas };
+    return { conflicts, count, bySeverity, networks, allocations, compared, replicas };
   }
 
   #checkNetwork(network: Network, add: Add): void {

@@ -4,6 +4,7 @@ import { formatAddress, parseAddress } from '../../net/address.ts';
 import { PoolError } from '../../errors.ts';
 import { contains, formatCidr } from '../../net/cidr.ts';
 import type { Range } from '../../net/range.ts';
+import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -53,6 +54,7 @@ export class SearchService {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #ids = new AllocationIds();
 
   constructor({
     pool,
@@ -119,13 +121,13 @@ export class SearchService {
     return { network, ...mapOf(network, view, this.#transactions.now()) };
   }
 
-  /** Each allocation once, although several readings of the text may find it, and a change may move it to another record. */
+  /** Each allocation once, although several readings of the text may find it, and a change may move it to another record or network. */
   async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
     const seen = new Set<string>();
     for await (const located of this.#candidates(scope, text, slicer)) {
-      const key = `${located.network.id} ${located.allocation.offset}`;
-      if (seen.has(key) || !this.#isLive(located.allocation)) continue;
-      seen.add(key);
+      const id = this.#ids.of(located);
+      if (seen.has(id) || !this.#isLive(located.allocation)) continue;
+      seen.add(id);
       yield located;
     }
   }
@@ -140,7 +142,17 @@ export class SearchService {
       }
       return;
     }
-    const networks = await slicer.filter(this.#visibility.networks(scope), ({ count }) => count > 0);
+    // A split, merge, or move empties the networks that it replaces. The search then continues in those that were added since.
+    const isGone = (network: Network) => this.#visibility.find(scope, network.id) !== network;
+    for (let from = 0, until = this.#pool.added; ; [from, until] = [until, this.#pool.added]) {
+      const all = await slicer.run(this.#visibility.listNetworks(scope));
+      const networks = await slicer.filter(all, ({ sequence }) => sequence >= from);
+      yield* this.#in(scope, await slicer.filter(networks, ({ count }) => count > 0), text, slicer);
+      if (this.#pool.added === until || (await slicer.filter(networks, isGone)).length === 0) return;
+    }
+  }
+
+  async *#in(scope: Scope, networks: readonly Network[], text: string, slicer: TimeSlicer): Results {
     const mac = readMac(text);
     if (mac !== undefined) yield* withMac(networks, mac, slicer);
     yield* within(networks, readPartOfAddress(text), slicer);
