@@ -29,11 +29,12 @@ export interface Within {
   readonly vrfs: ReadonlyMap<string, number>;
 }
 
-/** Which networks a search is for. Only these are read, whatever happens in others. */
+/** Which networks and types a search is for. Only these networks are read, whatever happens in others. */
 export interface Where {
   readonly network?: string;
   /** Undefined: every network, and what belongs to none. */
   readonly within?: Within;
+  readonly types?: readonly string[];
 }
 
 /** A search. An event must match all fields that are set. Addresses are canonical text. */
@@ -50,7 +51,6 @@ export interface HistoryQuery extends Where {
   /** Milliseconds since 1970, both included. */
   readonly since?: number;
   readonly until?: number;
-  readonly types?: readonly string[];
   /** Only records that are older than the one with this id. */
   readonly after?: string;
 }

@@ -5,6 +5,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { type History, isBehind, isLocated, type Recorded, type Where } from '../../store/history.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Feed, Subscription } from '../core/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
 import type { Scope } from '../core/scope.ts';
@@ -65,6 +66,8 @@ export interface EventsOptions {
 
 /** Ids of networks that may have been removed, so that their events can still be asked for. */
 const NETWORK_ID = /^(?:default|net[-_]\w+)$/;
+/** Steps that it takes to test an event. */
+const SELECT = 2;
 
 /** What happened, oldest first, and what happens. The audit log has the same events with the same ids. */
 export class Events {
@@ -100,18 +103,24 @@ export class Events {
   }
 
   /** Where all events are that a caller wants and may see: nothing else is read of the history. */
-  where(scope: Scope, { network, tenant }: EventFilter): Where {
+  where(scope: Scope, { network, tenant, types }: EventFilter): Where {
     const { visibility } = this.#options;
     const within = visibility.within(scope) ?? visibility.within({ tenant });
-    return { ...(network !== undefined && { network }), ...(within && { within }) };
+    return { ...(network !== undefined && { network }), ...(within && { within }), ...(types && { types }) };
   }
 
   /** The events up to now. @throws PoolError `position_gone` */
   async *list(selects: Selects, start: EventStart): AsyncGenerator<Recorded> {
     const { after, position, where } = await this.begin(start);
     if (position !== undefined) await this.#options.feed.reached(position);
-    for await (const delivered of this.#options.history.after(position, where))
-      yield* this.#selected(delivered, selects, after);
+    const slicer = new TimeSlicer();
+    for await (const delivered of this.#options.history.after(position, where)) {
+      for (let place = 0; place < delivered.events.length; place++) {
+        const recorded = this.#recorded(delivered, place, selects, after);
+        if (recorded) yield recorded;
+        if (slicer.isDue(SELECT)) await slicer.pause();
+      }
+    }
   }
 
   /** Sends events to a listener until the subscription is closed. @param from undefined: only new events */
@@ -165,7 +174,8 @@ export class Events {
     const { history } = this.#options;
     if (after !== undefined) return { after, position: history.positionBefore(after), where };
     if (since !== undefined) {
-      for await (const { id } of history.search({ ...where, until: since - 1 })) {
+      const { types: _, ...networks } = where ?? {}; // an event of any type marks the time
+      for await (const { id } of history.search({ ...networks, until: since - 1 })) {
         return { after: id, position: history.positionBefore(id), where };
       }
     }
@@ -175,14 +185,20 @@ export class Events {
   }
 
   #selected(delivered: Delivered, selects: Selects, after: string | undefined): Recorded[] {
-    const { history } = this.#options;
     const selected: Recorded[] = [];
-    for (const [place, event] of delivered.events.entries()) {
-      if (!selects(event)) continue;
-      const id = history.idOf(delivered, place);
-      if (after === undefined || isBehind(id, after)) selected.push({ id, event });
+    for (let place = 0; place < delivered.events.length; place++) {
+      const recorded = this.#recorded(delivered, place, selects, after);
+      if (recorded) selected.push(recorded);
     }
     return selected;
+  }
+
+  /** An event of a delivery with its id; undefined: it is not selected. */
+  #recorded(delivered: Delivered, place: number, selects: Selects, after: string | undefined): Recorded | undefined {
+    const event = delivered.events[place];
+    if (!event || !selects(event)) return undefined;
+    const id = this.#options.history.idOf(delivered, place);
+    return after === undefined || isBehind(id, after) ? { id, event } : undefined;
   }
 
   async #networkOf(scope: Scope, text: string, vrf: string | undefined): Promise<string> {

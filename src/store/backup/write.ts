@@ -1,4 +1,5 @@
-import { nextSlice } from '../../time-slicer.ts';
+import { mapStepwise } from '../../collections/steps.ts';
+import { nextSlice, TimeSlicer } from '../../time-slicer.ts';
 import type { Delivered } from '../delivered.ts';
 import type { ReducersSnapshot } from '../reducers.ts';
 import { FastEncoder } from '../journal/codec/fast-encode.ts';
@@ -15,6 +16,8 @@ export interface BackupSource extends Omit<BackupHead, 'families'> {
 
 /** Characters of a line, unless one event or one commit is longer: encoding it blocks other requests. */
 const CHARACTERS = 8 * 1024;
+/** Steps that it takes to encode an event. */
+const ENCODE = 8;
 
 /** The lines of a backup, made one by one as they are read. Other requests are served between two of them. */
 export async function* backupLines({ snapshot, history, ...head }: BackupSource): AsyncGenerator<string> {
@@ -38,7 +41,8 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
     const past = new List('history');
     for await (const { position, events } of history ?? []) {
       if (position > head.position) break;
-      past.add(`[${JSON.stringify(position)},[${events.map((event) => encoder.encode(event)).join()}]]`, events.length);
+      const texts = await new TimeSlicer().run(mapStepwise(events, ENCODE, (event) => encoder.encode(event)));
+      past.add(`[${JSON.stringify(position)},[${texts.join()}]]`, events.length);
       if (!past.isFull) continue;
       yield line(past.take());
       await nextSlice();

@@ -1,6 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { nextSlice } from '../../../time-slicer.ts';
+import { FastDecoder } from '../codec/fast-decode.ts';
 import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
+import { Block, Line } from '../codec/lines.ts';
 
 const NEWLINE = 0x0a;
 const WINDOW = 8 * 1024;
@@ -20,6 +22,22 @@ export interface Backwards {
   readonly chunk: number;
 }
 
+/**
+ * The record of a line; undefined: it cannot be read. JSON.parse is the last resort: it enters short texts, such as many addresses,
+ * into V8's table of strings, and rebuilding that table blocks the event loop for hundreds of milliseconds in a long history.
+ */
+export function recordOf(line: Line, decoder: FastDecoder): JournalRecord | undefined {
+  const fast = decoder.record(line)?.record;
+  if (fast) return fast;
+  const value = unseal(line.bytes)?.value;
+  return value && isRecord(value) ? value : undefined;
+}
+
+/** As {@link recordOf}. Each line is a block of its own, because the texts of a record keep the text of their block in memory. */
+export function recordIn(line: Buffer, decoder: FastDecoder): JournalRecord | undefined {
+  return recordOf(new Line(new Block(0, line), 0, line.length), decoder);
+}
+
 /** The records of a journal, newest first. Reads lazily; skips what cannot be read. */
 export async function* recordsBackwards(
   handle: FileHandle,
@@ -29,6 +47,7 @@ export async function* recordsBackwards(
   let buffer = Buffer.allocUnsafe(Math.min(chunk, end - begin) + WINDOW);
   let rest = 0; // bytes at the beginning of the buffer: the end of a line that begins further to the front
   let parsed = 0;
+  const decoder = new FastDecoder();
   for (let position = end; position > begin;) {
     const length = Math.min(chunk, position - begin);
     if (buffer.length < length + rest) buffer = Buffer.concat([buffer], 2 * (length + rest));
@@ -39,9 +58,9 @@ export async function* recordsBackwards(
     const first = position === 0 ? 0 : data.indexOf(NEWLINE) + 1;
     for (const start of position > 0 && first === 0 ? [] : linesBackwards(data, first, needles)) {
       const lineEnd = data.indexOf(NEWLINE, start);
-      const value = lineEnd < 0 ? undefined : unseal(data.subarray(start, lineEnd))?.value;
+      const record = lineEnd < 0 ? undefined : recordIn(data.subarray(start, lineEnd), decoder);
       if (++parsed % RECORDS_A_TURN === 0) await nextSlice();
-      if (value && isRecord(value)) yield value;
+      if (record) yield record;
     }
     rest = first === 0 && position > 0 ? data.length : first;
   }

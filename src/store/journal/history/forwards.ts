@@ -1,7 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
-import { isRecord, type JournalRecord, unseal } from '../codec/format.ts';
+import { FastDecoder } from '../codec/fast-decode.ts';
+import type { JournalRecord } from '../codec/format.ts';
 import { positionGoneError } from '../../position.ts';
-import { offsetOf } from './file.ts';
+import { offsetOf, recordIn } from './file.ts';
 import type { ByteRange } from './byte-ranges.ts';
 
 const NEWLINE = 0x0a;
@@ -64,6 +65,7 @@ async function startBefore(handle: FileHandle, after: number, end: number): Prom
 
 /** Skips what is no record: the header, and the rest of the line in which it begins. */
 async function* recordsForwards(handle: FileHandle, from: number, end: number): AsyncGenerator<JournalRecord> {
+  const decoder = new FastDecoder();
   let rest = Buffer.alloc(0);
   for (let position = from; position < end;) {
     const chunk = Buffer.allocUnsafe(Math.min(CHUNK, end - position));
@@ -73,9 +75,9 @@ async function* recordsForwards(handle: FileHandle, from: number, end: number): 
     const data = Buffer.concat([rest, chunk.subarray(0, bytesRead)]);
     let start = 0;
     for (let line = data.indexOf(NEWLINE); line >= 0; line = data.indexOf(NEWLINE, start)) {
-      const value = unseal(data.subarray(start, line))?.value;
+      const record = recordIn(data.subarray(start, line), decoder);
       start = line + 1;
-      if (value && isRecord(value)) yield value;
+      if (record) yield record;
     }
     rest = data.subarray(start);
   }

@@ -8,10 +8,11 @@ import { BlockIndex, type StoredPlaces } from '../../history-index/block-index.t
 import type { DomainEvent } from '../../reducers.ts';
 import { indexName, ioError, type Numbered, publish } from '../folder.ts';
 import { REPLACING } from '../file.ts';
-import { crcMatches, isRecord, type JournalRecord, seal, unseal } from '../codec/format.ts';
-import { type Line, linesOf } from '../codec/lines.ts';
+import { crcMatches, seal, unseal } from '../codec/format.ts';
+import { linesOf } from '../codec/lines.ts';
 import { FastDecoder } from '../codec/fast-decode.ts';
 import { addEvent } from './byte-ranges.ts';
+import { recordOf } from './file.ts';
 
 /*
  * The index of a segment of the history, so that most searches need not open the segment. Lines of JSON, sealed like records:
@@ -178,11 +179,4 @@ export async function indexOf({ path, seq }: Numbered, signal?: AbortSignal): Pr
     commit = undefined;
   }
   return { base: seq, last_seq, ...indexer.index(created), places, bytes };
-}
-
-function recordOf(line: Line, decoder: FastDecoder): JournalRecord | undefined {
-  const fast = decoder.record(line)?.record;
-  if (fast) return fast;
-  const value = unseal(line.bytes)?.value;
-  return value && isRecord(value) ? value : undefined;
 }
