@@ -1,5 +1,6 @@
 import type { Allocation } from './allocation.ts';
 import type { Network } from './network.ts';
+import type { Container } from './tree/container.ts';
 import type { Reservation } from './reservation.ts';
 import type { CoolingSpan } from './space/cooling-span.ts';
 import { regionsOf } from './space/network-pools.ts';
@@ -55,6 +56,24 @@ export function capture(network: Network): CapturedNetwork {
     returnable: released?.returnable() ?? NONE,
     cursors: cursorsOf(network),
   };
+}
+
+/** A container at one moment. */
+export type CapturedContainer = Pick<
+  Container,
+  'id' | 'vrf' | 'vrfField' | 'cidrText' | 'settings' | 'created_at' | 'updated_at' | 'created_by'
+>;
+
+/** Containers as they are now, however late they are read. It copies only the two members that can change. */
+export function captureContainers(containers: readonly Container[]): Generator<CapturedContainer> {
+  const allSettings = containers.map(({ settings }) => settings);
+  const times = containers.map(({ updated_at }) => updated_at);
+  return (function* () {
+    for (const [index, { id, vrf, vrfField, cidrText, created_at, created_by }] of containers.entries()) {
+      const [settings, updated_at] = [allSettings[index] as Container['settings'], times[index] as number];
+      yield { id, vrf, vrfField, cidrText, settings, created_at, updated_at, created_by };
+    }
+  })();
 }
 
 function cursorsOf(network: Network): readonly bigint[] {

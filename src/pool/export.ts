@@ -1,10 +1,8 @@
 import { attributesOf } from './allocation.ts';
 import { AllocationIds } from './allocation-id.ts';
-import { capture } from './captured-network.ts';
-import type { Container } from './tree/container.ts';
+import { capture, captureContainers, type CapturedContainer } from './captured-network.ts';
 import type { Deletion } from './deleted.ts';
 import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, ReservationAdded } from './events.ts';
-import { byPosition } from './tree/network-order.ts';
 import { type AddressSpace } from './address-space.ts';
 import type { Network } from './network.ts';
 import { settingsOf } from './network-settings.ts';
@@ -21,7 +19,7 @@ import {
 export interface ExportFilter {
   /** Milliseconds since 1970. */
   readonly now: number;
-  readonly includes: (network: string) => boolean;
+  readonly includes: (network: string, vrf?: string) => boolean;
 }
 
 /**
@@ -31,19 +29,19 @@ export interface ExportFilter {
  */
 export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
   const networks = pool.ordered();
-  const containers = [...pool.tree.containers]
-    .filter(({ id }) => includes(id))
-    .sort(byPosition)
-    .map(containerRecord);
+  const containers = captureContainers(pool.tree.vrfs.flatMap((vrf) => pool.tree.inVrf(vrf)));
   const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
   const ids = new AllocationIds();
   /** Each section has its own view, so that nothing is kept of a network once the section has passed it. */
   const view = <T>(read: (network: Network) => T) =>
-    pool.view(networks, (network) => (includes(network.id) ? read(network) : undefined));
+    pool.view(networks, (network) => (includes(network.id, network.vrf) ? read(network) : undefined));
   const added = view((network) => [networkAdded(network)]);
+  function* listed(all: Iterable<CapturedContainer>) {
+    for (const each of all) yield includes(each.id, each.vrf) ? [each] : undefined;
+  }
   return {
     networks: (function* () {
-      yield* containers;
+      yield* records(listed(containers), containerRecord);
       yield* records(added, networkRecord);
       for (const deletion of deleted) yield deletedRecord(deletion, now);
     })(),
@@ -96,7 +94,14 @@ function networkRecord(event: NetworkAdded): object {
 }
 
 /** With the members that every network has, so that earlier releases name the one that they do not know. */
-function containerRecord({ id, vrfField, cidrText: cidr, settings, created_at, updated_at }: Container): object {
+function containerRecord({
+  id,
+  vrfField,
+  cidrText: cidr,
+  settings,
+  created_at,
+  updated_at,
+}: CapturedContainer): object {
   const { meta, ...plain } = settings;
   const times = { created_at: timeText(created_at), updated_at: timeText(updated_at) };
   return { id, ...vrfField, cidr, kind: 'container', excluded: [], strategy: 'lowest', ...plain, ...meta, ...times };

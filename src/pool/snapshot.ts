@@ -1,6 +1,5 @@
 import { formatAddress } from '../net/address.ts';
 import { type Allocation, identityOf, ownerKey, ownerOf } from './allocation.ts';
-import type { Container } from './tree/container.ts';
 import type {
   ContainerChanged,
   InNetwork,
@@ -15,7 +14,13 @@ import type {
 import type { CoolingSpan } from './space/cooling-span.ts';
 import { SNAPSHOT_ACTOR } from './creator.ts';
 import type { Network } from './network.ts';
-import { capture, type CapturedNetwork, type NetworkHead } from './captured-network.ts';
+import {
+  capture,
+  captureContainers,
+  type CapturedContainer,
+  type CapturedNetwork,
+  type NetworkHead,
+} from './captured-network.ts';
 import { AddressSpace } from './address-space.ts';
 import type { Reservation } from './reservation.ts';
 import type { Block } from './tree/tree.ts';
@@ -30,12 +35,12 @@ const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
  */
 export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
   const captured = pool.view([...pool.networks], capture);
-  const containers = [...pool.tree.containers].map(containerAdded);
+  const containers = captureContainers([...pool.tree.containers]);
   const { time } = pool;
   const deleted = pool.deleted.at(time);
   return (function* () {
     yield* deleted; // first: others may have their addresses
-    yield* containers;
+    for (const container of containers) yield containerAdded(container);
     for (const network of captured) {
       const { cursors, reservations, allocations, coolingOnly, returnable } = network;
       const [added, where, text] = [networkAdded(network), whereOf(network), writer(network)];
@@ -143,7 +148,7 @@ export function networkAdded(network: NetworkHead): NetworkAdded {
   };
 }
 
-function containerAdded(container: Container): ContainerChanged {
+function containerAdded(container: CapturedContainer): ContainerChanged {
   const { id, vrfField, cidrText, settings, created_at, updated_at, created_by } = container;
   return {
     type: 'container_added',

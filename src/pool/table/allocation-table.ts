@@ -207,9 +207,13 @@ export class AllocationTable {
   /** The allocations at the moment of the call, in the order of their addresses. It can be read once, and slowly. */
   snapshotView(): Iterable<Allocation> {
     if (this.count === 0) return NONE;
-    const snapshotView = new SnapshotView((offset) => this.#read(this.#byAddress?.next(offset)));
-    const open = this.#views.filter((reference) => reference.deref()?.isOver === false);
-    this.#views = open.concat(new WeakRef(snapshotView));
+    const snapshotView: SnapshotView = new SnapshotView(
+      (offset) => this.#read(this.#byAddress?.next(offset)),
+      // A weak reference that stays keeps its target until the next full garbage collection, and a backup makes one for each network.
+      () => this.#dropViews(snapshotView),
+    );
+    this.#dropViews();
+    this.#views = this.#views.concat(new WeakRef(snapshotView));
     return snapshotView;
   }
 
@@ -333,10 +337,13 @@ export class AllocationTable {
   }
 
   #notifyViews(offset: bigint, before: Allocation | undefined): void {
-    this.#views = this.#views.filter((reference) => {
-      const snapshotView = reference.deref();
-      snapshotView?.keep(offset, before);
-      return snapshotView && !snapshotView.isOver;
-    });
+    for (const reference of this.#views) reference.deref()?.keep(offset, before);
+    this.#dropViews();
+  }
+
+  /** Forgets the views that their readers have abandoned, and one that has ended. */
+  #dropViews(ended?: SnapshotView): void {
+    const open = this.#views.filter((reference) => ![undefined, ended].includes(reference.deref()));
+    this.#views = open.length > 0 ? open : NONE;
   }
 }

@@ -19,6 +19,7 @@ const START = -FAR;
 export class SnapshotView implements Iterable<Allocation> {
   /** The current allocation that ends at an offset or later. */
   readonly #next: (offset: bigint) => Allocation | undefined;
+  readonly #onEnd: () => void;
   /** Offsets of allocations that were added, changed, or removed since. */
   #changed: SparseOffsets | undefined;
   /** The previous allocations at these offsets. */
@@ -26,13 +27,10 @@ export class SnapshotView implements Iterable<Allocation> {
   /** All allocations that begin before this offset have been read. */
   #position = START;
 
-  /** @param next the current allocation that ends at an offset or later */
-  constructor(next: (offset: bigint) => Allocation | undefined) {
+  /** @param next the current allocation that ends at an offset or later @param onEnd called when everything has been read */
+  constructor(next: (offset: bigint) => Allocation | undefined, onEnd: () => void) {
     this.#next = next;
-  }
-
-  get isOver(): boolean {
-    return this.#position === FAR;
+    this.#onEnd = onEnd;
   }
 
   /** Call it before the allocation at an offset is added, changed, or removed. @param previous the allocation until then */
@@ -48,6 +46,7 @@ export class SnapshotView implements Iterable<Allocation> {
       yield next;
     }
     this.#position = FAR;
+    this.#onEnd();
   }
 
   #take(): Allocation | undefined {
