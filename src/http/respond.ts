@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
 import type { Context, Middleware } from 'koa';
-import { nextSlice } from '../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../time-slicer.ts';
 import type { AddNames } from './dotmac-names.ts';
 
 /**
@@ -10,8 +10,12 @@ import type { AddNames } from './dotmac-names.ts';
 export function respondJson(ctx: Context, status: number, value: object): void {
   ctx.status = status;
   ctx.type = 'json';
+  ctx.body = JSON.stringify(withNames(ctx, status, value));
+}
+
+function withNames(ctx: Context, status: number, value: object): unknown {
   const addNames = status < 400 ? (ctx.state.addNames as AddNames | undefined) : undefined;
-  ctx.body = JSON.stringify(addNames ? addNames(value) : value);
+  return addNames ? addNames(value) : value;
 }
 
 /**
@@ -54,6 +58,42 @@ export function respondParts(ctx: Context, status: number, parts: readonly Buffe
   ctx.type = 'json';
   ctx.body = Readable.from(parts);
   ctx.length = parts.reduce((sum, part) => sum + part.length, 0);
+}
+
+/** Characters that are encoded in one step of the time slicer. */
+const CHARACTERS_A_STEP = 8;
+
+/** As {@link respondJson}, for an object with large lists or objects as members. Other requests are served while it is encoded. */
+export async function respondLarge(ctx: Context, status: number, value: object): Promise<void> {
+  const slicer = new TimeSlicer();
+  const parts: Buffer[] = [];
+  let text = '';
+  for (const piece of piecesOf(withNames(ctx, status, value), 2)) {
+    text += piece;
+    if (!slicer.isDue(piece.length / CHARACTERS_A_STEP)) continue;
+    parts.push(Buffer.from(text));
+    text = '';
+    await slicer.pause();
+  }
+  respondParts(ctx, status, [...parts, Buffer.from(text)]);
+}
+
+/** The JSON of plain data, in pieces. @param depth how many levels of lists and objects are taken apart */
+function* piecesOf(value: unknown, depth: number): Generator<string> {
+  if (depth === 0 || typeof value !== 'object' || value === null) {
+    yield JSON.stringify(value ?? null);
+    return;
+  }
+  const isList = Array.isArray(value);
+  let separator = '';
+  yield isList ? '[' : '{';
+  for (const [name, member] of isList ? value.entries() : Object.entries(value)) {
+    if (!isList && member === undefined) continue;
+    yield isList ? separator : `${separator}${JSON.stringify(name)}:`;
+    yield* piecesOf(member, depth - 1);
+    separator = ',';
+  }
+  yield isList ? ']' : '}';
 }
 
 /** Entries that are encoded between two turns of the event loop. */

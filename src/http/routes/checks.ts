@@ -5,7 +5,7 @@ import type { Verification } from '../../service/reports/verification.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { pageRequestOf, respondList, slicesOf } from '../pagination.ts';
-import { respondEmpty, respondJson } from '../respond.ts';
+import { respondEmpty, respondJson, respondLarge } from '../respond.ts';
 
 interface Services {
   readonly checks: Checks;
@@ -18,7 +18,10 @@ export function checkHandlers({ checks, recommendations, verification }: Service
   return {
     'GET /api/v1/check': async (ctx, { query }) => {
       const { findings, ...counts } = await checks.run(scopeOf(ctx), query, () => ctx.res.destroyed);
-      respondJson(ctx, 200, { findings: findings.map(({ facts: _, block: __, ...finding }) => finding), ...counts });
+      await respondLarge(ctx, 200, {
+        findings: findings.map(({ facts: _, block: __, ...finding }) => finding),
+        ...counts,
+      });
     },
 
     'GET /api/v1/recommendations': async (ctx) => {

@@ -1,14 +1,16 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import type { Handlers } from '../endpoints.ts';
 import { prefixOf } from '../prefix.ts';
-import { respondJson } from '../respond.ts';
+import { respondLarge } from '../respond.ts';
 
 /** The handler of the OpenAPI document. */
 export function openApiHandlers(version: string): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/openapi.json'>> {
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
       const { openApiDocument } = await import('../../api/openapi.ts'); // large, and rarely requested
-      respondJson(ctx, 200, openApiDocument(version, prefixOf(ctx) || '/'));
+      await nextSlice();
+      await respondLarge(ctx, 200, openApiDocument(version, prefixOf(ctx) || '/'));
     },
   };
 }

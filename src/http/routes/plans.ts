@@ -2,21 +2,26 @@ import type { Context } from 'koa';
 import type { PLAN_OPERATIONS } from '../../api/operations/plans.ts';
 import { formatPlan, type PlanFormat } from '../../api/plan-text.ts';
 import type { SavedPlan as PlanView, ListedPlan, Plan, PlannedBlock } from '../../api/schemas/plans.ts';
+import { mapStepwise } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { Proposing } from '../../service/cloud/realization/realizations.ts';
 import type { SavedPlan, Planned, Plans } from '../../service/planning/plans.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { planSpecOf } from '../requests/plan-body.ts';
 import { viewProposing } from '../realization.ts';
-import { respondEmpty, respondJson, respondText } from '../respond.ts';
+import { respondEmpty, respondLarge, respondText } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 
 interface Services {
   readonly plans: Plans;
 }
+
+/** Steps that it takes to show a block of a plan. */
+const SHOW = 12;
 
 /** The handlers of plans. */
 export function planHandlers({ plans }: Services, templates: Templates): Handlers<typeof PLAN_OPERATIONS> {
@@ -31,17 +36,17 @@ export function planHandlers({ plans }: Services, templates: Templates): Handler
       const scope = scopeOf(ctx);
       const saved = save ? await plans.add(scope, read(body)) : undefined;
       const planned = saved?.set ?? (await plans.preview(scope, read(body)));
-      const plan = saved ? viewSaved(saved) : viewPlan(planned, body.name ?? '');
+      const plan = await (saved ? viewSaved(saved) : viewPlan(planned, body.name ?? ''));
       const proposing = await plans.previewProposals(scope, planned);
       const more =
         proposing instanceof PoolError
           ? { realization_problem: proposing.message }
           : { blocks: withProposals(plan.blocks, proposing, true) };
-      respond(ctx, saved ? 201 : 200, { ...plan, ...more }, format);
+      await respond(ctx, saved ? 201 : 200, { ...plan, ...more }, format);
     },
 
     'GET /api/v1/plans/{plan}': async (ctx, { params, query }) => {
-      respond(ctx, 200, viewSaved(await plans.get(scopeOf(ctx), params.plan)), query.format);
+      await respond(ctx, 200, await viewSaved(await plans.get(scopeOf(ctx), params.plan)), query.format);
     },
 
     'DELETE /api/v1/plans/{plan}': async (ctx, { params }) => {
@@ -54,20 +59,20 @@ export function planHandlers({ plans }: Services, templates: Templates): Handler
       const terms = { isDryRun: dry_run, ...(reason && { reason }) };
       const application = { realize, request: { provider, parent, zone }, terms, meta: { account, region } };
       const { result, proposing, isDryRun } = await plans.apply(scopeOf(ctx), params.plan, application);
-      const plan = viewSaved(result);
+      const plan = await viewSaved(result);
       const blocks = withProposals(plan.blocks, proposing, isDryRun);
-      respondJson(ctx, 200, { ...plan, blocks, ...(isDryRun && { dry_run: true }) });
+      await respondLarge(ctx, 200, { ...plan, blocks, ...(isDryRun && { dry_run: true }) });
     },
 
     'POST /api/v1/plans/{plan}/rebase': async (ctx, { params }) => {
-      respondJson(ctx, 200, viewSaved(await plans.rebase(scopeOf(ctx), params.plan, read)));
+      await respondLarge(ctx, 200, await viewSaved(await plans.rebase(scopeOf(ctx), params.plan, read)));
     },
   };
 }
 
-function respond(ctx: Context, status: number, plan: Plan, format: PlanFormat | 'json' = 'json'): void {
+async function respond(ctx: Context, status: number, plan: Plan, format: PlanFormat | 'json' = 'json'): Promise<void> {
   if (format === 'json') {
-    respondJson(ctx, status, plan);
+    await respondLarge(ctx, status, plan);
     return;
   }
   const { type, text } = formatPlan(plan, format);
@@ -87,11 +92,11 @@ function headOf({ vrf, inside, strategy, unplaced }: Planned, name = '') {
   return { name, container: inside ?? null, vrf, strategy, complete: unplaced.length === 0 };
 }
 
-function viewPlan(planned: Planned, name?: string): Plan {
+async function viewPlan(planned: Planned, name?: string): Promise<Plan> {
   const { unplaced, shortages } = planned;
   return {
     ...headOf(planned, name),
-    blocks: viewBlocks(planned),
+    blocks: await viewBlocks(planned),
     unsatisfied: unplaced.map(({ ref, prefixLength, reason, fits = null }) => ({
       ref,
       prefix_length: prefixLength,
@@ -102,17 +107,23 @@ function viewPlan(planned: Planned, name?: string): Plan {
   };
 }
 
-function viewBlocks({ blocks, existing }: Planned): PlannedBlock[] {
-  const added = blocks.map(viewBlock);
+async function viewBlocks({ blocks, existing }: Planned): Promise<PlannedBlock[]> {
+  const slicer = new TimeSlicer();
+  const map = <T, U>(items: readonly T[], show: (item: T) => U) => slicer.run(mapStepwise(items, SHOW, show));
+  const added = await map(blocks, viewBlock);
   if (!existing) return added;
-  const found = existing.map(({ parent, priority = 1, name = '', purpose = '', ...rest }): PlannedBlock => {
+  const found = await map(existing, ({ parent, priority = 1, name = '', purpose = '', ...rest }): PlannedBlock => {
     return { ...rest, parent_ref: parent ?? null, name, purpose, priority, existing: true };
   });
+  const placed = await map([...found, ...added], (block) => ({
+    block,
+    base: 0n,
+    prefixLength: 0,
+    ...parseCidr(block.cidr),
+  }));
   // In the order of addresses, each container before what lies in it.
-  return [...found, ...added]
-    .map((block) => ({ block, base: 0n, prefixLength: 0, ...parseCidr(block.cidr) }))
-    .sort((a, b) => Number(a.base - b.base) || a.prefixLength - b.prefixLength)
-    .map(({ block }) => block);
+  const sorted = await slicer.sort(placed, (a, b) => Number(a.base - b.base) || a.prefixLength - b.prefixLength);
+  return sorted.map(({ block }) => block);
 }
 
 function viewBlock({
@@ -139,8 +150,8 @@ function factsOf({ set, created_at, applied }: SavedPlan) {
   };
 }
 
-function viewSaved(plan: SavedPlan): PlanView {
-  return { ...factsOf(plan), ...viewPlan(plan.set, plan.set.name) };
+async function viewSaved(plan: SavedPlan): Promise<PlanView> {
+  return { ...factsOf(plan), ...(await viewPlan(plan.set, plan.set.name)) };
 }
 
 function listed(plan: SavedPlan): ListedPlan {
