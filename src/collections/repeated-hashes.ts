@@ -6,7 +6,7 @@ const STEP = 32;
 const REPLACED = 4;
 /** Repeated hashes that are remembered for the next search. With more, it begins anew. */
 const MAX_REPEATED = 10_000;
-/** Hashes that are looked at in the time in which a suspect is counted. */
+/** Hashes that are looked at in the time in which a suspect is counted, or a list is found. */
 const COUNTED = 16;
 const TAKEN = -1;
 
@@ -35,9 +35,12 @@ export class RepeatedHashes {
 
   /** Searches may take turns, and each may stop at any step. @param lists each at most once */
   *find(lists: readonly HashList[]): Steps<Repeated> {
-    const [previous, all] = [this.#previous, new Set(lists)];
-    const added = lists.filter((list) => !previous?.all.has(list));
-    const removed = [...(previous?.all ?? [])].filter((list) => !all.has(list));
+    const [previous, all] = [this.#previous, new Set<HashList>()];
+    const added = yield* select(lists, (list) => {
+      all.add(list);
+      return !previous?.all.has(list);
+    });
+    const removed = yield* select(previous?.all ?? [], (list) => !all.has(list));
     let repeated: Repeated;
     if (previous && isMostlyKnown(Math.max(added.length, removed.length), lists.length)) {
       const fresh = yield* findNew(added, removed);
@@ -140,11 +143,20 @@ function indexIn(filter: Int32Array, list: HashList, from: number): number {
   return -1;
 }
 
+function* select(lists: Iterable<HashList>, isKept: (list: HashList) => boolean): Steps<HashList[]> {
+  const kept: HashList[] = [];
+  for (const list of lists) {
+    if (isKept(list)) kept.push(list);
+    yield COUNTED;
+  }
+  return kept;
+}
+
 function* visit(lists: readonly HashList[], visitor: (list: HashList) => void): Steps<void> {
   for (let at = 0; at < lists.length; at += STEP) {
     const some = lists.slice(at, at + STEP);
     some.forEach(visitor);
-    yield countOf(some);
+    yield countOf(some) + COUNTED * some.length;
   }
 }
 

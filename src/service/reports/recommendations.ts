@@ -79,12 +79,15 @@ export class Recommendations {
     });
   }
 
-  async #open(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
-    const { dismissals } = this.#options.system;
+  async #open(scope: Scope, isAbandoned: () => boolean): Promise<Recommendation[]> {
     const slicer = new TimeSlicer(isAbandoned);
     const all = await this.#all(scope, isAbandoned);
-    const open = await slicer.filter(all, ({ id, facts }) => dismissals.get(id)?.facts !== facts);
+    const open = await slicer.filter(all, (each) => !this.#isDismissed(each));
     return slicer.sort(open, (a, b) => b.score - a.score);
+  }
+
+  #isDismissed({ id, facts }: Recommendation): boolean {
+    return this.#options.system.dismissals.get(id)?.facts === facts;
   }
 
   /**
@@ -93,8 +96,8 @@ export class Recommendations {
    * @throws PoolError `recommendation_not_found`
    */
   async dismiss(scope: Scope, id: string, reason: string): Promise<void> {
-    const found = (await this.#open(scope)).find((each) => each.id === id);
-    if (!found) {
+    const [found] = await new TimeSlicer().filter(await this.#all(scope, () => false), (each) => each.id === id);
+    if (!found || this.#isDismissed(found)) {
       const shown = id.slice(0, 128);
       const text = `Recommendation ${shown} not found: see ippool recommendation list`;
       throw new PoolError('recommendation_not_found', text, { recommendation: shown });
