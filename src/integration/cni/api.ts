@@ -4,6 +4,7 @@ import type { OperationId } from '../../api/endpoints.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Attachments } from '../../service/vms/attachments.ts';
+import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { Call } from './call.ts';
 import { checkConfig, networksOf, requireValidRoutes, requireVersion } from './config.ts';
@@ -32,7 +33,7 @@ export function cniApi(attachments: Attachments, server: Server) {
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
       const result = await run(scope, await callOf(ctx, server), ctx);
       if (result === undefined) ctx.status = 204;
-      else ctx.body = result;
+      else setJson(ctx, result);
     });
 
   command('ADD', 'PUT /api/v1/vms/{vm_id}', async (scope, call) => {
@@ -75,7 +76,7 @@ function errors(server: Server): Middleware {
     } catch (thrown) {
       const { error, status } = server.fail(ctx, thrown);
       ctx.status = status;
-      ctx.body = errorView(error, status, ctx.path === `${PREFIX}/STATUS`);
+      setJson(ctx, errorView(error, status, ctx.path === `${PREFIX}/STATUS`));
     }
   };
 }

@@ -7,6 +7,7 @@ import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
+import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { GATEWAY, gatewayAddress, type IpAddress } from './address.ts';
 import { Addresses, freeIn, macOf, type Source } from './addresses.ts';
@@ -71,7 +72,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       const body = await run({ ctx, scope, url, id, root });
       ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
       ctx.type = 'json';
-      ctx.body = body;
+      ctx.body = typeof body === 'object' ? JSON.stringify(body) : body;
     });
 
   const readAddresses = async ({ ctx }: Call) => {
@@ -83,7 +84,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   // pynetbox asks for the version without a token.
   router.get(PREFIX, (ctx) => {
     const { root } = urlsOf(ctx, server);
-    ctx.body = { ipam: `${root}/ipam/`, status: `${root}/status/` };
+    setJson(ctx, { ipam: `${root}/ipam/`, status: `${root}/status/` });
   });
   route('GET', '/status', AS.readNetworks, () => ({ 'netbox-version': VERSION.full, plugins: {} }));
   route('GET', '/ipam/aggregates', AS.readNetworks, ({ url }) => {

@@ -1,5 +1,6 @@
 import type { Middleware } from 'koa';
 import { type ErrorCode, PoolError } from '../../errors.ts';
+import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 
 /** Where NetBox's status differs from ours. pynetbox takes every 409 of a POST for a full prefix. */
@@ -37,7 +38,7 @@ export function errors(server: Server): Middleware {
       const text = textOf(error);
       ctx.status = STATUS[error.code] ?? status;
       const isAboutField = ctx.status === 400 && typeof field === 'string' && field !== 'body';
-      ctx.body = isAboutField ? { [FIELDS.get(field) ?? field]: [text] } : { detail: text };
+      setJson(ctx, isAboutField ? { [FIELDS.get(field) ?? field]: [text] } : { detail: text });
       // Proxmox shows only the reason phrase.
       ctx.message = text.replaceAll(/[^ -~]/g, '?').slice(0, 300);
     }

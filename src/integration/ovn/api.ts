@@ -4,6 +4,7 @@ import type { Middleware } from 'koa';
 import type { OperationId } from '../../api/endpoints.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { OvnUseCases } from '../../service/ovn/use-cases.ts';
+import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { checkAllocation, checkRegistration, toMembership, toSubnets, toWorkload } from './requests.ts';
 import { allocationView, pageView, statusView } from './responses.ts';
@@ -49,11 +50,11 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     const request = toWorkload(membership, await server.readBody(ctx, checkAllocation));
     const results = await workloads.allocate(scope, request);
     ctx.status = results.some(({ created }) => created) ? 201 : 200;
-    ctx.body = allocationView(request.name, request.workload, results);
+    setJson(ctx, allocationView(request.name, request.workload, results));
   });
   router.get(`${MEMBERSHIP}/allocations`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'GET /api/v1/allocations');
-    ctx.body = pageView(membership, await workloads.list(scope, membership), new URLSearchParams(ctx.querystring));
+    setJson(ctx, pageView(membership, await workloads.list(scope, membership), new URLSearchParams(ctx.querystring)));
   });
   router.delete(`${MEMBERSHIP}/allocations/:workload`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/allocations/{id}/release');
@@ -62,7 +63,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
   });
   router.get(`${PREFIX}/status`, async (ctx) => {
     const scope = await server.admit(ctx, 'GET /api/v1/summary');
-    ctx.body = statusView(server.health.ready, registrations.list(scope));
+    setJson(ctx, statusView(server.health.ready, registrations.list(scope)));
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
     throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);
@@ -78,13 +79,13 @@ function problems(server: Server): Middleware {
     } catch (thrown) {
       const { error, status: own } = server.fail(ctx, thrown);
       if (error.code === 'loading' && ctx.path === `${PREFIX}/status`) {
-        ctx.body = statusView(false, new Map());
+        setJson(ctx, statusView(false, new Map()));
         return;
       }
       const status = STATUS[error.code] ?? own;
       if (status === 503 && !ctx.res.hasHeader('Retry-After')) ctx.set('Retry-After', '5');
       ctx.status = status;
-      ctx.body = { type: 'about:blank', title: STATUS_CODES[status], status, detail: error.message };
+      setJson(ctx, { type: 'about:blank', title: STATUS_CODES[status], status, detail: error.message });
       ctx.type = 'application/problem+json';
     }
   };
