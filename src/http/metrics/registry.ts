@@ -1,6 +1,25 @@
-import client from 'prom-client';
+import { createRequire } from 'node:module';
+import type client from 'prom-client';
 import type { Metric, Sample } from './sample.ts';
 import { sleep } from '../../retry.ts';
+import { nextSlice } from '../../time-slicer.ts';
+
+/** Node loads a module and all that it requires without a pause, which takes 70 ms for prom-client. These parts divide that time. */
+const PARTS = [
+  'lib/registry.js',
+  'lib/histogram.js',
+  'lib/metrics/processCpuTotal.js',
+  'lib/defaultMetrics.js',
+] as const;
+
+async function loadClient(): Promise<typeof client> {
+  const require = createRequire(import.meta.url);
+  for (const part of PARTS) {
+    require(`prom-client/${part}`);
+    await nextSlice();
+  }
+  return require('prom-client') as typeof client;
+}
 
 /** What cannot be read is absent, and does not hide the rest. */
 async function valuesOf(read: Metric['read']): Promise<readonly Sample[]> {
@@ -23,8 +42,9 @@ const MEASURED_MS = 25;
 
 /** A registry with metrics of this process, such as its memory, and further ones. */
 export async function registryOf(metrics: readonly Metric[]): Promise<Pick<client.Registry, 'metrics'>> {
-  const registry = new client.Registry();
-  client.collectDefaultMetrics({ register: registry });
+  const { Registry, collectDefaultMetrics } = await loadClient();
+  const registry = new Registry();
+  collectDefaultMetrics({ register: registry });
   for (const name of MISNAMED) registry.removeSingleMetric(name);
   await sleep(MEASURED_MS);
   for (const { name, help, type, read } of metrics) {
