@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { TenantTable } from '../../../src/access/tenant-table.ts';
+import { RepeatedHashes } from '../../../src/collections/repeated-hashes.ts';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { exportOf } from '../../../src/pool/export.ts';
+import { snapshotOf } from '../../../src/pool/snapshot.ts';
+import { Visibility } from '../../../src/service/core/visibility.ts';
+import { Containers } from '../../../src/service/networks/containers.ts';
+import { SCOPE } from '../../support/service.ts';
+
+const MANY = 4000;
+const ORIGIN = { actor: 'anna', request_id: 'r-1' };
+const TENANT = { ...SCOPE, tenant: 'acme' };
+
+/** A tenant with many networks, which were not added in the order of their addresses. It counts the reads of their members. */
+function start() {
+  const [pool, tenants, reads] = [new AddressSpace(), new TenantTable(), { count: 0 }];
+  tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [['blue', 0]], networks: [], at: 0, ...ORIGIN });
+  for (let at = 1; at <= MANY; at++) {
+    const place = (at * 1237) % MANY;
+    const shape = { cidr: `10.${place >> 8}.${place & 255}.0/24`, excluded: [], strategy: 'lowest' };
+    pool.apply({ type: 'network_added', network: `n-${at}`, vrf: 'blue', ...shape, at, ...ORIGIN });
+  }
+  for (const network of pool.networks) {
+    for (const name of ['vrf', 'created_at'] as const) {
+      const value = network[name];
+      Object.defineProperty(network, name, { get: () => (reads.count++, value) });
+    }
+  }
+  return { pool, reads, visibility: new Visibility(pool, tenants) };
+}
+
+describe('the networks of a large tenant', () => {
+  it('are sorted by age in small steps, as they were at the first step', () => {
+    const { pool, reads, visibility } = start();
+    const steps = visibility.listNetworks(TENANT);
+    let step = steps.next();
+    pool.apply({ type: 'network_removed', network: 'n-7', vrf: 'blue', at: MANY, ...ORIGIN });
+    for (; !step.done; step = steps.next()) {
+      assert.ok(reads.count < MANY / 4, `${reads.count} reads`);
+      reads.count = 0;
+    }
+    assert.deepEqual(
+      step.value.map(({ id }) => id),
+      Array.from({ length: MANY }, (_, n) => `n-${n + 1}`),
+    );
+  });
+
+  it('are not all read for the first page of the tree', async () => {
+    const { pool, reads, visibility } = start();
+    const containers = new Containers({ pool, visibility, transactions: { local: () => pool } });
+    const { value: entries } = await containers.tree(TENANT, {}).next();
+    assert.equal(entries[0].block.cidrText, '10.0.0.0/24');
+    assert.ok(reads.count < MANY, `${reads.count} reads`);
+  });
+});
+
+describe('the containers of an export or a snapshot', () => {
+  it('are converted when they are read, as they were at the beginning', () => {
+    const pool = new AddressSpace();
+    const event = { network: 'c', cidr: '10.0.0.0/8', ...ORIGIN };
+    pool.apply({ type: 'container_added', ...event, name: 'before', at: 1 });
+    let reads = 0;
+    Object.defineProperty(pool.tree.container('c'), 'cidrText', { get: () => (reads++, event.cidr) });
+    const lists = [exportOf(pool, { now: 1, includes: () => true }).networks, snapshotOf(pool)];
+    assert.equal(reads, 0);
+    pool.apply({ type: 'container_updated', ...event, name: 'after', at: 2 });
+    assert.deepEqual(
+      lists.map(([first]) => first.name),
+      ['before', 'before'],
+    );
+  });
+});
+
+describe('the search for repeated hashes', () => {
+  it('looks at few lists in its first step', () => {
+    let reads = 0;
+    const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n));
+    const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });
+    new RepeatedHashes().find(counted).next();
+    assert.ok(reads < 100, `${reads} reads`);
+  });
+});
