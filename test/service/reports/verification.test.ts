@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { Visibility } from '../../../src/service/core/visibility.ts';
 import { Verification } from '../../../src/service/reports/verification.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { createTestApp, type TestApp } from '../../support/app.ts';
@@ -103,7 +105,7 @@ describe('verification.run', () => {
   it('says that another node has another checksum', async () => {
     const { history } = new MemoryStore();
     const transactions = { now: () => 0, local: () => undefined } as never;
-    const visibility = { networks: () => [] } as never;
+    const visibility = new Visibility(new AddressSpace());
     const replicas = () => ({ same: 1, different: 1 });
     const verification = new Verification({ transactions, visibility, history, replicas });
     assert.deepEqual(await found({ verification }), ['replica_mismatch ']);

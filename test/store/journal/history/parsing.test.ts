@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { found } from '../../history.conformance.ts';
+import { Place } from '../place.ts';
+
+const ORIGIN = { at: 1, actor: 'anna', request_id: 'r-1' };
+const eventOf = (type: string, n: number) => ({
+  type,
+  network: 'default',
+  ip: `10.0.0.${n}`,
+  vm_id: 'vm',
+  nic: '',
+  ...ORIGIN,
+});
+
+/** A journal, and how many of its records have been given to JSON.parse. */
+async function start(t: TestContext, events: readonly object[]) {
+  const journal = (await Place.make(t)).journal({});
+  await journal.open(() => undefined);
+  await journal.commit(events);
+  const { mock } = t.mock.method(JSON, 'parse');
+  const parsed = () => mock.calls.filter(({ arguments: [text] }) => text.startsWith('{"seq":')).length;
+  return { history: journal.history, parsed };
+}
+
+describe("history: JSON.parse, which makes V8's table of strings grow", () => {
+  it('is not needed for allocations, in either direction', async (t) => {
+    const events = [1, 2, 3].map((n) => eventOf('ip_allocated', n));
+    const { history, parsed } = await start(t, events);
+    assert.deepEqual(await found(history, {}), [3, 2, 1]);
+    const read = [];
+    for await (const delivered of history.after()) read.push(...delivered.events);
+    assert.deepEqual(read, events);
+    assert.equal(parsed(), 0);
+  });
+});
