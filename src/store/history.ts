@@ -48,6 +48,9 @@ export interface HistoryQuery extends Where {
   /** Undefined: every VRF. */
   readonly vrf?: string;
   readonly about?: About;
+  /** Who made the change; empty: events without an actor. */
+  readonly actor?: string;
+  readonly request_id?: string;
   /** Milliseconds since 1970, both included. */
   readonly since?: number;
   readonly until?: number;
@@ -131,6 +134,9 @@ export function matches(query: HistoryQuery, event: DomainEvent): boolean {
   if (query.types && !query.types.includes(type)) return false;
   if (query.since !== undefined && !(at >= query.since)) return false;
   if (query.until !== undefined && !(at <= query.until)) return false;
+  if (query.actor !== undefined && query.actor !== (event.actor ?? '')) return false;
+  if (query.request_id !== undefined && query.request_id !== (event as { request_id?: string }).request_id)
+    return false;
   if (!isLocated(query, event)) return false;
   if (query.withMoves && isMove(event)) return true;
   if (query.vm_id !== undefined && !isOfVm(query.vm_id, vm_id) && !isOfVm(query.vm_id, from?.vm_id)) return false;

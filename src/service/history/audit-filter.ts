@@ -30,16 +30,13 @@ export interface AuditQuery extends Placement {
  * @param blocksOf the networks and containers that the caller sees; only called if the filter needs them
  */
 export async function auditTest(
-  { user, request_id, networks = {}, within, containing }: AuditQuery,
+  { networks = {}, within, containing }: AuditQuery,
   blocksOf: () => readonly Block[],
 ): Promise<(recorded: Recorded) => boolean> {
   const isFiltered = Object.values<unknown>({ ...networks }).some((value) => value !== undefined);
   const [ids, matches] = [isFiltered ? new Set<string>() : undefined, matcherOf(networks)];
   if (ids) await new TimeSlicer().each(blocksOf(), (block) => matches(block) && ids.add(block.id));
   return ({ event }) => {
-    const origin = event as Partial<Readonly<Record<'actor' | 'request_id', string>>>;
-    if (user !== undefined && user !== (origin.actor ?? '')) return false;
-    if (request_id !== undefined && request_id !== origin.request_id) return false;
     if (ids && ![event, ...otherNetworksOf(event)].some(({ network = '' }) => ids.has(network))) return false;
     return isPlacedEvent(event, { within, containing });
   };

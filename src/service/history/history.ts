@@ -67,9 +67,9 @@ export class HistoryService {
 
   /** The audit log: who changed what and when, newest first. @throws PoolError `ambiguous_vrf` */
   async *audit(scope: Scope, filter: AuditQuery): AsyncGenerator<Recorded> {
-    const { action, resource, vrf, since, until, after } = filter;
+    const { action, resource, vrf, since, until, after, user: actor, request_id } = filter;
     const query: HistoryQuery = {
-      ...defined({ since, until, after }),
+      ...defined({ since, until, after, actor, request_id }),
       ...(action === undefined ? {} : { types: [ALIASES.get(action) ?? action] }),
       ...(resource === undefined ? defined({ vrf }) : resourceQuery(this.#visibility, scope, resource, vrf)),
     };

@@ -201,7 +201,16 @@ function needlesOf(query: HistoryQuery): string[] | undefined {
   return needles && mayMissReshapes ? [...needles, needle('type', 'networks_reshaped')] : needles;
 }
 
-function ownNeedlesOf({ ip, vm_id, types, network, about }: HistoryQuery): string[] | undefined {
+function ownNeedlesOf({
+  ip,
+  vm_id,
+  types,
+  network,
+  about,
+  actor = '',
+  request_id,
+}: HistoryQuery): string[] | undefined {
+  if (request_id !== undefined) return [needle('request_id', request_id)];
   if (ip !== undefined) return addressNeedles(ip);
   if (vm_id !== undefined) return spellingsOf(vm_id).map((spelling) => needle('vm_id', spelling));
   if (about) {
@@ -213,7 +222,8 @@ function ownNeedlesOf({ ip, vm_id, types, network, about }: HistoryQuery): strin
     ];
   }
   if (types) return types.map((type) => needle('type', type));
-  return network === undefined ? undefined : [needle('network', network)];
+  if (network !== undefined) return [needle('network', network)];
+  return actor === '' ? undefined : [needle('actor', actor)];
 }
 
 const needle = (field: string, text: string) => `"${field}":${JSON.stringify(text)}`;

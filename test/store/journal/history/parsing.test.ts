@@ -33,4 +33,15 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
     assert.deepEqual(read, events);
     assert.equal(parsed(), 0);
   });
+
+  it('gets only the records of the actor or the request that a search names', async (t) => {
+    const events = [1, 2, 3, 4].map((n) => eventOf('ip_released', n));
+    events[1].actor = 'b"ért';
+    events[2].request_id = 'r-2';
+    const { history, parsed } = await start(t, events);
+    assert.deepEqual(await found(history, { actor: 'b"ért' }), [2]);
+    assert.deepEqual(await found(history, { request_id: 'r-2' }), [3]);
+    assert.equal(parsed(), 2);
+    assert.deepEqual(await found(history, { actor: 'nobody', request_id: 'r-2' }), []);
+  });
 });
