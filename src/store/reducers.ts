@@ -85,8 +85,8 @@ export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
 /** What an export includes. What has ended by `now`, in milliseconds since 1970, is left out. */
 export interface ExportFilter {
   readonly now: number;
-  /** Whether to include a network, by its id. What belongs to none is included unless `isPartial`. */
-  readonly includes: (network: string) => boolean;
+  /** Whether to include a network, by its id and, unless it is deleted, its VRF. What belongs to none is included unless `isPartial`. */
+  readonly includes: (network: string, vrf?: string) => boolean;
   readonly isPartial?: boolean;
 }
 

@@ -1,4 +1,4 @@
-import type { Reducers } from '../../store/reducers.ts';
+import type { ExportFilter, Reducers } from '../../store/reducers.ts';
 import { exportText } from './export-text.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -36,15 +36,17 @@ export class Exports {
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
     return this.#transactions.readWhole(() => {
       const now = this.#transactions.now();
-      const ids = isPartial && only === undefined ? this.#visibleIds(scope, now, vrf) : undefined;
-      const includes = (id: string) => (only === undefined ? (ids?.has(id) ?? true) : id === only);
+      const includes = only === undefined ? this.#visibleNow(scope, now, vrf) : (id: string) => id === only;
       return exportText(this.#reducers.export({ now, includes, isPartial }));
     });
   }
 
-  #visibleIds(scope: Scope, now: number, vrf: string | undefined): Set<string> {
-    const ids = new Set(this.#visibility.blocks(scope, vrf).map(({ id }) => id));
+  /** A test for what a scope may see at this moment. It lists whole VRFs by name, because one may have 100,000 networks. */
+  #visibleNow(scope: Scope, now: number, vrf: string | undefined): ExportFilter['includes'] {
+    const vrfs = this.#visibility.vrfs(scope, vrf);
+    const whole = new Set<string | undefined>(vrfs.flatMap((each) => (each.only ? [] : each.vrf)));
+    const ids = new Set(vrfs.flatMap(({ only = [] }) => only.map(({ id }) => id)));
     for (const { network: id } of this.#visibility.deleted(scope, now, vrf)) ids.add(id);
-    return ids;
+    return (id, itsVrf) => whole.has(itsVrf) || ids.has(id);
   }
 }
