@@ -1,3 +1,4 @@
+import { finish, mapStepwise, type Steps } from '../collections/steps.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from './endpoints.ts';
 import type { Operation, Operations } from './operations/operation.ts';
 import { ErrorBody } from './schema.ts';
@@ -5,6 +6,8 @@ import { ErrorBody } from './schema.ts';
 // The OpenAPI 3.1 document, generated from the endpoint table that also validates requests.
 
 const OPERATIONS: Operations = { ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS };
+/** The cost of describing the operations of a path; see {@link Steps}. */
+const PATH = 400;
 
 const DESCRIPTIONS: Readonly<Record<number, string>> = {
   200: 'success',
@@ -31,7 +34,12 @@ const DESCRIPTIONS: Readonly<Record<number, string>> = {
  * @param root the path at which the reader reaches the service
  */
 export function openApiDocument(version: string, root = '/'): object {
-  const paths = Object.entries(OPERATIONS).map(([path, methods]) => [
+  return finish(describeApi(version, root));
+}
+
+/** As {@link openApiDocument}, in steps. */
+export function* describeApi(version: string, root: string): Steps<object> {
+  const paths = yield* mapStepwise(Object.entries(OPERATIONS), PATH, ([path, methods]) => [
     path,
     Object.fromEntries(
       Object.entries(methods).map(([method, operation]) => [method, describe(path, method, operation)]),

@@ -1,5 +1,5 @@
 import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { Handlers } from '../endpoints.ts';
 import { prefixOf } from '../prefix.ts';
 import { respondLarge } from '../respond.ts';
@@ -8,9 +8,8 @@ import { respondLarge } from '../respond.ts';
 export function openApiHandlers(version: string): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/openapi.json'>> {
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
-      const { openApiDocument } = await import('../../api/openapi.ts'); // large, and rarely requested
-      await nextSlice();
-      await respondLarge(ctx, 200, openApiDocument(version, prefixOf(ctx) || '/'));
+      const { describeApi } = await import('../../api/openapi.ts'); // large, and rarely requested
+      await respondLarge(ctx, 200, await new TimeSlicer().run(describeApi(version, prefixOf(ctx) || '/')));
     },
   };
 }

@@ -6,7 +6,9 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { exportOf } from '../../../src/pool/export.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
+import { Events } from '../../../src/service/history/events.ts';
 import { Containers } from '../../../src/service/networks/containers.ts';
+import { settled } from '../../support/manual-store.ts';
 import { SCOPE } from '../../support/service.ts';
 
 const MANY = 4000;
@@ -80,5 +82,24 @@ describe('the search for repeated hashes', () => {
     const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });
     new RepeatedHashes().find(counted).next();
     assert.ok(reads < 100, `${reads} reads`);
+  });
+});
+
+describe('a list of events', () => {
+  it('names its types to the history, and pauses inside a large commit', async () => {
+    const delivered = { position: '1', events: Array.from({ length: 5 * MANY }, () => ({ type: 'ip_allocated' })) };
+    const asked: unknown[] = [];
+    const history = {
+      positionBefore: () => undefined,
+      after: (_: unknown, where: unknown) => (asked.push(where), [delivered]),
+    };
+    const events = new Events({ history, visibility: new Visibility(new AddressSpace()) });
+    let tested = 0;
+    const where = events.where(SCOPE, { types: ['network_removed'] });
+    const listed = events.list(() => ++tested < 0, { after: '1', where }).next();
+    await settled();
+    assert.ok(tested > 0 && tested < 2 * MANY, `${tested} events`);
+    assert.equal((await listed).done, true);
+    assert.deepEqual([tested, asked], [5 * MANY, [{ types: ['network_removed'] }]]);
   });
 });

@@ -35,7 +35,8 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
   });
 
   it('gets only the records of the actor or the request that a search names', async (t) => {
-    const events = [1, 2, 3, 4].map((n) => eventOf('ip_released', n));
+    // The last one is an allocation, because the journal reads it in the background.
+    const events = [1, 2, 3, 4].map((n) => eventOf(n < 4 ? 'ip_released' : 'ip_allocated', n));
     events[1].actor = 'b"ért';
     events[2].request_id = 'r-2';
     const { history, parsed } = await start(t, events);
