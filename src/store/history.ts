@@ -76,7 +76,7 @@ export interface History {
    * a commit, written with a fixed width; in etcd, ids are keys of records and a position is the revision that put them.
    *
    * @param position undefined: from the oldest commit that is kept
-   * @param where may leave out whatever does not match
+   * @param where may leave out whatever does not match, or reduce an event of another type to its type
    * @throws PoolError `position_gone` when the history does not go back that far
    */
   after(position?: string, where?: Where): AsyncIterable<Delivered>;

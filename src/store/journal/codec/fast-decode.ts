@@ -3,11 +3,11 @@ import type { JournalRecord } from './format.ts';
 import type { Line } from './lines.ts';
 
 /*
- * Nearly every line of a large folder has the form of allocation-event.ts. A start reads these without JSON.parse, which
- * takes several times as long:
+ * Nearly every line of a large folder has the form of allocation-event.ts, perhaps with a MAC. A start and the history read these
+ * without JSON.parse, which takes several times as long:
  *
  *   {"type":"ip_allocated","network":"…","ip":"…","vm_id":"…","nic":"…"       then in any order, each at most once,
- *     ,"at":N  ,"actor":"…"  ,"request_id":"…"  ,"hostname":"…"  ,"requested":true  }      the first three always
+ *     ,"at":N  ,"actor":"…"  ,"request_id":"…"  ,"hostname":"…"  ,"mac":"…"  ,"requested":true  }      the first three always
  *
  * Texts are ASCII without escapes; numbers are whole, without a sign, and have at most 15 digits. Everything else is left to
  * JSON.parse: other types and families, and members such as `id`. Both read the same line to the same event.
@@ -21,6 +21,7 @@ const AT = literal(',"at":');
 const ACTOR = literal(',"actor":"');
 const REQUEST_ID = literal(',"request_id":"');
 const HOSTNAME = literal(',"hostname":"');
+const MAC = literal(',"mac":"');
 const REQUESTED = literal(',"requested":true');
 const SEQ = literal('{"seq":');
 const EVENT = literal(',"event":');
@@ -104,7 +105,7 @@ export class FastDecoder {
     if (vm_id === undefined || !this.#is(NIC)) return undefined;
     const nic = this.#repeated(this.#nic);
     if (nic === undefined) return undefined;
-    let at, actor, request_id, hostname, requested;
+    let at, actor, request_id, hostname, mac, requested;
     while (this.#bytes[this.#at] === COMMA) {
       // JSON.parse handles a member that occurs twice: the last one counts.
       let value: unknown;
@@ -112,14 +113,25 @@ export class FastDecoder {
       else if (actor === undefined && this.#is(ACTOR)) value = actor = this.#repeated(this.#actor);
       else if (request_id === undefined && this.#is(REQUEST_ID)) value = request_id = this.#repeated(this.#requestId);
       else if (hostname === undefined && this.#is(HOSTNAME)) value = hostname = this.#string();
+      else if (mac === undefined && this.#is(MAC)) value = mac = this.#string();
       else if (!requested && this.#is(REQUESTED)) value = requested = true as const;
       if (value === undefined) return undefined;
     }
     if (this.#bytes[this.#at] !== CLOSING_BRACE) return undefined;
     if (at === undefined || actor === undefined || request_id === undefined) return undefined;
     this.#at++;
-    const event: Mutable<AllocationEvent> = { type: 'ip_allocated', network, ip, vm_id, nic, at, actor, request_id };
+    const event: Mutable<AllocationEvent> & { mac?: string } = {
+      type: 'ip_allocated',
+      network,
+      ip,
+      vm_id,
+      nic,
+      at,
+      actor,
+      request_id,
+    };
     if (hostname !== undefined) event.hostname = hostname;
+    if (mac !== undefined) event.mac = mac;
     if (requested) event.requested = requested;
     return event;
   }

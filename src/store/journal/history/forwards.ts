@@ -7,6 +7,13 @@ import type { ByteRange } from './byte-ranges.ts';
 
 const NEWLINE = 0x0a;
 const CHUNK = 1 << 16;
+// The two ends of a record, which lie within so many bytes.
+const BEGINNING = /^\{"seq":(\d{1,15}),"event":\{"type":"(\w+)"/;
+const END = /\}(,"more":true)?,"g":(\d{1,15}),"crc":"[0-9a-f]{8}"\}$/;
+const END_BYTES = 80;
+
+/** The types of the events that a reader needs. It may get only the type of any other event. Undefined: all. */
+type Types = readonly string[] | undefined;
 
 /**
  * The commits of a journal after a record, oldest first. Stops at the first record that cannot be read or that leaves a gap;
@@ -15,10 +22,15 @@ const CHUNK = 1 << 16;
  * @param after number of the last record before the first commit
  * @param end where to stop: a line ends there
  */
-export async function* commitsAfter(handle: FileHandle, after: number, end: number): AsyncGenerator<JournalRecord[]> {
+export async function* commitsAfter(
+  handle: FileHandle,
+  after: number,
+  end: number,
+  types?: Types,
+): AsyncGenerator<JournalRecord[]> {
   let seq = after;
   let commit: JournalRecord[] = [];
-  for await (const record of recordsForwards(handle, await startBefore(handle, after, end), end)) {
+  for await (const record of recordsForwards(handle, await startBefore(handle, after, end), end, types)) {
     if (record.seq <= after) continue;
     if (record.seq !== seq + 1) return;
     seq = record.seq;
@@ -39,12 +51,13 @@ export async function* commitsIn(
   handle: FileHandle,
   after: number,
   size: number,
+  types?: Types,
 ): AsyncGenerator<JournalRecord[]> {
   const start = await startBefore(handle, after, size);
   for (const { from, end } of stretches) {
     let commit: JournalRecord[] = [];
     let last: number | undefined;
-    for await (const record of recordsForwards(handle, Math.max(from, start), Math.min(end, size))) {
+    for await (const record of recordsForwards(handle, Math.max(from, start), Math.min(end, size), types)) {
       if (last !== undefined && record.seq !== last + 1) throw positionGoneError();
       last = record.seq;
       if (record.seq > after) commit.push(record);
@@ -64,7 +77,12 @@ async function startBefore(handle: FileHandle, after: number, end: number): Prom
 }
 
 /** Skips what is no record: the header, and the rest of the line in which it begins. */
-async function* recordsForwards(handle: FileHandle, from: number, end: number): AsyncGenerator<JournalRecord> {
+async function* recordsForwards(
+  handle: FileHandle,
+  from: number,
+  end: number,
+  types?: Types,
+): AsyncGenerator<JournalRecord> {
   const decoder = new FastDecoder();
   let rest = Buffer.alloc(0);
   for (let position = from; position < end;) {
@@ -75,10 +93,21 @@ async function* recordsForwards(handle: FileHandle, from: number, end: number): 
     const data = Buffer.concat([rest, chunk.subarray(0, bytesRead)]);
     let start = 0;
     for (let line = data.indexOf(NEWLINE); line >= 0; line = data.indexOf(NEWLINE, start)) {
-      const record = recordIn(data.subarray(start, line), decoder);
+      const bytes = data.subarray(start, line);
+      const record = (types && outlineOf(bytes, types)) ?? recordIn(bytes, decoder);
       start = line + 1;
       if (record) yield record;
     }
     rest = data.subarray(start);
   }
+}
+
+/** A record with only the type of its event, which keeps its place in its commit; undefined: it has to be read. */
+function outlineOf(line: Buffer, wanted: readonly string[]): JournalRecord | undefined {
+  const [, seq, type] = BEGINNING.exec(line.toString('latin1', 0, END_BYTES)) ?? [];
+  if (type === undefined || wanted.includes(type)) return undefined;
+  const [, more, g] = END.exec(line.toString('latin1', Math.max(0, line.length - END_BYTES))) ?? [];
+  if (g === undefined) return undefined;
+  const record = { seq: Number(seq), event: { type }, g: Number(g) };
+  return more ? Object.assign(record, { more: true as const }) : record;
 }

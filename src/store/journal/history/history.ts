@@ -84,7 +84,8 @@ export class JournalHistory implements History {
     for (const base of bases.slice(first)) {
       if (base > seq) throw positionGoneError(); // one is missing before it
       const { stretches, last_seq = seq } = await this.#indexes.toRead(base, where, committed);
-      for await (const records of stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, stretches)) {
+      const commits = stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, stretches, where);
+      for await (const records of commits) {
         seq = records.at(-1)?.seq ?? seq;
         yield new Delivery(
           seq,
@@ -127,12 +128,12 @@ export class JournalHistory implements History {
     return formatPosition(Number(id) - 1);
   }
 
-  async *#readAfter(seq: number, base: number, committed: Committed, stretches: ToRead['stretches']) {
+  async *#readAfter(seq: number, base: number, committed: Committed, stretches: ToRead['stretches'], { types }: Where) {
     const handle = await this.#open(base);
     if (!handle) throw positionGoneError(); // deleted by retention
     try {
       const size = base === committed.base ? committed.bytes : (await handle.stat()).size;
-      yield* stretches ? commitsIn(stretches, handle, seq, size) : commitsAfter(handle, seq, size);
+      yield* stretches ? commitsIn(stretches, handle, seq, size, types) : commitsAfter(handle, seq, size, types);
     } finally {
       await handle.close();
     }

@@ -70,13 +70,14 @@ const ORIGIN = { at: 1_767_225_600_000, actor: 'token', request_id: 'r-1' };
 const COMMON: IpAllocated = { type: 'ip_allocated', network: 'n', ip: '10.0.0.2', vm_id: 'vm-1', nic: '', ...ORIGIN };
 
 describe('journal.FastDecoder', () => {
-  it('decodes allocations from the journal and from snapshots, with and without a host name', () => {
+  it('decodes allocations from the journal and from snapshots, with and without a host name and a MAC', () => {
     const form = new FastDecoder();
     const { at, actor, request_id, ...place } = COMMON;
     for (const known of [
       COMMON,
       { ...place, hostname: 'web', actor, request_id, at },
       { ...place, requested: true as const, actor, request_id, at },
+      { ...COMMON, mac: '02:00:00:00:00:01' },
       { ...COMMON, hostname: 'web', requested: true as const },
       COMMON,
     ]) {

@@ -34,6 +34,16 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
     assert.equal(parsed(), 0);
   });
 
+  it('gets only the types that a reader asks for, whose ids stay the same', async (t) => {
+    const events = ['ip_updated', 'ip_released', 'ip_updated', 'ip_allocated'].map(eventOf);
+    const { history, parsed } = await start(t, events);
+    const read = [];
+    for await (const delivered of history.after(undefined, { types: ['ip_released'] }))
+      read.push([delivered.events.length, history.idOf(delivered, 1), delivered.events[1]]);
+    assert.deepEqual(read, [[4, '2', events[1]]]);
+    assert.equal(parsed(), 1);
+  });
+
   it('gets only the records of the actor or the request that a search names', async (t) => {
     // The last one is an allocation, because the journal reads it in the background.
     const events = [1, 2, 3, 4].map((n) => eventOf(n < 4 ? 'ip_released' : 'ip_allocated', n));
