@@ -1,3 +1,4 @@
+import { joined } from '../collections/joined.ts';
 import { finish, type Steps } from '../collections/steps.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, parseCidr } from '../net/cidr.ts';
@@ -63,9 +64,7 @@ export class AddressSpace {
 
   /** All networks, in the order of {@link ./tree/network-order.ts}. */
   ordered(): Network[] {
-    const ordered: Network[] = [];
-    for (const vrf of this.tree.vrfs) for (const network of this.inVrf(vrf)) ordered.push(network);
-    return ordered;
+    return joined(this.tree.vrfs.map((vrf) => this.inVrf(vrf)));
   }
 
   /** What `capture` returns for each of some networks as they are now, however late it is read; see {@link NetworkViews}. */

@@ -1,3 +1,4 @@
+import { joined } from '../collections/joined.ts';
 import { attributesOf } from './allocation.ts';
 import { AllocationIds } from './allocation-id.ts';
 import { capture, captureContainers, type CapturedContainer } from './captured-network.ts';
@@ -29,7 +30,7 @@ export interface ExportFilter {
  */
 export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
   const networks = pool.ordered();
-  const containers = captureContainers(pool.tree.vrfs.flatMap((vrf) => pool.tree.inVrf(vrf)));
+  const containers = captureContainers(joined(pool.tree.vrfs.map((vrf) => pool.tree.inVrf(vrf))));
   const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
   const ids = new AllocationIds();
   /** Each section has its own view, so that nothing is kept of a network once the section has passed it. */

@@ -40,12 +40,16 @@ function viewResult({ job, at, actor, dry_run, counts, reason }: NonNullable<Job
   return { job, ended_at: new Date(at).toISOString(), actor, dry_run: dry_run ?? false, counts, error: reason ?? null };
 }
 
-function viewReport({ network, tenant = '', recent, expiring, ...stats }: NetworkReport): UseOfNetwork {
+function viewReport(report: NetworkReport): UseOfNetwork {
+  const { network, tenant = '', recent, expiring, total, allocated, available, cooling, reserved } = report;
   const { id, vrf, cidrText, settings } = network;
-  const { total, allocated, available, cooling, reserved } = stats;
   const capacity = Number(allocated + available + cooling);
   return {
-    ...{ network_id: id, vrf, cidr: cidrText, name: settings.name ?? '', tenant },
+    network_id: id,
+    vrf,
+    cidr: cidrText,
+    name: settings.name ?? '',
+    tenant,
     total: countOf(total),
     allocated: countOf(allocated),
     available: countOf(available),

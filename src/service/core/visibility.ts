@@ -1,4 +1,5 @@
 import { type InNetwork, TenantTable } from '../../access/tenant-table.ts';
+import { joined } from '../../collections/joined.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { sortStepwise } from '../../collections/stepwise-sort.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -36,9 +37,6 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
   address_taken: 'ip is not free: choose another',
   mac_taken: 'mac is in use: choose another',
 };
-
-/** Of one call, so that they fit on the stack. */
-const MAX_ARGUMENTS = 10_000;
 
 /** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
@@ -319,11 +317,4 @@ function seesAll({ networks, tenant }: Scope): boolean {
 
 function byAge(a: Block, b: Block): number {
   return a.created_at - b.created_at;
-}
-
-/** Ten times as fast as `Array.prototype.flat`. */
-function joined<T>(lists: readonly (readonly T[])[]): T[] {
-  if (lists.length <= MAX_ARGUMENTS) return ([] as T[]).concat(...lists);
-  const half = lists.length >>> 1;
-  return joined(lists.slice(0, half)).concat(joined(lists.slice(half)));
 }
