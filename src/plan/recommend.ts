@@ -34,7 +34,9 @@ const OF_RULES: Readonly<Partial<Record<RuleName, readonly [Kind, number]>>> = {
   oversized: ['resize', 30],
   empty_container: ['reclaim', 20],
 };
-const [ALLOCATE, CONSOLIDATE] = [80, 30] as const;
+const ALLOCATE = 80;
+/** The score of all {@link consolidations}. */
+export const CONSOLIDATE = 30;
 
 /** Networks are merged when they need at most this part of their addresses, in this time. */
 const USED = 8n;

@@ -1,7 +1,13 @@
 import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import { subjectOf } from '../../plan/check/finding.ts';
-import { consolidations, furtherNetwork, type Recommendation, recommendationOf } from '../../plan/recommend.ts';
+import {
+  CONSOLIDATE,
+  consolidations,
+  furtherNetwork,
+  type Recommendation,
+  recommendationOf,
+} from '../../plan/recommend.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type PlanStep, stepsOf } from '../../plan/steps.ts';
 import { findRoom } from '../../plan/surroundings.ts';
@@ -52,10 +58,10 @@ export class Recommendations {
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
     const slicer = new TimeSlicer(isAbandoned);
-    const open = await this.#open(scope, isAbandoned);
-    const additions = await slicer.filter(open, ({ kind }) => kind === 'allocate');
-    const further = new Set(additions.map(({ objects }) => objects[0]?.id));
-    for (const each of open) {
+    const found = (await this.#find(scope, isAbandoned)).filter((each) => !this.#isDismissed(each));
+    const further = new Set(found.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
+    for await (const each of this.#withConsolidations(scope, found, slicer)) {
+      if (this.#isDismissed(each)) continue;
       if (slicer.isDue(PLAN)) await slicer.pause();
       const plan = await this.#planOf(scope, each, pinned);
       // For a network that cannot grow, a further one is the advice.
@@ -79,13 +85,6 @@ export class Recommendations {
     });
   }
 
-  async #open(scope: Scope, isAbandoned: () => boolean): Promise<Recommendation[]> {
-    const slicer = new TimeSlicer(isAbandoned);
-    const all = await this.#all(scope, isAbandoned);
-    const open = await slicer.filter(all, (each) => !this.#isDismissed(each));
-    return slicer.sort(open, (a, b) => b.score - a.score);
-  }
-
   #isDismissed({ id, facts }: Recommendation): boolean {
     return this.#options.system.dismissals.get(id)?.facts === facts;
   }
@@ -96,7 +95,12 @@ export class Recommendations {
    * @throws PoolError `recommendation_not_found`
    */
   async dismiss(scope: Scope, id: string, reason: string): Promise<void> {
-    const [found] = await new TimeSlicer().filter(await this.#all(scope, () => false), (each) => each.id === id);
+    let found: Recommendation | undefined;
+    for await (const each of this.#withConsolidations(scope, await this.#find(scope), new TimeSlicer())) {
+      if (each.id !== id) continue;
+      found = each;
+      break;
+    }
     if (!found || this.#isDismissed(found)) {
       const shown = id.slice(0, 128);
       const text = `Recommendation ${shown} not found: see ippool recommendation list`;
@@ -108,20 +112,36 @@ export class Recommendations {
     ]);
   }
 
-  async #all(scope: Scope, isAbandoned: () => boolean): Promise<Recommendation[]> {
-    const { checks, transactions, visibility, realized } = this.#options;
+  /** Merges the consolidations into a list, by score. They are made as they are read, because a large site has tens of thousands. */
+  async *#withConsolidations(
+    scope: Scope,
+    others: readonly Recommendation[],
+    slicer: TimeSlicer,
+  ): AsyncGenerator<Recommendation> {
+    const { transactions, visibility, realized } = this.#options;
+    const sorted = await slicer.sort(others, (a, b) => b.score - a.score);
+    yield* sorted.filter(({ score }) => score >= CONSOLIDATE);
+    function* current() {
+      // One that a split, merge, or move has replaced is being emptied.
+      for (const each of visibility.ordered(scope)) if (visibility.find(scope, each.id) === each) yield each;
+    }
+    for (const each of consolidations(current(), transactions.now())) {
+      if (each?.objects.every(({ id }) => !realized.has(id))) yield each;
+      if (slicer.isDue(each ? 4 * COMPARE : COMPARE)) await slicer.pause();
+    }
+    yield* sorted.filter(({ score }) => score < CONSOLIDATE);
+  }
+
+  /** The recommendations that follow from a check: at most a thousand for each of its rules. */
+  async #find(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
+    const { checks, visibility } = this.#options;
     const { findings } = await checks.run(scope, {}, isAbandoned);
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
-    const networks = visibility.ordered(scope);
     const slicer = new TimeSlicer(isAbandoned);
-    for (const each of consolidations(networks, transactions.now())) {
-      if (each?.objects.every(({ id }) => !realized.has(id))) found.push(each);
-      if (slicer.isDue(each ? 4 * COMPARE : COMPARE)) await slicer.pause();
-    }
     // What is free in a container depends on networks that a limited scope does not see.
     if (isLimited(scope)) return found;
-    for (const network of await slicer.filter(networks, ({ id }) => nearlyFull.has(id))) {
+    for (const network of await slicer.filter(visibility.ordered(scope), ({ id }) => nearlyFull.has(id))) {
       found.push(...(await this.#further(network)));
       if (slicer.isDue(PLAN)) await slicer.pause();
     }
