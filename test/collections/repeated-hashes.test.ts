@@ -52,10 +52,12 @@ describe('RepeatedHashes', () => {
 
   it('looks at all lists only for a new hash, and then once', () => {
     const hashes = new RepeatedHashes();
-    const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index)));
+    const EACH = 250;
+    const valuesOf = (index: number) => Array.from({ length: EACH }, (_, n) => 1000 + EACH * index + n);
+    const lists = Array.from({ length: LISTS }, (_, index) => listOf(valuesOf(index)));
     const workAfter = (values: readonly number[]) => finish(hashes.find([listOf(values), ...lists])).work;
     workAfter([1]);
-    const passes = [workAfter([1]), workAfter([2])].map((work) => Math.round(work / 401));
+    const passes = [workAfter([1]), workAfter([2])].map((work) => Math.round(work / (LISTS * EACH)));
     assert.deepEqual(passes, [0, 1]);
   });
 
