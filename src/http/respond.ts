@@ -45,7 +45,7 @@ export function respondText(ctx: Context, type: string, pieces: Iterable<string>
 }
 
 /** Serves other requests between two pieces. */
-async function* inTurns(pieces: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string> {
+async function* inTurns<T>(pieces: Iterable<T> | AsyncIterable<T>): AsyncGenerator<T> {
   for await (const piece of pieces) {
     yield piece;
     await nextSlice();
@@ -56,7 +56,7 @@ async function* inTurns(pieces: Iterable<string> | AsyncIterable<string>): Async
 export function respondParts(ctx: Context, status: number, parts: readonly Buffer[]): void {
   ctx.status = status;
   ctx.type = 'json';
-  ctx.body = Readable.from(parts);
+  ctx.body = Readable.from(inTurns(parts));
   ctx.length = parts.reduce((sum, part) => sum + part.length, 0);
 }
 

@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import type { Readable } from 'node:stream';
+import { it } from 'node:test';
+import type { Context } from 'koa';
+import { respondParts } from '../../src/http/respond.ts';
+
+it('serves other requests between the parts of a response, however fast its client reads', async () => {
+  const ctx = {} as Context;
+  respondParts(ctx, 200, [Buffer.from('['), Buffer.from('1'), Buffer.from(']')]);
+  const order: string[] = [];
+  setImmediate(() => order.push('other'));
+  for await (const part of ctx.body as Readable) order.push(String(part));
+  assert.deepEqual(order, ['[', 'other', '1', ']']);
+});
