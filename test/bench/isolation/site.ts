@@ -59,6 +59,8 @@ export async function startSite(servers: Servers, site: Site): Promise<SiteServe
     HOOKS,
     '--netbox',
     '--ovn',
+    '--webhook-allow',
+    '127.0.0.1',
     '--compact-bytes',
     String(compacts ? bytes + BEFORE_COMPACTION : 2 ** 40),
     ...(issuer?.args ?? []),

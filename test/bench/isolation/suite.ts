@@ -70,7 +70,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
   };
 
   const growth = isChosen(GROWTH)
-    ? await attempt(GROWTH, (servers) => measureGrowth(servers, { networks }, rounds, quick ? 1 : 100))
+    ? await attempt(GROWTH, (servers) => measureGrowth(servers, { networks }, rounds, quick ? 1 : 50))
     : undefined;
   const inputs = isChosen(INPUTS)
     ? await attempt(INPUTS, (servers) => measureInputs(servers, samplesOf, share, progress))

@@ -361,6 +361,11 @@ function settingSamples(part: Part): Samples {
     await listen();
     return { webhook: (await call(door, 'POST', '/webhooks', webhook())).id };
   };
+  const requireResent = async (door: Door) => {
+    const { sent, problem } = await call<{ sent: number; problem: unknown }>(door, 'POST', '/webhooks/failing/resend');
+    await door.call('DELETE', '/webhooks/failing');
+    if (sent > 0 || problem !== null) throw new Error(`some events were left: ${JSON.stringify(problem)}`);
+  };
   return {
     ...Object.fromEntries(pairs),
     'POST /api/v1/providers': [{ body: () => ({ name: 'pushing', type: 'push' }) }],
@@ -368,9 +373,7 @@ function settingSamples(part: Part): Samples {
     'POST /api/v1/freezes/lift': [{ body: () => ({}) }],
     'POST /api/v1/webhooks': [{ prepare: listen, body: webhook }],
     'POST /api/v1/webhooks/{webhook}/test': [{ prepare: subscribed }],
-    'POST /api/v1/webhooks/{webhook}/resend': [
-      { path: { webhook: 'failing' }, cleanUp: (door) => door.call('DELETE', '/webhooks/failing') },
-    ],
+    'POST /api/v1/webhooks/{webhook}/resend': [{ path: { webhook: 'failing' }, cleanUp: requireResent }],
     'DELETE /api/v1/webhooks/{webhook}': [{ prepare: subscribed }],
   };
 }
