@@ -204,7 +204,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, tokens, hosts, quotas };
   const allocations = new Allocations(allocating);
   const events = new Events({ feed, history: store.history, transactions, visibility });
-  const changes = new SerialChanges(store, transactions);
+  const changes = new SerialChanges(store, transactions, options.heapShare);
   const listing = new Listing(allocating);
   const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
   const networks = new Networks({ pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { startServer } from '../support/server.ts';
 
-it('refuses new networks before its heap is full, and still serves hooks and backups, also after a restart', async (t) => {
+it('refuses new networks and observations before its heap is full, and still serves hooks and backups, also after a restart', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'ippool-heap-'));
   const start = () => startServer({ args: ['--data', data], env: { NODE_OPTIONS: '--max-old-space-size=128' } });
   let server = await start();
@@ -32,6 +32,16 @@ it('refuses new networks before its heap is full, and still serves hooks and bac
   assert.match(response.text, /--max-old-space-size/);
   assert.ok(carved >= 10_000, `only ${carved} networks`);
   t.diagnostic(`${carved} networks`);
+
+  const push = (id: string) => {
+    const listings = [{ kind: 'vm', complete: true, resources: [{ kind: 'vm', id }] }];
+    return post('/discovery/observations', { provider: 'pushed', listings });
+  };
+  // Another garbage collection may have made some room.
+  for (let attempt = 0; (await push(`vm-${attempt}`)).status !== 507; attempt++) {
+    assert.ok(attempt < 20, 'observations are still accepted');
+    await carve();
+  }
 
   for (const vm_id of ['before', 'after']) {
     if (vm_id === 'after') {

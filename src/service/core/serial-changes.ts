@@ -2,6 +2,7 @@ import { Mutex } from 'async-mutex';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
+import { refuseGrowth } from './heap-limit.ts';
 import type { Scope } from './scope.ts';
 import type { Transactions } from './transactions.ts';
 
@@ -19,9 +20,12 @@ const ATTEMPTS = 16;
 export class SerialChanges {
   readonly #store: Store;
   readonly #transactions: Transactions;
+  readonly #heapShare: (() => number) | undefined;
   readonly #mutex = new Mutex();
 
-  constructor(store: Store, transactions: Transactions) {
+  /** @param heapShare see {@link refuseGrowth} */
+  constructor(store: Store, transactions: Transactions, heapShare?: () => number) {
+    this.#heapShare = heapShare;
     this.#store = store;
     this.#transactions = transactions;
   }
@@ -41,6 +45,7 @@ export class SerialChanges {
         await this.#transactions.latest();
         const events = decide({ at: this.#transactions.now(), actor, request_id: requestId });
         if (events.length === 0) return events;
+        if (this.#heapShare) refuseGrowth(events, this.#heapShare);
         try {
           await this.#store.commit(events);
           return await this.#transactions.readWhole(() => events); // they are applied after a large commit before them
