@@ -84,7 +84,9 @@ export class HoursOfUse {
     }
     if (after !== this.#after || this.#recent.size > MAX_SELECTIONS) this.#recent.clear();
     this.#after = after;
-    const key = within ? JSON.stringify([[...within.networks], [...within.vrfs]]) : '';
+    const key = within
+      ? JSON.stringify([within.networks, within.vrfs].map((map) => [[...map.keys()], [...map.values()]]))
+      : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
     const [end, state] = await transactions.readWhole(() => [position(), stateOf()] as const);
     await this.#continue(recent, end, within).catch((error: unknown) => {

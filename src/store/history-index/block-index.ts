@@ -9,12 +9,18 @@ export type StoredPlaces = readonly (readonly [
   networks: readonly (readonly [network: string, blocks: number[]])[],
 ])[];
 
+interface VrfBlocks {
+  readonly networks: Map<string, number[]>;
+  /** Those of all its networks, so that a search for a whole VRF need not visit each. */
+  readonly all: Set<number>;
+}
+
 /**
  * In which blocks of a part of the history each network has events. What a block is, the part decides: some of its bytes, a record,
  * or a chunk. So a search for few networks takes as long as these have events, whatever happens in all others.
  */
 export class BlockIndex {
-  readonly #vrfs = new Map<string, Map<string, number[]>>();
+  readonly #vrfs = new Map<string, VrfBlocks>();
 
   constructor(stored: StoredPlaces = []) {
     this.load(stored);
@@ -22,7 +28,13 @@ export class BlockIndex {
 
   /** Adds networks that it does not have yet. */
   load(stored: StoredPlaces): void {
-    for (const [vrf, networks] of stored) for (const [id, blocks] of networks) this.#networksOf(vrf).set(id, blocks);
+    for (const [vrf, loaded] of stored) {
+      for (const [id, blocks] of loaded) {
+        const { networks, all } = this.#blocksOf(vrf);
+        networks.set(id, blocks);
+        for (const block of blocks) all.add(block);
+      }
+    }
   }
 
   /** Call it in the order of the blocks. @param last if the event extends over several blocks */
@@ -33,16 +45,19 @@ export class BlockIndex {
   }
 
   #add(network: string, vrf: string, first: number, last: number): void {
-    const networks = this.#networksOf(vrf);
+    const { networks, all } = this.#blocksOf(vrf);
     let blocks = networks.get(network);
     if (!blocks) networks.set(network, (blocks = []));
-    for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) blocks.push(block);
+    for (let block = Math.max(first, (blocks.at(-1) ?? -1) + 1); block <= last; block++) {
+      blocks.push(block);
+      all.add(block);
+    }
   }
 
-  #networksOf(vrf: string): Map<string, number[]> {
-    let networks = this.#vrfs.get(vrf);
-    if (!networks) this.#vrfs.set(vrf, (networks = new Map<string, number[]>()));
-    return networks;
+  #blocksOf(vrf: string): VrfBlocks {
+    let blocks = this.#vrfs.get(vrf);
+    if (!blocks) this.#vrfs.set(vrf, (blocks = { networks: new Map(), all: new Set() }));
+    return blocks;
   }
 
   /**
@@ -54,9 +69,10 @@ export class BlockIndex {
     if (only === undefined && !within) return undefined;
     const counts = (since?: number) => since !== undefined && since <= to;
     const found = new Set<number>();
-    for (const [vrf, networks] of this.#vrfs) {
+    for (const [vrf, { networks, all }] of this.#vrfs) {
       const isWhole = !within || counts(within.vrfs.get(vrf));
-      const ids = only !== undefined ? [only] : isWhole ? networks.keys() : within.networks.keys();
+      if (isWhole && only === undefined) for (const block of all) found.add(block);
+      const ids = only !== undefined ? [only] : isWhole ? [] : within.networks.keys();
       for (const id of ids)
         if (isWhole || counts(within.networks.get(id))) for (const block of networks.get(id) ?? []) found.add(block);
     }
@@ -66,16 +82,16 @@ export class BlockIndex {
   /** How many numbers it has: eight bytes each, at most. */
   get size(): number {
     let size = 0;
-    for (const networks of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
+    for (const { networks } of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
     return size;
   }
 
   /** Each network alone, for {@link load}. */
   *[Symbol.iterator](): Generator<StoredPlaces[number]> {
-    for (const [vrf, networks] of this.#vrfs) for (const network of networks) yield [vrf, [network]];
+    for (const [vrf, { networks }] of this.#vrfs) for (const network of networks) yield [vrf, [network]];
   }
 
   stored(): StoredPlaces {
-    return [...this.#vrfs].map(([vrf, networks]) => [vrf, [...networks]]);
+    return [...this.#vrfs].map(([vrf, { networks }]) => [vrf, [...networks]]);
   }
 }

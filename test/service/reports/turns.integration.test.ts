@@ -8,6 +8,7 @@ import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 import { Events } from '../../../src/service/history/events.ts';
 import { Containers } from '../../../src/service/networks/containers.ts';
+import { BlockIndex } from '../../../src/store/history-index/block-index.ts';
 import { settled } from '../../support/manual-store.ts';
 import { SCOPE } from '../../support/service.ts';
 
@@ -101,5 +102,18 @@ describe('a list of events', () => {
     assert.ok(tested > 0 && tested < 2 * MANY, `${tested} events`);
     assert.equal((await listed).done, true);
     assert.deepEqual([tested, asked], [5 * MANY, [{ types: ['network_removed'] }]]);
+  });
+});
+
+describe('the index of a part of the history', () => {
+  it('finds the blocks of a whole VRF without reading those of each network', () => {
+    let reads = 0;
+    const blocks = new Proxy([1, 5], { get: (target, name) => (reads++, Reflect.get(target, name)) });
+    const index = new BlockIndex([['blue', [['n-1', blocks]]]]);
+    index.add({ type: 'ip_allocated', network: 'n-2', vrf: 'blue' }, 6, 7);
+    index.add({ type: 'ip_allocated', network: 'n-3', vrf: 'red' }, 8);
+    reads = 0;
+    assert.deepEqual(index.find({ within: { networks: new Map(), vrfs: new Map([['blue', 0]]) } }), [1, 5, 6, 7]);
+    assert.equal(reads, 0);
   });
 });
