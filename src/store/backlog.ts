@@ -9,7 +9,7 @@ const SMALL = 8;
  * unless a commit is large. The work of that one runs in slices, and later work queues behind it.
  */
 export class Backlog {
-  #queue: (Steps | (() => void))[] = [];
+  readonly #queue: (Steps | (() => void))[] = [];
   #pending: Promise<void> | undefined;
 
   /** Resolves when the backlog is empty; undefined: it is. */
@@ -33,13 +33,14 @@ export class Backlog {
   async #run(done: () => void): Promise<void> {
     const slicer = new TimeSlicer();
     await slicer.pause();
-    // The loop also visits what is added meanwhile.
-    for (const work of this.#queue) {
-      if (typeof work === 'function') work();
-      else await slicer.run(work);
-      if (slicer.isDue(SMALL)) await slicer.pause();
+    // Each round does what has arrived during the previous one. Its slices are twice as long, so that it catches up under any load.
+    for (let weight = 1; this.#queue.length > 0; weight /= 2) {
+      for (const work of this.#queue.splice(0)) {
+        if (typeof work === 'function') work();
+        else await slicer.run(work, weight);
+        if (slicer.isDue(SMALL * weight)) await slicer.pause();
+      }
     }
-    this.#queue = [];
     this.#pending = undefined;
     done();
   }

@@ -27,4 +27,15 @@ describe('Backlog', () => {
     assert.deepEqual(done, ['a begins', 'a ends', 'short', 'b begins', 'b ends', 'during a', 'during b']);
     assert.equal(backlog.pending, undefined);
   });
+
+  it('ends although more work arrives in each turn than one slice takes', async () => {
+    const backlog = new Backlog();
+    backlog.add([Infinity][Symbol.iterator]());
+    let [added, done] = [0, 0];
+    for (let turn = 0; turn < 100 && backlog.pending; turn++) {
+      for (let count = 0; count < 1000; count++, added++) backlog.after(() => done++);
+      await new Promise(setImmediate);
+    }
+    assert.deepEqual([backlog.pending, done], [undefined, added]);
+  });
 });
