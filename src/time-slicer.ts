@@ -18,6 +18,13 @@ export function nextSlice(): Promise<void> {
   });
 }
 
+/** As {@link nextSlice}, ahead of all other jobs: for work that hooks are waiting for. */
+export function nextUrgentSlice(): Promise<void> {
+  return new Promise((resolve) => {
+    if (waiting.unshift(resolve) === 1) setImmediate(continueNext);
+  });
+}
+
 function continueNext(): void {
   waiting.shift()?.();
   if (waiting.length > 0) setImmediate(continueNext);

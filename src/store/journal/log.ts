@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { finish, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextUrgentSlice } from '../../time-slicer.ts';
 import type { Backlog } from '../backlog.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { AppendFile } from './file.ts';
@@ -129,7 +129,7 @@ export class Log {
     const pieces: Buffer[] = [];
     let [seq, crc] = [this.#seq, this.#crc];
     for (const piece of this.#encode(commits)) {
-      if (pieces.length > 0) await nextSlice(); // an import has tens of thousands of events
+      if (pieces.length > 0) await nextUrgentSlice(); // reads are served meanwhile, but all later commits wait
       pieces.push(piece.bytes);
       [seq, crc] = [piece.seq, piece.crc];
     }

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import { describe, it } from 'node:test';
+import { AppendFile } from '../../../src/store/journal/file.ts';
+import { Log } from '../../../src/store/journal/log.ts';
+import { nextSlice } from '../../../src/time-slicer.ts';
+import { Place } from './place.ts';
+
+describe('journal.Log', () => {
+  it('encodes a large batch ahead of other long work, because every later commit waits for it', async (t) => {
+    const { dir } = await Place.make(t);
+    await mkdir(dir);
+    const log = await Log.create(dir, 0, 0, 'now');
+    t.after(() => log.close());
+    let slices = 0;
+    const others = Promise.all([1, 2, 3].map(() => nextSlice().then(() => slices++)));
+    const slicesBeforeWrite: number[] = [];
+    t.mock.method(AppendFile.prototype, 'append', () => Promise.resolve(slicesBeforeWrite.push(slices)));
+    await log.append([{ events: Array.from({ length: 3000 }, (_, at) => ({ type: 'time_told', at })) }]);
+    await others;
+    assert.deepEqual(slicesBeforeWrite, [0]);
+  });
+});
