@@ -46,6 +46,8 @@ const RING_EVENTS = 65_536;
 const START = formatPosition(0);
 /** Deliveries to one listener between two turns of the event loop. */
 const TURN = 64;
+/** A delivery with more events takes each listener a slice of its own: there may be hundreds, such as one for each agent. */
+const MANY_EVENTS = 500;
 
 /**
  * Passes live deliveries to listeners, and lets each continue after a position:
@@ -259,6 +261,8 @@ class Cursor implements Subscription {
   }
 
   async #receive(delivered: Delivered): Promise<void> {
+    if (delivered.events.length > MANY_EVENTS) await nextSlice();
+    if (!this.#isOpen) return;
     try {
       await this.#listener.receive(delivered);
     } catch (error) {

@@ -204,4 +204,17 @@ describe('service.feed', () => {
       for (const { seen, from } of listeners) assert.deepEqual(seen, upTo(committed, from + 1), `seed ${seed}`);
     }
   });
+
+  it('gives a large commit to only one listener in each turn of the event loop', async () => {
+    const { feed, store } = await site();
+    const listeners = [noting(), noting(), noting()];
+    for (const { listener } of listeners) feed.subscribe(listener);
+    await store.commit(upTo(5000).map(event));
+    const served = new Set<number>();
+    for (let turn = 0; turn < 10; turn++) {
+      served.add(listeners.filter(({ seen }) => seen.length > 0).length);
+      await settled();
+    }
+    assert.deepEqual([...served], [0, 1, 2, 3]);
+  });
 });
