@@ -20,7 +20,7 @@ const RING_SIZE = 10_000;
 /** Stores nothing on disk: for a trial, and for tests. All data is lost when the process ends. */
 export class MemoryStore implements Store {
   readonly backlog = new Backlog();
-  readonly #history = new Ring();
+  readonly #history = new Ring(this.backlog);
   #deliver: Deliver | undefined;
 
   /** The last 10,000 events. */
@@ -64,7 +64,13 @@ interface Slot {
 /** The newest events, each in the slot of its number: the event 10,000 later replaces it. */
 class Ring implements History {
   readonly #slots: Slot[] = [];
+  readonly #backlog: Backlog;
   #seq = 0;
+
+  /** @param backlog readers wait for it, or they would learn of positions that the feed has not reached */
+  constructor(backlog: Backlog) {
+    this.#backlog = backlog;
+  }
 
   /** Number of the newest event; 0 when there is none. */
   get seq(): number {
@@ -77,6 +83,7 @@ class Ring implements History {
   }
 
   async *search(query: HistoryQuery): AsyncIterable<Recorded> {
+    while (this.#backlog.pending) await this.#backlog.pending;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
     for (let seq = Math.min(this.#seq, before - 1); seq > Math.max(0, this.#seq - RING_SIZE); seq--) {
       const event = this.#slots[(seq - 1) % RING_SIZE]?.event;
@@ -85,6 +92,7 @@ class Ring implements History {
   }
 
   async *after(position?: string): AsyncIterable<Delivered> {
+    while (this.#backlog.pending) await this.#backlog.pending;
     const { seq: end } = this;
     for (
       let seq = position === undefined ? Math.max(0, end - RING_SIZE) : (parsePosition(position) ?? -1);
