@@ -66,8 +66,9 @@ export class Listing {
     scope: Scope,
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
   ): Promise<LocatedAllocation> {
-    await this.#transactions.latest();
-    const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
+    const resolve = () => this.#forwarding.resolve(scope, { network: text, vrf, owner }).network;
+    await this.#transactions.latestIn(() => [resolve()]);
+    const network = resolve();
     const allocation = this.#visibility.ofOwner(scope, network, ownerForHook(network, owner));
     if (!allocation || this.#isOver(allocation)) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
     return { network, allocation };

@@ -144,6 +144,22 @@ export class Transactions {
     return this.readWhole(() => this.local());
   }
 
+  /**
+   * As {@link latest}, before a lookup. It waits for a large commit only if that may change one of the networks to be read.
+   *
+   * @param networks may throw, because a network is missing while an import replaces it
+   */
+  async latestIn(networks: () => readonly Network[]): Promise<void> {
+    await this.catchUp();
+    if (!this.#backlog) return;
+    try {
+      if (!this.#inFlight.before(networks(), [])) return;
+    } catch (error) {
+      if (!(error instanceof PoolError)) throw error;
+    }
+    await this.latest();
+  }
+
   /** As {@link latest}, before a {@link commit}. That waits for a large commit only if it is in the same network. */
   async catchUp(): Promise<void> {
     await this.#store.barrier();

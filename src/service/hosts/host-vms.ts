@@ -37,7 +37,10 @@ export class HostVms {
   }
 
   async get(scope: Scope, host: string, vmId: string): Promise<LocalVm> {
-    await this.#options.transactions.latest();
+    const { transactions, finder } = this.#options;
+    // A large commit ends with its holds, so the VM may have one in any network that the host serves.
+    const networks = () => [...this.#local(scope, host).served.all, ...finder.networksOf(scope, { vmId })];
+    await transactions.latestIn(networks);
     return this.#local(scope, host).get(vmId);
   }
 

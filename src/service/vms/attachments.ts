@@ -70,7 +70,7 @@ export class Attachments {
   /** @throws PoolError `allocation_not_found` */
   async addresses(scope: Scope, { vmId, key, description }: Attachment): Promise<VmAddress[]> {
     const { finder, transactions } = this.#options;
-    await transactions.latest();
+    await transactions.latestIn(() => finder.networksOf(scope, { vmId }));
     const addresses = addressesOf(finder.assemble(vmId, finder.visible(scope, { vmId })), key);
     if (addresses.length > 0) return addresses;
     throw new PoolError('allocation_not_found', `No address is allocated on ${description}: restart the container`);

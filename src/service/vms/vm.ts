@@ -5,6 +5,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from './realms.ts';
@@ -73,6 +74,11 @@ export class VmFinder {
       .ofVm(vmId)
       .filter(({ network }) => (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network))
       .sort(byAddress);
+  }
+
+  /** The networks in which a VM has an allocation, on any host. */
+  networksOf(scope: Scope, reference: VmReference): Network[] {
+    return this.onAnyHost(scope, reference).map(({ network }) => network);
   }
 
   /** The address that the same NIC has in the other network of a renumbering, whether or not a scope may see it. */

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import request from 'supertest';
+import type { Steps } from '../../../src/collections/steps.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { createTestApp } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { ipOf, isPending, requestOf, SCOPE } from '../../support/service.ts';
+
+const MANY = 600;
+const MAC = '52:54:00:00:00:01';
+
+/** A service in memory. The host `hv1` serves the network `default`, and `hv2` serves `large`. */
+async function start(t: TestContext) {
+  const store = new MemoryStore();
+  const app = await createTestApp({ store, cidr: '10.0.0.0/24', unique_mac: true });
+  const api = request(app.handler);
+  const added = await api.post('/api/v1/networks').send({ name: 'large', cidr: '10.1.0.0/20', unique_mac: true });
+  const large = app.pool.network(added.body.id);
+  for (const [host, network] of Object.entries({ hv1: 'default', hv2: 'large' })) {
+    const bindings = [{ networks: [network] }];
+    await app.hosts.report(SCOPE, host, { bindings, problems: [], confirmed: [], recoveredFrom: undefined });
+  }
+  let isStopped = true;
+  t.after(() => (isStopped = false));
+  /** Applies half of a commit in `large`. @returns a function that applies the rest */
+  const applyHalf = async () => {
+    function* stopping(steps: Steps): Steps {
+      for (const cost of steps) {
+        while (isStopped && large.count === MANY / 2) yield Infinity;
+        yield cost;
+      }
+    }
+    const add = store.backlog.add.bind(store.backlog);
+    store.backlog.add = (steps) => add(stopping(steps));
+    const requests = Array.from({ length: MANY }, (_, n) => requestOf(`vm-${n}`, { network: 'large' }));
+    const allocated = app.allocations.allocateAll(SCOPE, requests);
+    while (large.count < MANY / 2) await settled();
+    return () => {
+      isStopped = false;
+      return allocated;
+    };
+  };
+  return { ...app, store, api, applyHalf };
+}
+
+describe('while half of a large commit is applied', () => {
+  it('a hook in another network allocates, looks up, and releases', async (t) => {
+    const { api, applyHalf } = await start(t);
+    await applyHalf();
+    await api.get('/api/v1/ip/web').expect(404);
+    const { body } = await api.post('/api/v1/ip/allocate').send({ vm_id: 'web' }).expect(201);
+    await api.post('/api/v1/ip/allocate').send({ vm_id: 'web' }).expect(200);
+    assert.equal((await api.get('/api/v1/ip/web').expect(200)).body.ip, body.ip);
+    await api.delete('/api/v1/ip/release/web?network=*').expect(200);
+    await api.get('/api/v1/ip/web').expect(404);
+  });
+
+  it('a VM in another network is declared, read, and deleted', async (t) => {
+    const { api, applyHalf } = await start(t);
+    await applyHalf();
+    const nics = [{ name: 'eth0', networks: ['default'] }];
+    await api.put('/api/v1/vms/web').send({ nics }).expect(201);
+    await api.get('/api/v1/vms/web').expect(200);
+    assert.ok((await api.delete('/api/v1/vms/web')).ok);
+  });
+
+  it('an agent of another network starts, reads, and releases a VM', async (t) => {
+    const { api, applyHalf } = await start(t);
+    await applyHalf();
+    const path = '/api/v1/hosts/hv1/vms/web';
+    const { body } = await api.put(path).send({ reason: 'start', nics: [{ mac: MAC, networks: ['default'] }] });
+    assert.equal(body.dhcp.length, 1);
+    assert.deepEqual((await api.get(path).expect(200)).body.dhcp, body.dhcp);
+    assert.deepEqual((await api.delete(path).expect(200)).body.dhcp, []);
+  });
+
+  it('CNI adds, checks, and deletes in another network', async (t) => {
+    const { api, applyHalf } = await start(t);
+    await applyHalf();
+    const call = (command: string, more = {}) =>
+      api
+        .post(`/cni/v1/${command}`)
+        .set({ 'CNI-Host': 'node', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' })
+        .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'default' }, ...more });
+    const { body } = await call('ADD').expect(200);
+    await call('CHECK', { prevResult: body }).expect(204);
+    await call('STATUS').expect(204);
+    await call('DEL').expect(204);
+  });
+
+  it('lookups in its own network wait for the rest, and so does one in a network that is unknown', async (t) => {
+    const { listing, vmDirectory, hostVms, applyHalf } = await start(t);
+    const applyRest = await applyHalf();
+    const owner = { vm_id: `vm-${MANY - 1}`, nic: '' };
+    const last = listing.get(SCOPE, { network: 'large', owner });
+    const unknown = assert.rejects(listing.get(SCOPE, { network: 'unknown', owner }), { code: 'network_not_found' });
+    const all = [last, unknown, vmDirectory.get(SCOPE, { vmId: 'vm-0' }), hostVms.get(SCOPE, 'hv2', 'web')];
+    assert.ok(await isPending(Promise.race(all)));
+    const ips = (await applyRest()).map(ipOf);
+    await Promise.all(all);
+    assert.equal(ipOf(await last), ips.at(-1));
+  });
+
+  it('the history in memory has no position that the feed would refuse', async (t) => {
+    const { store, feed, allocations, applyHalf } = await start(t);
+    const before = feed.position;
+    const applyRest = await applyHalf();
+    await allocations.allocate(SCOPE, requestOf('web'));
+    const resumeAfterEach = async () => {
+      const sizes: number[] = [];
+      for await (const { position, events } of store.history.after(before)) {
+        await feed.reached(position);
+        sizes.push(events.length);
+      }
+      return sizes;
+    };
+    const [sizes] = await Promise.all([resumeAfterEach(), settled().then(applyRest)]);
+    assert.deepEqual(sizes, [MANY, 1]);
+  });
+});
