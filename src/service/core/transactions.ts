@@ -30,7 +30,7 @@ import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { nextSlice, TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
@@ -246,6 +246,7 @@ export class Transactions {
         const owners = new Set(all.owners);
         access.open({ owners }, this.#quotas.lockKeysOf(scope, all.networks));
         await this.#expiry.releaseAllOf(all); // they may have expired during the wait for access
+        await nextSlice(); // finding thousands of owners was a long step
         const holdOwn: Hold = (events) => {
           refuseOtherOwners(this.#pool, events, owners);
           hold(events);
