@@ -9,6 +9,7 @@ import { AllocationIds } from '../../pool/allocation-id.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
 import { DEFAULT_GRACE_SECONDS, type Missing, type Reclaim } from '../../service/allocations/reclaim.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
@@ -80,7 +81,7 @@ export function historyHandlers(
         dryRun: dry_run,
         force,
       });
-      const released = missing.filter((one) => one.released).length;
+      const released = (await new TimeSlicer().filter(missing, (one) => one.released)).length;
       const before = JSON.stringify({ dry_run, checked } satisfies Partial<ReconcileResponse>);
       const after = JSON.stringify({
         released,
