@@ -1,3 +1,4 @@
+import type { Steps } from '../../collections/steps.ts';
 import type { Resource } from '../resource.ts';
 import type { ListingEvent, ListingId, ResourcesMarked } from './events.ts';
 import { listingKey } from './key.ts';
@@ -8,6 +9,8 @@ import { type KnownListing, lastSeenIn, type Sighting, type Source } from './sou
 export const FORGET_MS = 30 * 86_400_000;
 /** By how much `last_seen` may be behind for a resource of partial listings, each of which has to name it; milliseconds. */
 export const SEEN_MS = 3_600_000;
+/** The cost of looking at a known resource; see {@link Steps}. */
+const VISIT = 4;
 
 /** An event of a sync, and what it adds to the counts of that sync. */
 export interface SyncChange {
@@ -17,7 +20,12 @@ export interface SyncChange {
   readonly stale?: number;
 }
 
-/** Compares the pages of one listing with what is known, and decides the events. Times are milliseconds since 1970. */
+/**
+ * Compares the pages of one listing with what is known, and decides the events. Times are milliseconds since 1970.
+ *
+ * Ending a listing may be interrupted. Meanwhile, only this sync changes the listing, and only the resources that it has read; if the
+ * sync is cancelled, none of its events is committed.
+ */
 export class Reading {
   /** Behind which the listing continues; undefined: at its beginning. */
   checkpoint: string | undefined;
@@ -68,47 +76,62 @@ export class Reading {
   }
 
   /** Ends a listing that is complete: what it lacks becomes stale, and what has been stale for long is forgotten. */
-  *complete(at: number): Generator<SyncChange> {
+  *complete(at: number): Steps<SyncChange[]> {
     const [missed, forgotten]: [string[], string[]] = [[], []];
     for (const [id, { stale_since }] of this.#known?.sightings ?? []) {
+      yield VISIT;
       if (this.#ids.has(id)) continue;
       if (stale_since === undefined) missed.push(id);
       else if (at - stale_since >= FORGET_MS) forgotten.push(id);
     }
-    for (const ids of partsOf(missed)) yield { event: this.#marked('resources_missed', ids, at), stale: ids.length };
-    for (const ids of partsOf(forgotten)) yield { event: this.#marked('resources_forgotten', ids, at) };
+    return [
+      ...(yield* this.#mark('resources_missed', missed, at)),
+      ...(yield* this.#mark('resources_forgotten', forgotten, at)),
+    ];
   }
 
   /** Ends a listing that is partial or has failed: what it has was seen, and nothing follows for the rest. */
-  *abandon(at: number): Generator<SyncChange> {
+  *abandon(at: number): Steps<SyncChange[]> {
     const listing = this.#known;
-    const seen = [...this.#ids].filter((id) => {
+    const seen: string[] = [];
+    for (const id of this.#ids) {
       const known = listing?.sightings.get(id);
-      return listing && isPresent(known) && at - lastSeenIn(listing, known) >= SEEN_MS;
-    });
-    for (const ids of partsOf(seen)) yield { event: this.#marked('resources_seen', ids, at) };
+      if (listing && isPresent(known) && at - lastSeenIn(listing, known) >= SEEN_MS) seen.push(id);
+      yield VISIT;
+    }
+    return yield* this.#mark('resources_seen', seen, at);
   }
 
   /**
    * Ends a listing that never has everything. No listing of neighbors is ever complete, so one that has long been silent is
    * forgotten here: it would otherwise count as in use, and take RAM, for ever.
    */
-  *endSample(at: number): Generator<SyncChange> {
-    yield* this.abandon(at);
+  *endSample(at: number): Steps<SyncChange[]> {
+    const seen = yield* this.abandon(at);
     const listing = this.#known;
-    if (listing?.kind !== 'address') return;
+    if (listing?.kind !== 'address') return seen;
     const silent: string[] = [];
     for (const [id, sighting] of listing.sightings) {
       const isNeighbor = 'source' in sighting.resource && sighting.resource.source === 'neighbor';
       if (isNeighbor && !this.#ids.has(id) && at - lastSeenIn(listing, sighting) >= FORGET_MS) silent.push(id);
+      yield VISIT;
     }
-    for (const ids of partsOf(silent)) yield { event: this.#marked('resources_forgotten', ids, at) };
+    return [...seen, ...(yield* this.#mark('resources_forgotten', silent, at))];
   }
 
   /** Ends the listing of an account or a region that the provider no longer has. It is forgotten with its last resource. */
-  *vanish(at: number): Generator<SyncChange> {
-    if (this.#known?.sightings.size === 0) yield { event: this.#marked('resources_forgotten', [], at) };
-    else yield* this.complete(at);
+  *vanish(at: number): Steps<SyncChange[]> {
+    if (this.#known?.sightings.size === 0) return [{ event: this.#marked('resources_forgotten', [], at) }];
+    return yield* this.complete(at);
+  }
+
+  *#mark(type: ResourcesMarked['type'], all: readonly string[], at: number): Steps<SyncChange[]> {
+    const changes: SyncChange[] = [];
+    for (const ids of partsOf(all)) {
+      changes.push({ event: this.#marked(type, ids, at), ...(type === 'resources_missed' && { stale: ids.length }) });
+      yield ids.length;
+    }
+    return changes;
   }
 
   get #known(): KnownListing | undefined {

@@ -5,6 +5,7 @@ import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/drift/obs
 import { ProviderReducer } from '../../../src/drift/observed/reducer.ts';
 import { listingKey, observationKey } from '../../../src/drift/observed/key.ts';
 import { blocksOf, partsOf } from '../../../src/drift/observed/parts.ts';
+import { finish } from '../../../src/collections/steps.ts';
 import { type SyncChange, FORGET_MS, isSame, Reading, SEEN_MS } from '../../../src/drift/observed/reading.ts';
 import { lastSuccess, nextSyncAt } from '../../../src/drift/observed/source.ts';
 import type { Resource } from '../../../src/drift/resource.ts';
@@ -27,7 +28,7 @@ function start() {
   /** Reads a listing, and returns the types of the events about its resources. */
   const list = (at: number, resources: Resource[], end: 'complete' | 'abandon' = 'complete') => {
     const reading = new Reading(source, VMS);
-    const types = [...apply(reading.add(resources, at)), ...apply(reading[end](at))];
+    const types = [...apply(reading.add(resources, at)), ...apply(finish(reading[end](at)))];
     const block = { accounts: [VMS.account], regions: [''], kinds: [VMS.kind] };
     if (end === 'complete')
       observed.apply({ type: 'listings_completed', ...ORIGIN, sync: at, listed_at: at, ...block });
@@ -108,7 +109,7 @@ describe('observed state', () => {
     const second = new Reading(restored(reducer.snapshot()).observed.sources.get('lab') ?? assert.fail(), VMS);
     assert.equal(second.checkpoint, 'behind a');
     assert.deepEqual(
-      [...second.add([vm('c')], 3), ...second.complete(3)].map(({ event }) => event),
+      [...second.add([vm('c')], 3), ...finish(second.complete(3))].map(({ event }) => event),
       [{ type: 'resources_missed', at: 3, provider: 'lab', ...VMS, ids: ['b'] }],
     );
     observed.apply(syncOf(2, 'cancelled'));

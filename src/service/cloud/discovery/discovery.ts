@@ -100,7 +100,9 @@ export class Discovery {
           recorder.add(reading.add(listing.resources.slice(at, at + SLICE), now()));
           await recorder.keepUp();
         }
-        recorder.add(listing.isComplete ? reading.complete(now()) : reading.endSample(now()));
+        recorder.add(
+          await new TimeSlicer().run(listing.isComplete ? reading.complete(now()) : reading.endSample(now())),
+        );
         if (listing.isComplete) recorder.complete(reading.listing);
       }
       return recorder.finish();

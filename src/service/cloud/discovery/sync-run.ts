@@ -6,6 +6,7 @@ import { PoolError } from '../../../errors.ts';
 import { isTemporary, ProviderError } from '../../../provider/error.ts';
 import { kindsOf, listPages } from '../../../provider/listing.ts';
 import type { Provider, ProviderAccount } from '../../../provider/provider.ts';
+import { TimeSlicer } from '../../../time-slicer.ts';
 import type { Connections } from './connections.ts';
 import type { SyncThrottle } from './sync-throttle.ts';
 import { Outages } from './outages.ts';
@@ -30,6 +31,7 @@ const SLICE = 200;
 export class SyncRun {
   readonly #options: SyncRunOptions;
   readonly #recorder: Recorder;
+  readonly #slicer = new TimeSlicer();
   readonly #controller = new AbortController();
   /** Those that are under way. */
   readonly #readings = new Set<Reading>();
@@ -86,12 +88,12 @@ export class SyncRun {
     // A second chance, now that the provider may have calmed down. In reverse, so that what was not tried comes first.
     const again = failed.map(({ reading }) => reading).reverse();
     for (const { reading, error } of await this.#readEach(provider, again.values())) {
-      this.#abandon(reading, problemOf(error));
+      await this.#abandon(reading, problemOf(error));
     }
     const present = new Set(listings.map(listingKey));
     for (const [key, listing] of [...source.listings]) {
       if (present.has(key) || !isWanted(listing.account)) continue;
-      recorder.add(new Reading(source, listing).vanish(this.#options.now()));
+      recorder.add(await this.#slicer.run(new Reading(source, listing).vanish(this.#options.now())));
       await recorder.keepUp();
     }
   }
@@ -109,7 +111,7 @@ export class SyncRun {
         if (isTemporary(error)) failed.push({ reading, error });
         else {
           this.#readings.delete(reading);
-          if (error) this.#abandon(reading, problemOf(error));
+          if (error) await this.#abandon(reading, problemOf(error));
         }
         await this.#recorder.keepUp();
       }
@@ -138,11 +140,14 @@ export class SyncRun {
       return this.#read(provider, reading, outages);
     }
     if (isSample) {
-      this.#recorder.add(reading.endSample(this.#options.now()));
+      this.#recorder.add(await this.#slicer.run(reading.endSample(this.#options.now())));
     } else if (reading.isPartial) {
-      this.#abandon(reading, { failure: 'partial', message: 'A part could not be read, so nothing has become stale' });
+      await this.#abandon(reading, {
+        failure: 'partial',
+        message: 'A part could not be read, so nothing has become stale',
+      });
     } else {
-      this.#recorder.add(reading.complete(this.#options.now()));
+      this.#recorder.add(await this.#slicer.run(reading.complete(this.#options.now())));
       this.#recorder.complete(reading.listing);
     }
     return undefined;
@@ -175,8 +180,8 @@ export class SyncRun {
     return isSample;
   }
 
-  #abandon(reading: Reading, problem: SyncProblem): void {
-    this.#recorder.add(reading.abandon(this.#options.now()));
+  async #abandon(reading: Reading, problem: SyncProblem): Promise<void> {
+    this.#recorder.add(await this.#slicer.run(reading.abandon(this.#options.now())));
     this.#recorder.report({ ...reading.listing, ...problem });
   }
 }
