@@ -212,7 +212,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
   const destructions = new Destructions({ table, transactions, changes, random });
-  const deleted = new DeletedNetworks({ pool, transactions, visibility, history: store.history, atOnce });
+  const deleted = new DeletedNetworks({ pool, transactions, visibility, quotas, history: store.history, atOnce });
   const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce });
   const { counters } = allocations;
   const discovering = discoveryCases({ observed, system, changes, transactions, reclaim, counters, random, access });

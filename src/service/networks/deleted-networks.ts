@@ -10,9 +10,11 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { History } from '../../store/history.ts';
+import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
 import { coolingAgain, fitting, type Released } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
+import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -30,6 +32,7 @@ export interface DeletedNetworksOptions {
   readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
+  readonly quotas: Quotas;
   readonly history: History;
   /** The most allocations that one commit may change. */
   readonly atOnce?: number | undefined;
@@ -73,7 +76,7 @@ export class DeletedNetworks {
       const released = await this.#releasedBy(deletion);
       await transactions.commitExclusive(
         scope,
-        () => id,
+        () => this.#accessFor(scope, id, deletion.vrf),
         (origin) => {
           if (pool.find(id) ?? pool.tree.find(id)) return { events: [], result: undefined };
           if (this.#find(scope, id) !== deletion) throw networkNotFoundError(text, vrf);
@@ -127,7 +130,7 @@ export class DeletedNetworks {
     for (let at = 0; at < missing.length; at += atOnce) {
       await transactions.commitExclusive(
         scope,
-        () => id,
+        () => this.#accessFor(scope, id, pool.find(id)?.vrf),
         (origin) => {
           const network = pool.find(id);
           if (!network) return { events: [], result: undefined };
@@ -143,6 +146,11 @@ export class DeletedNetworks {
         },
       );
     }
+  }
+
+  /** What must be idle during a restore: all networks if a quota applies, because allocations in others may count against it too. */
+  #accessFor(scope: Scope, id: string, vrf = DEFAULT_VRF): string {
+    return this.#options.quotas.lockKeysOf(scope, [{ id, vrf }]).length > 0 ? ALL : id;
   }
 
   /** What the deletion of a network has released, and its restoration has not allocated again. */
