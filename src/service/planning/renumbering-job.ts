@@ -160,7 +160,7 @@ export class RenumberingJob {
 
   /** Commits a step, unless the renumbering has another status by now. One whose source is deleted is removed instead. */
   #commit(
-    { source, status, created_at }: Renumbering,
+    { source, target, status, created_at }: Renumbering,
     decide: (current: Renumbering, origin: Origin, hold: Hold) => Step,
   ): Promise<Step> {
     const { pool, renumberings, transactions } = this.#options;
@@ -175,7 +175,7 @@ export class RenumberingJob {
       () => ALL,
       (origin, hold) => {
         const step = stepOf(origin, hold);
-        return { ...step, result: step };
+        return { ...step, reserved: { networks: [source, target] }, result: step };
       },
     );
   }

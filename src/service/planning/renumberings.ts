@@ -149,12 +149,16 @@ export class Renumberings {
   async #change(scope: Scope, where: NetworkReference, decide: (found: Found, origin: Origin) => Step) {
     await this.#commit(scope, (origin) => {
       const found = this.#resolve(scope, where);
-      return { ...decide(found, origin), concerns: [found.source.id, found.renumbering.target] };
+      const networks = [found.source.id, found.renumbering.target];
+      return { ...decide(found, origin), concerns: networks, reserved: { networks } };
     });
     return progressOf(this.#resolve(scope, where));
   }
 
-  async #commit(scope: Scope, decide: (origin: Origin) => Step & Pick<Decision<void>, 'concerns'>): Promise<void> {
+  async #commit(
+    scope: Scope,
+    decide: (origin: Origin) => Step & Pick<Decision<void>, 'concerns' | 'reserved'>,
+  ): Promise<void> {
     const { transactions } = this.#options;
     await transactions.latest();
     await transactions.commitExclusive(

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { settled } from '../../support/manual-store.ts';
+import { SCOPE, startService } from '../../support/service.ts';
+
+describe('while a step of a renumbering is committed', () => {
+  it('only its two networks wait', async () => {
+    const { add, hold, ask, durable, store, renumberings, renumberingJob } = await startService();
+    await add('10.1.0.0/24', 'new');
+    await add('10.2.0.0/24', 'other');
+    await hold('vm');
+    const source = { network: 'default' };
+    await durable(renumberings.start(SCOPE, source, 'new'));
+    const steps = { job: () => renumberingJob.run(), confirm: () => renumberings.confirm(SCOPE, source, ['vm']) };
+    for (const [name, step] of Object.entries(steps)) {
+      const ended = step();
+      while (store.commits.length === 0) await settled();
+      const hooks = ['default', 'new', 'other'].map((network) => ask(`${name}-${network}`, { network }));
+      await settled();
+      assert.deepEqual(
+        store.commits.slice(1).map(({ events }) => events[0]?.network),
+        ['other'],
+        name,
+      );
+      await durable(Promise.all([ended, ...hooks]));
+    }
+  });
+});
