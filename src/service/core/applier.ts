@@ -9,7 +9,7 @@ import type { SearchOrigin } from './search-origin.ts';
 /** The cost of applying an event; see {@link Steps}. */
 const APPLY = 40;
 
-/** Who learns of each delivery. */
+/** The callbacks that are told of each delivery. */
 export interface Receivers {
   /** Called as soon as it has been applied, perhaps before an earlier one in other networks. */
   readonly applied?: Deliver;
@@ -21,11 +21,12 @@ export interface Receivers {
  * Applies what the store delivers. Nothing else in a running service changes the state.
  *
  * A large commit is applied in slices once it is durable. Allocations in other networks do not wait for that, because the order of
- * the two makes no difference to the state. Everything else keeps the order of the store:
+ * the two makes no difference to the state. Other commits, such as that of a token, are applied after it, and all are published in
+ * the order of the store:
  *
- *     store      LARGE  hook  token  hook
- *     applied    LA hook RG hook E  token
- *     published                  LARGE  hook  token  hook
+ *     stored     import  hook A  token  hook B
+ *     applied    slice   hook A  slice  hook B  last slice  token
+ *     published                                 import      hook A, token, hook B
  */
 export class Applier {
   readonly #reducers: Pick<Reducers, 'apply'>;
@@ -48,7 +49,7 @@ export class Applier {
   }
 
   /**
-   * Announces the commit of this very list of events. From then until the store's backlog is empty, the caller must keep the mutex,
+   * Marks a list of events, by its identity, before it is committed. From then until the store's backlog is empty, the caller must keep the mutex,
    * and keep other changes out of the networks of these events.
    *
    * @returns a promise that resolves if the events are applied in the backlog
@@ -57,7 +58,7 @@ export class Applier {
     return new Promise((resolve) => this.#large.set(events, resolve));
   }
 
-  /** What to open a store with. @param backlog that of the store */
+  /** Returns the callback for opening a store. @param backlog the store's backlog, if it has one */
   deliverTo(receivers: Receivers, backlog: Backlog | undefined): Deliver {
     return (delivered) => {
       const { events } = delivered;

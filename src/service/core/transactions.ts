@@ -236,7 +236,7 @@ export class Transactions {
     decide: DecideStepwise<T, A>,
     count: number,
   ): Promise<T> {
-    if (count <= FEW || this.#isShared) return this.commit(scope, affected, inOneStep(decide));
+    if (!this.#isSliced(count)) return this.commit(scope, affected, inOneStep(decide));
     return this.commitExclusive(
       scope,
       () => ALL,
@@ -322,15 +322,15 @@ export class Transactions {
         if (this.#heapShare) refuseGrowth(events, this.#heapShare);
         if (decided.reserved) access.open(decided.reserved, this.#quotas.lockKeysFor(scope, events));
         const all = decision.also?.length ? [...events, ...decision.also] : events;
-        const isLarge = events.length > FEW && !this.#isShared;
-        const changed = isLarge ? await this.inSlices(networksChangedBy(all)) : finish(networksChangedBy(all));
-        if (isLarge) await this.#commitLarge(events, all, () => access.keepOut(changed));
-        else if (hasEvents(decision)) await this.#commitUnless(contradictionOf(this.#pool, events), all);
-        this.#onCommit?.(scope, [...changed, ...(decided.concerns ?? [])]);
-        if (isLarge) await this.#backlog;
+        const notify = (changed: string[]) => this.#onCommit?.(scope, [...changed, ...(decided.concerns ?? [])]);
+        if (this.#isSliced(events.length)) await this.#commitLarge(events, all, access, notify);
+        else {
+          if (hasEvents(decision)) await this.#commitUnless(contradictionOf(this.#pool, events), all);
+          notify(finish(networksChangedBy(all)));
+        }
         return { decision, committed: undefined };
       } finally {
-        if (holds.length > FEW && !this.#isShared) {
+        if (this.#isSliced(holds.length)) {
           access.open({ networks: heldIn }, []);
           await new TimeSlicer().each(holds, (release) => release(), UNHOLD);
         } else for (const release of holds) release();
@@ -361,7 +361,12 @@ export class Transactions {
     return this.#timeoutMs !== undefined;
   }
 
-  /** Resolves when every delivery has been applied and published; undefined: it has. */
+  /** Whether work with this many parts is done in slices; see {@link inSlices}. */
+  #isSliced(count: number): boolean {
+    return count > FEW && !this.#isShared;
+  }
+
+  /** Resolves when every delivery has been applied and published. Undefined if that is already so. */
   get #backlog(): Promise<void> | undefined {
     return this.#store.backlog?.pending;
   }
@@ -458,19 +463,29 @@ export class Transactions {
   }
 
   /**
-   * As {@link #commit}, with exclusive access. Many events are checked, encoded, and applied in slices.
+   * As {@link #commit}, with exclusive access. The events are checked, encoded, and applied in slices.
    *
    * @param all the same events, followed by those of other reducers
-   * @param closeNetworks keeps later changes out of their networks. Earlier ones are in the store's queue, and so are applied first
+   * @param onApplied gets the IDs of the networks that have changed
    */
-  async #commitLarge(events: readonly PoolEvent[], all: readonly DomainEvent[], closeNetworks: () => void) {
+  async #commitLarge(
+    events: readonly PoolEvent[],
+    all: readonly DomainEvent[],
+    access: Exclusive,
+    onApplied: (networks: string[]) => void,
+  ): Promise<void> {
+    const changed = await this.inSlices(networksChangedBy(all));
     await this.inSlices(this.#pool.prepareAdditions(events));
     await this.#store.prepare?.(all);
     const contradiction = await this.inSlices(findContradiction(this.#pool, events));
-    closeNetworks();
+    // Later changes in these networks must not overtake it. Earlier ones are ahead of it in the store's queue.
+    access.keepOut(changed);
     const applied = this.#applier?.applyInSlices(all);
     await this.#commitUnless(contradiction, all);
     if (this.#backlog) await applied;
+    onApplied(changed);
+    // Keeps the mutex, because the next change of a network may depend on commits that have queued behind this one.
+    await this.#backlog;
   }
 
   #commitUnless(contradiction: string | undefined, events: readonly DomainEvent[]): Promise<void> {
