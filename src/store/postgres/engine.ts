@@ -111,7 +111,7 @@ export class PostgresEngine implements Engine {
     const values = [...words, literal(unitsText(units)), String(areApart(units))];
     const call = `SELECT * FROM ${this.#place}.append(${[this.#seen(), ...values].join()})`;
     const after = this.#watch?.position ?? Number.POSITIVE_INFINITY;
-    const [called, ...rest] = await this.#writes.query(call + this.#readAfterCommit(after, name));
+    const [called, ...rest] = await this.#writes.query(call + this.#readAfterCommit(name));
     const [outcome, position, mark, logged, judged] = called?.rows[0] as [
       'appended' | 'present' | 'fenced' | 'closed',
       ...[position: string, mark: string, logged: string],
@@ -122,7 +122,7 @@ export class PostgresEngine implements Engine {
     if (outcome === 'appended') {
       if (Number(logged) > after) this.#subscription.pause(); // other nodes are writing, too
       const own = { name, value, position: Number(position), outcome: judged ?? undefined };
-      this.#deliverOwn(own, Number(logged), rest.at(-1)?.rows.map(documentOf) ?? []);
+      this.#deliverOwn(own, Number(logged), rest.at(-1)?.rows.map((row) => this.#documentOf(row)) ?? []);
     }
     return outcome;
   }
@@ -133,10 +133,10 @@ export class PostgresEngine implements Engine {
    * BEGIN and COMMIT end the append's transaction first, so that a client that is slow to receive the records does not hold the lock.
    * If BEGIN came before the append, an error would leave the connection in an aborted transaction.
    */
-  #readAfterCommit(after: number, own: string): string {
-    // The append verifies only up to the known change that the database has what was delivered.
-    if (!this.#subscription.isPaused || after > (this.#known?.position ?? 0)) return '';
-    return `; BEGIN; COMMIT; ${this.#documentsQuery(`name <> ${literal(own)} AND ${loggedAfter(after)}`)}`;
+  #readAfterCommit(own: string): string {
+    if (!this.#subscription.isPaused || !this.#watch) return '';
+    const others = `name <> ${literal(own)} AND ${loggedAfter(this.#watch.position)}`;
+    return `; BEGIN; COMMIT; ${this.#documentsQuery(others)}`;
   }
 
   async change({ when = [], put = [], remove = [], state = [] }: Change): Promise<Changed> {
@@ -266,11 +266,19 @@ export class PostgresEngine implements Engine {
   /** @param condition with an order. @param position whose versions must still be there */
   async #documents(lane: Lane, condition: string, position: number): Promise<Document[]> {
     const checks = `${this.#place}.require_versions(${position}), `;
-    return (await this.#select(lane, this.#documentsQuery(condition), checks)).map(documentOf);
+    return (await this.#select(lane, this.#documentsQuery(condition), checks)).map((row) => this.#documentOf(row));
   }
 
   #documentsQuery(condition: string): string {
-    return `SELECT name, revision, value, outcome FROM ${this.#place}.document WHERE ${condition} LIMIT ${PAGE}`;
+    const mark = `(SELECT mark FROM ${this.#place}.change WHERE change.revision = document.revision)`;
+    return `SELECT name, revision, value, outcome, ${mark} FROM ${this.#place}.document WHERE ${condition} LIMIT ${PAGE}`;
+  }
+
+  /** Reads a row of {@link #documentsQuery}. From then on, every call verifies that the database still has its change. */
+  #documentOf(row: unknown[]): Document {
+    const [name, at, value, outcome, mark] = row as [string, string, Buffer, string | null, string | null];
+    if (mark !== null) this.#learn(at, mark); // old changes are purged
+    return { name, position: Number(at), value, outcome: outcome ?? undefined };
   }
 
   /** The rows of a query in a database that has what this node has seen: both are one statement, with one view of the data. */
@@ -295,9 +303,4 @@ export class PostgresEngine implements Engine {
 /** The condition for the documents that a watch delivers after a position, with their order. */
 function loggedAfter(position: number): string {
   return `name >= '${WATCHED}' AND name < 'log0' AND revision > ${position} ORDER BY revision`;
-}
-
-function documentOf(row: unknown[]): Document {
-  const [name, at, value, outcome] = row as [string, string, Buffer, string | null];
-  return { name, position: Number(at), value, outcome: outcome ?? undefined };
 }

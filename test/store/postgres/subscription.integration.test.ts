@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Client } from 'pg';
-import { Session } from '../../../src/store/postgres/connection.ts';
+import { Lane, Session } from '../../../src/store/postgres/connection.ts';
 import type { PostgresEngine } from '../../../src/store/postgres/engine.ts';
 import { PAUSE_MS } from '../../../src/store/postgres/subscription.ts';
 import { recordOf } from '../../../src/store/replicated/record.ts';
+import { restoredError } from '../../../src/store/unavailable.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
@@ -134,6 +135,32 @@ describe('a node of PostgreSQL that writes while others do', { skip: missingPost
     await assert.rejects(append(a, 'a1'), { failure: 'refused' });
     assert.equal(await append(a, 'a2'), 'appended');
     assert.deepEqual(await news(), ['a2']);
+  });
+
+  it('has committed its record, and delivers it once, when the read after it fails', async (t) => {
+    const { a, b, news } = await overtaken(t);
+    await append(b, 'b1');
+    const { query } = Lane.prototype;
+    const broken = t.mock.method(Lane.prototype, 'query', function (this: Lane, text: string) {
+      return query.call(this, text.replace(/LIMIT \d+$/, 'LIMIT 1 / 0'));
+    });
+    await assert.rejects(append(a, 'a1'), { failure: 'refused', message: /division by zero/ });
+    broken.mock.restore();
+    await a.last(); // as the writer does before it rejects a change
+    assert.deepEqual(await news(), ['b1', 'a1']);
+    await append(a, 'a2');
+    assert.deepEqual(await news(), ['a2']);
+  });
+
+  it('does not write to a database that has lost a record which it has only read', async (t) => {
+    const { schema, a, b, news } = await overtaken(t);
+    await append(b, 'b1');
+    t.mock.timers.tick(PAUSE_MS);
+    assert.deepEqual(await news(), ['b1']);
+    // As after a failover to a standby without b1, where another change has taken its position.
+    const newest = `(SELECT max(revision) FROM "${schema}".change)`;
+    await site.postgres.sql(`UPDATE "${schema}".change SET mark = gen_random_uuid() WHERE revision = ${newest}`);
+    await assert.rejects(append(a, 'a1'), { message: restoredError().message });
   });
 
   it('sends nothing but its appends while nobody overtakes them', async (t) => {
