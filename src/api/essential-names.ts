@@ -1,4 +1,4 @@
-import { isDryRunName } from './intent.ts';
+import { isRequestName } from './intent.ts';
 import { AllocationRow, NetworkRow } from './schemas/imports.ts';
 
 interface Described {
@@ -9,13 +9,13 @@ interface Described {
 
 /**
  * Makes a test for the names that must not get lost among thousands of unknown ones: those that a body or a row of an import
- * declares, at any depth, and those that ask for a dry run.
+ * declares, at any depth, and those that ask for something, such as a filter or a dry run.
  */
 export function essentialNames(body: object): (name: string) => boolean {
   let declared: ReadonlySet<string> | undefined;
   return (name) => {
     declared ??= new Set([body, NetworkRow, AllocationRow].flatMap(namesIn));
-    return declared.has(name) || isDryRunName(name);
+    return declared.has(name) || isRequestName(name);
   };
 }
 

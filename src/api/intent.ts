@@ -56,8 +56,9 @@ export function isHarmless(name: string, value: unknown, purpose: 'list' | 'chan
   return !PARAMETERS.has(plain) && !SETTINGS.has(plain) && !words.some((word) => REQUEST_WORDS.has(word));
 }
 
-export function isDryRunName(name: string): boolean {
-  return DRY_RUN.test(name);
+/** Whether a name, exactly as it is spelled, is known to ask for something. There are few such names, and the test is cheap. */
+export function isRequestName(name: string): boolean {
+  return PARAMETERS.has(name) || SETTINGS.has(name) || REQUEST_WORDS.has(name) || DRY_RUN.test(name);
 }
 
 /**
@@ -72,7 +73,7 @@ export function refuseDryRun(
   operation: Pick<Operation, 'parameters' | 'body'> = {},
   field = name,
 ): void {
-  if (!isDryRunName(name) || FALSE.includes(value)) return;
+  if (!DRY_RUN.test(name) || FALSE.includes(value)) return;
   let remedy = 'this call has no dry run';
   if (queryNamesOf(operation).includes('dry_run')) remedy = 'for a dry run, write ?dry_run=true in the URL';
   if (bodyNamesOf(operation).includes('dry_run')) remedy = 'for a dry run, write "dry_run": true in the body';

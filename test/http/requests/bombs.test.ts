@@ -59,6 +59,16 @@ describe('a body that grows', () => {
     assert.deepEqual([imported?.ip, imported?.labels], [next, row.labels]);
   });
 
+  it('by unknown names is still refused for a filter or a condition that follows them', async () => {
+    const { post } = await startSite();
+    const unknown = Object.fromEntries(Array.from({ length: MAX_NAMES }, (_, n) => [`x${n}`, 0]));
+    // A word that asks for something, a parameter of another call, and a setting of an allocation.
+    for (const name of ['except', 'tenant', 'hostname']) {
+      const refused = await post('/reconcile', { live: ['vm'], ...unknown, [name]: 'web' });
+      assertError(refused, 400, 'invalid_request', name);
+    }
+  });
+
   it('by the count or the blueprint of a plan is refused before it is multiplied', async () => {
     const { post } = await startSite();
     const labels = Object.fromEntries(Array.from({ length: 32 }, (_, n) => [`key-${n}`, 'x'.repeat(255)]));
