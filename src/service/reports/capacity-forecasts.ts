@@ -95,6 +95,10 @@ export class CapacityForecasts {
       const days = forecast.reaches(Number(capacity)).expected;
       if (Number.isFinite(days)) found.push({ network, fullAt: now + days * DAY_MS, growth: forecast.growth });
     }
-    return { filling: await new TimeSlicer().sort(found, (a, b) => a.fullAt - b.fullAt), recent };
+    const filling = await new TimeSlicer().sort(
+      found,
+      (a, b) => a.fullAt - b.fullAt || a.network.sequence - b.network.sequence,
+    );
+    return { filling, recent };
   }
 }

@@ -154,8 +154,8 @@ export class Usage {
   }
 
   /**
-   * The use of groups of networks as they belong together now, the one with the most addresses first. Networks that are removed are
-   * not included.
+   * The use of groups of networks as they belong together now, the one with the most addresses first, then the one with the oldest
+   * network. Networks that are removed are not included.
    *
    * @throws PoolError `invalid_request` for more steps than a response may have
    */
@@ -175,6 +175,7 @@ export class Usage {
       throw new PoolError('invalid_request', text, { field: 'from' });
     }
     const groups = new Map<string | undefined, GroupOfUse>();
+    const oldest = new Map<string | undefined, number>();
     for await (const { capacity, steps, createdIn, ...source } of this.#read(scope, select, sourcesOf, span)) {
       const name = nameOf(source);
       const group: GroupOfUse = groups.get(name) ?? {
@@ -187,12 +188,14 @@ export class Usage {
       };
       groups.set(name, group);
       group.networks++;
+      oldest.set(name, Math.min(oldest.get(name) ?? Infinity, source.network.sequence));
       group.capacity += capacity;
       addUse(group.steps, steps);
       if (createdIn !== undefined) group.created.set(createdIn, (group.created.get(createdIn) ?? 0) + 1);
     }
     const sizeOf = ({ steps }: Use) => steps.at(-1)?.allocated ?? 0;
-    return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a));
+    const orderOf = ({ name }: GroupOfUse) => oldest.get(name) ?? 0;
+    return slicer.sort([...groups.values()], (a, b) => sizeOf(b) - sizeOf(a) || orderOf(a) - orderOf(b));
   }
 
   /**

@@ -32,4 +32,18 @@ describe('GET /api/v1/summary/forecast', () => {
     );
     assert.deepEqual([all.days.at(-1)?.added, own.days.at(-1)?.added], [2, 1]);
   });
+
+  it('lists the older of two equal networks first, as the usage of groups does', async () => {
+    const { add, give, get, pass } = await startSite();
+    const cidrs = ['10.2.0.0/26', '10.1.0.0/26'];
+    await add(cidrs[0], { site: 'older' });
+    await add(cidrs[1], { site: 'newer' });
+    for (let day = 0; day < 16; day++) {
+      pass(DAY_MS);
+      for (const network of cidrs) await give({ network, vm_id: `vm-${day}` });
+    }
+    const { networks } = (await get<SummaryForecast>('/summary/forecast')).body;
+    const sites = (await get<{ name: string }[]>('/usage?by=site')).body.map(({ name }) => name);
+    assert.deepEqual([networks.map(({ cidr }) => cidr), sites.slice(0, 2)], [cidrs, ['older', 'newer']]);
+  });
 });
