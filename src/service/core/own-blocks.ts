@@ -4,6 +4,8 @@ import { PoolError } from '../../errors.ts';
 import { compareVrfs } from '../../net/vrf.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Metadata } from '../../pool/metadata.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Container } from '../../pool/tree/container.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -42,6 +44,16 @@ export function ownVrfs(
     const only = single.get(vrf)?.sort(byPosition);
     return only ? { vrf, only } : { vrf };
   });
+}
+
+/** The networks of a VRF that a scope may see, in the order of {@link byPosition}. */
+export function networksIn(pool: AddressSpace, { vrf, only }: OwnVrf): readonly Network[] {
+  return only?.filter((block) => block.kind === 'network') ?? pool.inVrf(vrf);
+}
+
+/** As {@link networksIn}, for containers. */
+export function containersIn(pool: AddressSpace, { vrf, only }: OwnVrf): readonly Container[] {
+  return only?.filter((block) => block.kind === 'container') ?? pool.tree.inVrf(vrf);
 }
 
 /**

@@ -22,7 +22,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { containerError, networkNotFoundError, onlyNetwork } from './network-errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import type { Within } from '../../store/history.ts';
-import { ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
+import { containersIn, networksIn, ownEvents, type OwnVrf, ownVrfs, refuseForeignAccount } from './own-blocks.ts';
 import { GLANCE } from '../../time-slicer.ts';
 import { isLimited, type Scope } from './scope.ts';
 
@@ -119,11 +119,7 @@ export class Visibility {
 
   /** The networks in the order of their addresses. It only copies references, so it needs no steps. @param vrf undefined: of all VRFs */
   ordered(scope: Scope, vrf?: string): Network[] {
-    return joined(
-      this.vrfs(scope, vrf).map(
-        (each) => each.only?.filter((block) => block.kind === 'network') ?? this.#pool.inVrf(each.vrf),
-      ),
-    );
+    return joined(this.vrfs(scope, vrf).map((each) => networksIn(this.#pool, each)));
   }
 
   /** As {@link ordered}, in the order in which they were added. For a list that may be long, see {@link listNetworks}. */
@@ -158,7 +154,7 @@ export class Visibility {
   }
 
   /** What `capture` returns for each network of {@link listNetworks} as it is at the first step, however late it is read. */
-  *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T>> {
+  *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T, void, void>> {
     let networks: readonly Network[] = [];
     const view = this.#pool.view({ [Symbol.iterator]: () => networks.values() }, capture);
     networks = yield* this.listNetworks(scope);
@@ -176,11 +172,7 @@ export class Visibility {
   }
 
   #containers(scope: Scope, vrf: string | undefined): Container[] {
-    return joined(
-      this.vrfs(scope, vrf).map(
-        (each) => each.only?.filter((block) => block.kind === 'container') ?? this.#pool.tree.inVrf(each.vrf),
-      ),
-    );
+    return joined(this.vrfs(scope, vrf).map((each) => containersIn(this.#pool, each)));
   }
 
   /** What was deleted and can be restored. @param now milliseconds since 1970 @param vrf undefined: in all VRFs */
