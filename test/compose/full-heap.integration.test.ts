@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { startServer } from '../support/server.ts';
 
-it('refuses new networks and observations before its heap is full, and still serves hooks and backups, also after a restart', async (t) => {
+it('refuses to grow before its heap is full, and still serves hooks and backups, also after a restart', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'ippool-heap-'));
   const start = () => startServer({ args: ['--data', data], env: { NODE_OPTIONS: '--max-old-space-size=128' } });
   let server = await start();
@@ -25,6 +25,7 @@ it('refuses new networks and observations before its heap is full, and still ser
   const carve = () => post('/networks/spare/children', { prefix_length: 28, count: 1000 });
 
   assert.equal((await post('/networks', { kind: 'container', cidr: '11.0.0.0/8', name: 'spare' })).status, 201);
+  assert.equal((await post('/ip/allocate', { vm_id: 'running' })).status, 201);
   let carved = 0;
   let response = await carve();
   for (; response.status === 201; response = await carve()) carved += 1000;
@@ -43,11 +44,26 @@ it('refuses new networks and observations before its heap is full, and still ser
     await carve();
   }
 
+  // A network takes more of the heap once it is used.
+  const fill = (first: number) => {
+    const requests = Array.from({ length: 500 }, (_, n) => {
+      const base = (first + n) * 16;
+      return { network: `11.${base >> 16}.${(base >> 8) & 255}.${base & 255}/28`, vm_id: `vm-${base}` };
+    });
+    return post('/allocations/bulk', { requests, atomic: true });
+  };
+  let used = 0;
+  for (response = await fill(used); response.status < 300; response = await fill(used)) used += 500;
+  assert.equal(response.status, 507, response.text);
+  assert.ok(used >= 1000, `only ${used} networks are in use`);
+  t.diagnostic(`${used} networks in use`);
+
   for (const vm_id of ['before', 'after']) {
     if (vm_id === 'after') {
       await server.stop();
       server = await start();
     }
+    assert.equal((await post('/ip/allocate', { vm_id: 'running' })).status, 200);
     assert.equal((await post('/ip/allocate', { vm_id })).status, 201);
     const backup = await (await fetch(`${server.url}/api/v1/backup?history=false`)).text();
     assert.match(backup.slice(-200), /^\{"end":/m);

@@ -1,22 +1,40 @@
 import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { PoolEvent } from '../../pool/events.ts';
 
-/** The rest of the heap is for new allocations, exports, backups, and the young generation, which the limit includes. */
+// A server that has run out of heap would do so again after a restart, so it stops growing well before. The shares are of a limit that
+// includes the young generation.
+
+/** Above it, nothing of {@link GROWTH} is added. */
 const MAX_SHARE = 0.5;
+/** Above it, no unused network comes into use. The rest of the heap is for requests, exports, and backups. */
+const MAX_SHARE_IN_USE = 0.6;
 /** The types of the events that take much of the heap. */
 const GROWTH: ReadonlySet<string> = new Set(['network_added', 'container_added', 'resources_observed']);
 
 /**
- * Refuses new networks and the resources of providers before they exhaust the heap, because a server that has run out of it would
- * do so again after a restart.
+ * Refuses new networks and the resources of providers.
  *
  * @param heapShare how much of the heap's limit is in use, 0 to 1
  * @throws PoolError `storage_full`
  */
 export function refuseGrowth(events: readonly { readonly type: string }[], heapShare: () => number): void {
-  if (!events.some(({ type }) => GROWTH.has(type))) return;
-  const share = heapShare();
-  if (share < MAX_SHARE) return;
-  const cause = `Nothing more can be added: the server's heap is ${Math.floor(share * 100)}% full, and the rest is kept for allocations and backups`;
+  if (events.some(({ type }) => GROWTH.has(type))) refuseAbove(MAX_SHARE, heapShare(), 'Nothing more can be added');
+}
+
+/**
+ * Refuses the first allocation of a network, which creates its tables. Later ones are mostly stored outside the heap.
+ *
+ * @throws PoolError `storage_full`
+ */
+export function refuseFirstUse(pool: AddressSpace, events: readonly PoolEvent[], heapShare: () => number): void {
+  if (events.some((event) => event.type === 'ip_allocated' && pool.find(event.network)?.count === 0))
+    refuseAbove(MAX_SHARE_IN_USE, heapShare(), 'An empty network cannot get its first allocation');
+}
+
+function refuseAbove(maximum: number, share: number, refusal: string): void {
+  if (share < maximum) return;
+  const cause = `the server's heap is ${Math.floor(share * 100)}% full, and the rest is kept for hooks and backups`;
   const remedy = 'Restart it with a larger --max-old-space-size in NODE_OPTIONS';
-  throw new PoolError('storage_full', `${cause}. ${remedy}`);
+  throw new PoolError('storage_full', `${refusal}: ${cause}. ${remedy}`);
 }

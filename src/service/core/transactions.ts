@@ -23,7 +23,7 @@ import {
   refuseOtherOwners,
 } from './decision.ts';
 import { Expiry } from './expiry.ts';
-import { refuseGrowth } from './heap-limit.ts';
+import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
 import { ALL, type Exclusive, InFlight } from './inflight.ts';
 import { networksChangedBy } from './network-events.ts';
 import type { Quotas } from './quotas.ts';
@@ -319,7 +319,10 @@ export class Transactions {
         if (decided.uncommitted) this.#agents?.protect(decided.uncommitted, origin, decided.assurances);
         const guarded = this.#agents?.protect(decision.events, origin, decided.assurances) ?? decision.events;
         const events = this.#quotas.charge(scope, this.#visibility.requireAccounts(scope, guarded));
-        if (this.#heapShare) refuseGrowth(events, this.#heapShare);
+        if (this.#heapShare) {
+          refuseGrowth(events, this.#heapShare);
+          refuseFirstUse(this.#pool, events, this.#heapShare);
+        }
         if (decided.reserved) access.open(decided.reserved, this.#quotas.lockKeysFor(scope, events));
         const all = decision.also?.length ? [...events, ...decision.also] : events;
         const notify = (changed: string[]) => this.#onCommit?.(scope, [...changed, ...(decided.concerns ?? [])]);
@@ -445,6 +448,7 @@ export class Transactions {
       const mirrored = this.#mirror.withMirroredEvents(scope, decision.events, origin);
       const guarded = this.#agents?.protect(mirrored, origin, decision.assurances) ?? mirrored;
       const events = this.#quotas.charge(scope, guarded);
+      if (this.#heapShare) refuseFirstUse(this.#pool, events, this.#heapShare);
       if (holds.length === 0) holds.push(this.#inFlight.hold(events));
       return { decision, committed: this.#inFlight.track(networks, owners, this.#commit(events), releaseHolds) };
     } catch (error) {
