@@ -68,7 +68,7 @@ export class AddressSpace {
   }
 
   /** What `capture` returns for each of some networks as they are now, however late it is read; see {@link NetworkViews}. */
-  view<T>(networks: Iterable<Network>, capture: (network: Network) => T): Generator<T> {
+  view<T>(networks: Iterable<Network>, capture: (network: Network) => T): Generator<T, void, void> {
     return this.#views.open(networks, this.#added, capture);
   }
 

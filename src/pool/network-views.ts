@@ -29,7 +29,7 @@ export class NetworkViews {
    * @param capture copies what the reader needs of a network
    * @returns what `capture` returns for each network as it is now
    */
-  open<T>(networks: Iterable<Network>, sequences: number, capture: (network: Network) => T): Generator<T> {
+  open<T>(networks: Iterable<Network>, sequences: number, capture: (network: Network) => T): Generator<T, void, void> {
     const reader = { capture, kept: new Map<Network, T>() };
     const view = { isCaptured: new Uint8Array(sequences), reader: new WeakRef(reader) };
     this.#open = [...this.#open.filter((each) => each.reader.deref()), view];
@@ -46,7 +46,7 @@ export class NetworkViews {
     }
   }
 
-  *#read<T>(view: View, reader: Reader<T>, networks: Iterable<Network>): Generator<T> {
+  *#read<T>(view: View, reader: Reader<T>, networks: Iterable<Network>): Generator<T, void, void> {
     try {
       for (const network of networks) {
         const isKept = view.isCaptured[network.sequence] === 1;

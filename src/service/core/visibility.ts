@@ -154,7 +154,7 @@ export class Visibility {
   }
 
   /** What `capture` returns for each network of {@link listNetworks} as it is at the first step, however late it is read. */
-  *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T>> {
+  *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T, void, void>> {
     let networks: readonly Network[] = [];
     const view = this.#pool.view({ [Symbol.iterator]: () => networks.values() }, capture);
     networks = yield* this.listNetworks(scope);
