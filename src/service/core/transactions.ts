@@ -1,15 +1,13 @@
 import { finish, type Steps } from '../../collections/steps.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
-import { contradictionOf, findContradiction } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { DomainEvent } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AgentGuard } from './agent-guard.ts';
-import type { Applier } from './applier.ts';
 import type { Clock } from './clock.ts';
+import { Committer, type SlicedApplier } from './committer.ts';
 import { unavailable, withTimeout } from './deadline.ts';
 import {
   type Affected,
@@ -60,7 +58,7 @@ export interface TransactionsOptions {
   readonly heapShare?: (() => number) | undefined;
   readonly store: Store;
   /** Absent: every commit is applied when it is delivered. */
-  readonly applier?: Pick<Applier, 'applyInSlices'> | undefined;
+  readonly applier?: SlicedApplier | undefined;
   readonly clock: Clock;
   /** Leases that one commit ends at most. */
   readonly atOnce?: number | undefined;
@@ -82,14 +80,11 @@ export class Transactions {
   readonly #onCommit: TransactionsOptions['onCommit'];
   readonly #heapShare: TransactionsOptions['heapShare'];
   readonly #store: Store;
-  readonly #applier: TransactionsOptions['applier'];
+  readonly #committer: Committer;
   readonly #clock: Clock;
   readonly #inFlight: InFlight;
   readonly #expiry: Expiry;
   readonly #timeoutMs: number | undefined;
-  /** Whether the last commit failed for lack of space: such a store responds at once, so that it may be tried. */
-  #isFull = false;
-  readonly #noteCommit = (error: unknown) => (this.#isFull = codeOf(error) === 'storage_full');
 
   constructor({
     pool,
@@ -116,13 +111,13 @@ export class Transactions {
     this.#timeoutMs = timeoutMs;
     this.#pool = pool;
     this.#store = store;
-    this.#applier = applier;
+    this.#committer = new Committer(pool, store, applier);
     this.#clock = clock;
     this.#inFlight = new InFlight(pool);
     this.#expiry = new Expiry({
       pool,
       inFlight: this.#inFlight,
-      commit: (events) => this.#commit(events),
+      commit: (events) => this.#committer.commit(events),
       originOf: (scope) => this.#origin(scope),
       now: () => this.now(),
       atOnce,
@@ -326,9 +321,9 @@ export class Transactions {
         if (decided.reserved) access.open(decided.reserved, this.#quotas.lockKeysFor(scope, events));
         const all = decision.also?.length ? [...events, ...decision.also] : events;
         const notify = (changed: string[]) => this.#onCommit?.(scope, [...changed, ...(decided.concerns ?? [])]);
-        if (this.#isSliced(events.length)) await this.#commitLarge(events, all, access, notify);
+        if (this.#isSliced(events.length)) await this.#committer.commitLarge(events, all, access, notify);
         else {
-          if (hasEvents(decision)) await this.#commitUnless(contradictionOf(this.#pool, events), all);
+          if (hasEvents(decision)) await this.#committer.commit(events, all);
           notify(finish(networksChangedBy(all)));
         }
         return { decision, committed: undefined };
@@ -381,7 +376,7 @@ export class Transactions {
 
   /** An expired allocation is released durably before its owner gets a response. @throws PoolError if it cannot be */
   async #releaseExpired(all: Affected, expired: readonly LocatedAllocation[]): Promise<Waiting> {
-    if (this.#isAway && !this.#isFull) throw unavailable(this.#store.health().reason);
+    if (this.#isAway && !this.#committer.isFull) throw unavailable(this.#store.health().reason);
     await this.#expiry.release(expired, all);
     return { earlier: AT_ONCE };
   }
@@ -450,7 +445,8 @@ export class Transactions {
       const events = this.#quotas.charge(scope, guarded);
       if (this.#heapShare) refuseFirstUse(this.#pool, events, this.#heapShare);
       if (holds.length === 0) holds.push(this.#inFlight.hold(events));
-      return { decision, committed: this.#inFlight.track(networks, owners, this.#commit(events), releaseHolds) };
+      const committed = this.#inFlight.track(networks, owners, this.#committer.commit(events), releaseHolds);
+      return { decision, committed };
     } catch (error) {
       releaseHolds();
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
@@ -459,45 +455,6 @@ export class Transactions {
       if (other) return { earlier: other, conflict: error };
       throw error;
     }
-  }
-
-  /** Checks the events against the state once more, because a journal that contradicts itself is refused at the next start. */
-  #commit(events: readonly PoolEvent[]): Promise<void> {
-    return this.#commitUnless(contradictionOf(this.#pool, events), events);
-  }
-
-  /**
-   * As {@link #commit}, with exclusive access. The events are checked, encoded, and applied in slices.
-   *
-   * @param all the same events, followed by those of other reducers
-   * @param onApplied gets the IDs of the networks that have changed
-   */
-  async #commitLarge(
-    events: readonly PoolEvent[],
-    all: readonly DomainEvent[],
-    access: Exclusive,
-    onApplied: (networks: string[]) => void,
-  ): Promise<void> {
-    const changed = await this.inSlices(networksChangedBy(all));
-    await this.inSlices(this.#pool.prepareAdditions(events));
-    await this.#store.prepare?.(all);
-    const contradiction = await this.inSlices(findContradiction(this.#pool, events));
-    // Later changes in these networks must not overtake it. Earlier ones are ahead of it in the store's queue.
-    access.keepOut(changed);
-    const applied = this.#applier?.applyInSlices(all);
-    await this.#commitUnless(contradiction, all);
-    if (this.#backlog) await applied;
-    onApplied(changed);
-    // Keeps the mutex, because the next change of a network may depend on commits that have queued behind this one.
-    await this.#backlog;
-  }
-
-  #commitUnless(contradiction: string | undefined, events: readonly DomainEvent[]): Promise<void> {
-    if (contradiction !== undefined)
-      throw new PoolError('internal', `A decision contradicts the state: ${contradiction}`);
-    const committed = this.#store.commit(events);
-    committed.then(this.#noteCommit, this.#noteCommit);
-    return committed;
   }
 
   #origin({ actor, requestId }: Scope, now = this.now()): Origin {
