@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Config, OFFLINE } from '../config/config.ts';
 import { isAlone, clusterBackend } from '../config/cluster-backend.ts';
+import { environment } from '../config/environment.ts';
 import type { PoolError } from '../errors.ts';
 import { HeapGauge } from '../host/heap.ts';
 import { createLog } from '../host/log.ts';
@@ -66,7 +67,7 @@ export async function start(config: Config, fatal: (error: PoolError) => void): 
     log,
     fatal,
     origin,
-    new HeapGauge(),
+    new HeapGauge(environment().NODE_OPTIONS),
   );
   const handle = createHandler({ ...http, apis });
   defaultNetwork.check(origin);

@@ -2,13 +2,12 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { PoolEvent } from '../../pool/events.ts';
 
-// A server that has run out of heap would do so again after a restart, so it stops growing well before. The shares are of a limit that
-// includes the young generation.
+// A server that has run out of heap would do so again after a restart, so it stops growing well before.
 
 /** Above it, nothing of {@link GROWTH} is added. */
 const MAX_SHARE = 0.5;
 /** Above it, no unused network comes into use. The rest of the heap is for requests, exports, and backups. */
-const MAX_SHARE_IN_USE = 0.6;
+const MAX_SHARE_IN_USE = 0.65;
 /** The types of the events that take much of the heap. */
 const GROWTH: ReadonlySet<string> = new Set(['network_added', 'container_added', 'resources_observed']);
 
