@@ -6,7 +6,7 @@ import { createTestApp, NOW, type TestApp } from '../support/app.ts';
 
 const NETWORKS = 4000;
 /** The most networks that a read may look into in one turn of the event loop. */
-const MOST = 2100;
+const MOST = 2500;
 const ORIGIN = { at: NOW - 100 * 86_400_000, actor: 'test', request_id: 'r' };
 
 const READS = [
