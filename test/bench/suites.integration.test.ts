@@ -153,7 +153,7 @@ const CONSOLE: readonly Expected[] = [
   {
     heading: 'Calls of each page',
     rows: [
-      ...['overview', 'networks', 'a network', 'its map by age', 'allocations', 'search for an address'],
+      ...['overview', 'networks', 'a network', 'its map', 'its map by age', 'allocations', 'search for an address'],
       ...['search for a VM', 'search for two letters that nothing has', 'all matches of a search'],
       ...['leases that expire', 'leak suspects', 'audit', 'plans', 'health', 'reports'],
     ],
@@ -265,7 +265,7 @@ describe('bench', { concurrency: 2 }, () => {
   it('starts VMs through the hook, and every first DISCOVER is answered', { skip: missingHost() }, async () => {
     const { code, stdout, stderr } = await bench('boot', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    const rows = ['first start of a VM', 'later start', 'first start, all four calls'];
+    const rows = ['first start of a VM', 'later start', 'first start, all four calls', 'first start, with 20 leases'];
     assertTable(stdout, { heading: 'The libvirt hook', rows, columns: 4 });
     assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
   });

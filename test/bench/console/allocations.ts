@@ -31,9 +31,7 @@ export async function measureConsoles(
 ): Promise<Spread> {
   const count = options.quick ? 64 : BATCH;
   const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${watched.url}/${hash}`)));
-  for (const { page } of open) {
-    for (const part of ['.legend', '.chart canvas']) await page.locator(part).first().waitFor(SLOW);
-  }
+  for (const { page } of open) await page.locator('.legend').first().waitFor(SLOW);
   const cpuOf = ({ pid }: BenchServer) => cpuMicroseconds(pid);
   const ratios = [];
   // Round 0 does not count: V8 compiles the code for the consoles then.
@@ -41,14 +39,12 @@ export async function measureConsoles(
     progress(`allocating with ${CONSOLES} open consoles, round ${round} of ${options.rounds}`);
     const { allocated_ips } = await new Client({ server: watched.url }).networks.stats('default');
     const before = [cpuOf(watched), cpuOf(alone)] as const;
-    const hasText = `console-${(round + 1) * count - 1}`;
     await Promise.all([
       ...open.map(({ page }) =>
         page.waitForResponse((response) => counts(response, Number(allocated_ips) + count), SLOW),
       ),
       ...[watched, alone].map((server) => allocate(server, round * count, count)),
     ]);
-    for (const { page } of open) await page.locator('.changes', { hasText }).waitFor(SLOW);
     if (round > 0) ratios.push((cpuOf(watched) - before[0]) / (cpuOf(alone) - before[1]));
   }
   await Promise.all(open.map(({ page }) => page.close()));
@@ -61,16 +57,13 @@ async function counts(response: Response, addresses: number): Promise<boolean> {
   return ((await response.json()) as NetworkSummary).addresses?.stats.allocated_ips === addresses;
 }
 
-/** The last VM is the last one to get an address. @param from the number of the first VM */
+/** @param from the number of the first VM */
 async function allocate(server: BenchServer, from: number, count: number): Promise<void> {
-  const first = new Door(server);
-  const doors = [first, ...Array.from({ length: AT_ONCE - 1 }, () => new Door(server))];
-  const last = from + count - 1;
+  const doors = Array.from({ length: AT_ONCE }, () => new Door(server));
   let vm = from;
   const next = async (door: Door) => {
-    while (vm < last) await door.post('/ip/allocate', { vm_id: `console-${vm++}` });
+    while (vm < from + count) await door.post('/ip/allocate', { vm_id: `console-${vm++}` });
   };
   await Promise.all(doors.map(next));
-  await first.post('/ip/allocate', { vm_id: `console-${last}` });
   for (const door of doors) door.close();
 }

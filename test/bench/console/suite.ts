@@ -14,15 +14,16 @@ import { framesDuring } from './frames.ts';
 import { allocationEvents, networkEvents } from './sites.ts';
 import { type Frames, RATE, type Result, tables } from './tables.ts';
 
-const PAGE = '#/networks/default';
+const PAGE = '#/networks/default?tab=map';
 /** How often some of the changes arrive. */
 const PAUSE_MS = 100;
 const LARGEST_RANGE = 65_536;
 const PAGES: readonly MeasuredPage[] = [
-  ['overview', '#/', '.filling .empty, .filling li'],
+  ['overview', '#/', '.calm, .filling li'],
   ['networks', '#/networks', '.tree'],
-  ['a network', PAGE, '.legend', '.chart canvas'],
-  ['its map by age', `${PAGE}?by=age&at=10.0.0.0/16`, '.legend', '.chart canvas'],
+  ['a network', '#/networks/default', '.addresses tbody'],
+  ['its map', PAGE, '.legend'],
+  ['its map by age', `${PAGE}&by=age&at=10.0.0.0/16`, '.legend'],
   ['allocations', '#/allocations', 'tbody'],
   ['search for an address', '#/allocations?text=10.0.9.9', 'tbody'],
   ['search for a VM', '#/allocations?text=vm-00000000009999', 'tbody'],
@@ -33,7 +34,7 @@ const PAGES: readonly MeasuredPage[] = [
   ['audit', '#/audit', '.list .empty, tbody'],
   ['plans', '#/plans', '.list'],
   ['health', '#/health', '.list'],
-  ['reports', '#/reports', '.chart canvas', '.donut'],
+  ['reports', '#/reports', '.chart canvas'],
 ];
 const LISTS: readonly MeasuredPage[] = [
   ['tree of networks', '#/networks', 'tbody'],
