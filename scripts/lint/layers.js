@@ -32,7 +32,7 @@ export const LAYERS = {
     node: true,
   },
   // layer 2
-  'api/': { imports: ['net/', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
+  'api/': { imports: ['net/', 'collections/steps.ts', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
   'store/': {
     imports: [
       'net/',

@@ -1,6 +1,6 @@
 import { finish, type Steps } from '../../collections/steps.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import type { NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
+import type { NetworksReshaped, Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Store } from '../../store/store.ts';
