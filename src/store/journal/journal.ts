@@ -1,4 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PoolError } from '../../errors.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { Backlog } from '../backlog.ts';
@@ -47,12 +48,14 @@ const REASONS: Readonly<Record<State, string>> = {
   closed: 'not open',
 };
 const PROBE_MS = 1000;
+/** A batch with this many commits waits for no more. */
+const FULL_BATCH = 32;
 
 /**
  * A store on one machine: an append-only journal with group commit, and snapshots that keep it short.
  *
- * One batch is written at a time. All commits that arrive meanwhile form the next batch and share its sync; there is no
- * timer to wait for.
+ * One batch is written at a time. All commits that arrive meanwhile form the next batch and share its sync. There is no
+ * timer to wait for, and a lone commit is written at once.
  */
 export class Journal implements Store {
   readonly #options: JournalOptions;
@@ -180,6 +183,18 @@ export class Journal implements Store {
       this.#pending = [];
       await this.#write(this.#log, batch);
       if (this.#isCompactionDue) await this.#rotate();
+      if (this.#pending.length > 0) await this.#gather();
+    }
+  }
+
+  /**
+   * Lets the next batch grow for as long as each turn of the event loop adds to it. Node accepts only one connection in a turn, so
+   * callers that connect for each request would otherwise get nearly a sync each, which costs as much CPU as the request itself.
+   */
+  async #gather(): Promise<void> {
+    for (let before = 0; before < this.#pending.length && this.#pending.length < FULL_BATCH;) {
+      before = this.#pending.length;
+      await nextTurn();
     }
   }
 

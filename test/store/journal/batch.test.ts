@@ -21,6 +21,22 @@ describe('journal: group commit', () => {
     assert.ok(batches.size <= 3, `${batches.size} batches`);
   });
 
+  it('lets commits that arrive one in each turn share a sync', async (t) => {
+    const place = await Place.make(t);
+    const sizes: number[] = [];
+    const session = await place.open({ onBatch: (size) => sizes.push(size) });
+    await session.commit(added);
+    const commits = [];
+    for (const event of allocatedAll(2, 201)) {
+      commits.push(session.commit(event));
+      await new Promise(setImmediate);
+      // Gives the disk time, as the work for a new connection does.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
+    await Promise.all(commits);
+    assert.ok(sizes.length <= 25, `batches of ${sizes.join(', ')}`);
+  });
+
   it('does not delay a single commit', async (t) => {
     const place = await Place.make(t);
     const session = await place.open();
