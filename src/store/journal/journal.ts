@@ -55,7 +55,7 @@ const FULL_BATCH = 32;
  * A store on one machine: an append-only journal with group commit, and snapshots that keep it short.
  *
  * One batch is written at a time. All commits that arrive meanwhile form the next batch and share its sync. There is no
- * timer to wait for, and a lone commit is written at once.
+ * timer to wait for, and a commit to an idle journal is written at once.
  */
 export class Journal implements Store {
   readonly #options: JournalOptions;
