@@ -92,7 +92,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
     'The database is unreachable. The change may have taken effect; see [Retries](api-conventions.md#retries-and-idempotency).',
   login_unavailable: 'The OpenID Connect provider is unreachable. API tokens still work.',
   storage_full:
-    'The disk or database is full, or the heap has no room for more networks. Nothing was changed, and reads still work.',
+    'The disk or database is full, or the heap has no room for more networks, or for the first allocation of one. Nothing was changed, and reads still work.',
 };
 
 const EXAMPLE = {

@@ -124,6 +124,11 @@ export class Network {
     return this.#allocations.count;
   }
 
+  /** See {@link AllocationTable.hasBeenUsed}. */
+  get hasBeenUsed(): boolean {
+    return this.#allocations.hasBeenUsed;
+  }
+
   get leases(): AllocationTable['leases'] {
     return this.#allocations.leases;
   }

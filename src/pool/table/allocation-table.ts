@@ -90,6 +90,11 @@ export class AllocationTable {
     return this.#byAddress?.size ?? 0;
   }
 
+  /** Whether its indexes exist: they are created for the first allocation, and then stay. */
+  get hasBeenUsed(): boolean {
+    return this.#byAddress !== undefined;
+  }
+
   /** The number of allocated addresses. */
   get addresses(): bigint {
     return this.#addresses;

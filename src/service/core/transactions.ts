@@ -277,6 +277,7 @@ export class Transactions {
       const { events, assurances, result } = decide(origin, hold, own);
       const mirrored = this.#mirror.withMirroredEvents(scope, events, origin);
       this.#quotas.charge(scope, this.#agents?.protect(mirrored, origin, assurances) ?? mirrored);
+      if (this.#heapShare) refuseFirstUse(this.#pool, mirrored, this.#heapShare);
       return { events: [], result };
     });
   }
