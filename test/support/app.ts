@@ -50,6 +50,8 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly random?: () => number;
   /** Milliseconds. By default only the store limits how long a change takes. */
   readonly timeoutMs?: number;
+  /** How much of the heap is in use, 0 to 1. By default it is not watched. */
+  readonly heapShare?: () => number;
   /** The most allocations that one commit may change. */
   readonly atOnce?: number;
   /** For how long deleted networks can be restored; absent: they cannot. */
@@ -120,6 +122,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     random = counted(),
     cluster,
     timeoutMs,
+    heapShare,
     atOnce,
     keepDeletedMs,
     checks,
@@ -170,6 +173,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock: new Clock(now, () => clock.elapsed),
     random,
     timeoutMs,
+    heapShare,
     atOnce,
     keepDeletedMs,
     checks,

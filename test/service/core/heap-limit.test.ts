@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { startSite } from '../../support/site.ts';
+
+describe('a server whose heap is nearly full', () => {
+  it('refuses the first allocation of a network, also in a dry run', async () => {
+    const { post } = await startSite({ heapShare: () => 0.7 });
+    for (const path of ['/allocations', '/allocations?dry_run=true']) {
+      const { status, text } = await post(path, { network: 'default', vm_id: 'first' });
+      assert.equal(status, 507, path);
+      assert.match(text, /70% full.*--max-old-space-size/);
+    }
+  });
+
+  it('lets the only VM of a network stop and start again', async () => {
+    let share = 0;
+    const { post, remove } = await startSite({ heapShare: () => share });
+    assert.equal((await post('/ip/allocate', { vm_id: 'only' })).status, 201);
+    share = 0.7;
+    assert.equal((await remove('/ip/release/only')).status, 200);
+    assert.equal((await post('/ip/allocate', { vm_id: 'only' })).status, 201);
+  });
+});
