@@ -4,9 +4,9 @@ import { startSite } from '../../support/site.ts';
 
 describe('a server whose heap is nearly full', () => {
   it('refuses the first allocation of a network, also in a dry run', async () => {
-    const { post } = await startSite({ heapShare: () => 0.7 });
-    for (const path of ['/allocations', '/allocations?dry_run=true']) {
-      const { status, text } = await post(path, { network: 'default', vm_id: 'first' });
+    const { api } = await startSite({ heapShare: () => 0.7 });
+    for (const path of ['/api/v1/vms/first', '/api/v1/vms/first?dry_run=true']) {
+      const { status, text } = await api.put(path).send({ nics: [{ name: 'eth0', networks: ['default'] }] });
       assert.equal(status, 507, path);
       assert.match(text, /70% full.*--max-old-space-size/);
     }
