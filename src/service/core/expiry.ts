@@ -51,9 +51,10 @@ export class Expiry {
   /** Expired allocations of these owners: as many as one commit takes. @param now milliseconds since 1970 */
   expiredOf({ networks, owners }: Affected, now: number): LocatedAllocation[] {
     const expired: LocatedAllocation[] = [];
-    for (const network of networks) {
+    // A change may name a network or an owner twice, but a journal that releases an address twice cannot be replayed.
+    for (const network of new Set(networks)) {
       if (!this.hasExpired(network, now)) continue;
-      for (const owner of owners) {
+      for (const owner of new Set(owners)) {
         for (const allocation of allocationsOf(network, owner)) {
           const { expires_at } = allocation.attributes;
           if (expires_at !== undefined && expires_at <= now) expired.push({ network, allocation });
