@@ -12,7 +12,7 @@ const CLUSTER_TIMEOUT_MS = 2800;
 
 /** What the use cases need to know of the settings. @param cluster undefined: a single node */
 export function serviceOptions(
-  { defaultGateway, deletedRetention, checks, networkNames, schedules, oidc }: Config,
+  { defaultGateway, deletedRetention, checks, networkNames, schedules, oidc, thresholds }: Config,
   cluster: ReplicatedStore | undefined,
 ) {
   return {
@@ -22,6 +22,7 @@ export function serviceOptions(
       timeoutMs: CLUSTER_TIMEOUT_MS,
       replicas: () => cluster.replicas,
     }),
+    thresholds,
     hasSignIn: oidc !== undefined,
     keepDeletedMs: deletedRetention * 1000,
     schedules: jobSchedules(schedules),

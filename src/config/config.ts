@@ -43,6 +43,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly requireExisting: boolean;
   /** How long to wait while another process uses the data folder. Not a setting: a command waits, a server does not. */
   readonly lockWaitMs: number;
+  /** The sizes at which the service works in slices and batches. Not a setting: only tests change them. */
+  readonly thresholds?: { readonly largeCommit: number; readonly batch: number };
   /** Whether browsers get a page at `/`. */
   readonly hasConsole: boolean;
   /** Whether it serves the NetBox-compatible API. */

@@ -47,6 +47,7 @@ import { Plans } from './planning/plans.ts';
 import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './cloud/proposals/use-cases.ts';
 import { RenumberingMirror } from './core/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
+import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
 import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
@@ -158,6 +159,8 @@ export interface UseCasesOptions {
   readonly defaultGateway?: 'first' | 'last' | undefined;
   /** Allocations that one commit changes at most when they need not change together; undefined: the store sets no limit. */
   readonly atOnce?: number | undefined;
+  /** Absent: {@link THRESHOLDS}. */
+  readonly thresholds?: Thresholds | undefined;
   /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
   readonly keepDeletedMs?: number | undefined;
   /** How many other nodes have the same state. Absent: a single node. */
@@ -178,6 +181,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { system = new SystemState(), plans = new PlanTable(), observed = new Observed() } = options;
   const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
   const { defaultGateway, atOnce, keepDeletedMs, timeoutMs, checks: settings, replicas, schedules } = options;
+  const { largeCommit, batch: batchSize } = options.thresholds ?? THRESHOLDS;
+  const batch = Math.min(batchSize, atOnce ?? Infinity);
   const visibility = new Visibility(pool, tokens.tenants);
   const quotas = new Quotas(pool, tokens);
   const { renumberings } = plans;
@@ -197,7 +202,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     store,
     applier: options.applier,
     clock,
-    atOnce,
+    atOnce: batch,
+    largeCommit,
     timeoutMs,
   });
   const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
@@ -207,13 +213,28 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const changes = new SerialChanges(store, transactions, options.heapShare);
   const listing = new Listing(allocating);
   const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
-  const networks = new Networks({ pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs });
+  const networks = new Networks({
+    pool,
+    transactions,
+    visibility,
+    random,
+    defaultGateway,
+    atOnce: batch,
+    keepDeletedMs,
+  });
   const usage = new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants });
   const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
   const destructions = new Destructions({ table, transactions, changes, random });
-  const deleted = new DeletedNetworks({ pool, transactions, visibility, quotas, history: store.history, atOnce });
-  const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce });
+  const deleted = new DeletedNetworks({
+    pool,
+    transactions,
+    visibility,
+    quotas,
+    history: store.history,
+    atOnce: batch,
+  });
+  const reclaim = new Reclaim({ pool, transactions, visibility, destructions, atOnce: batch });
   const { counters } = allocations;
   const discovering = discoveryCases({ observed, system, changes, transactions, reclaim, counters, random, access });
   const { connections } = discovering;
@@ -243,7 +264,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     vms: new VmAddresses({ pool, transactions, visibility }),
     ...vms,
     ...hostUseCases({ ...renumbering, ...vms, finder, changes, feed, isShared: replicas !== undefined }),
-    bulk: new Bulk({ ...allocating, allocations, atOnce }),
+    bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,
     deleted,
@@ -269,7 +290,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       defaultGateway,
     }),
     renumberings: new Renumberings(renumbering),
-    renumberingJob: new RenumberingJob(renumbering),
+    renumberingJob: new RenumberingJob(renumbering, batch),
     reshaping: new Reshaping({ ...renumbering, guard, agents, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),

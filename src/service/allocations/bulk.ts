@@ -19,13 +19,13 @@ import {
 
 /** Attempts to find a moment when no change of an owner of the slice is under way. */
 const ATTEMPTS = 8;
-/** Requests that are decided between two turns of the event loop: a few milliseconds of work. */
-const SLICE = 500;
 
 export interface BulkOptions extends AllocationsOptions {
   readonly allocations: Allocations;
   /** The most allocations that one commit may change; undefined: those of a slice. */
   readonly atOnce: number | undefined;
+  /** The number of requests in a slice, which is decided between two turns of the event loop. */
+  readonly batch: number;
 }
 
 /** The use case of many allocations in one request, each with its own outcome. */
@@ -35,16 +35,17 @@ export class Bulk {
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
   readonly #allocations: Allocations;
-
+  readonly #batch: number;
   readonly #isTogether: boolean;
 
-  constructor({ pool, transactions, forwarding, random, allocations, atOnce = SLICE }: BulkOptions) {
+  constructor({ pool, transactions, forwarding, random, allocations, batch, atOnce = batch }: BulkOptions) {
     this.#pool = pool;
     this.#forwarding = forwarding;
     this.#transactions = transactions;
     this.#random = random;
     this.#allocations = allocations;
-    this.#isTogether = atOnce >= SLICE;
+    this.#batch = batch;
+    this.#isTogether = atOnce >= batch;
   }
 
   /**
@@ -54,7 +55,7 @@ export class Bulk {
    */
   async *allocate(scope: Scope, requests: Iterable<AllocationRequest | PoolError>): AsyncGenerator<Outcome[]> {
     let outage: PoolError | undefined;
-    for (const slice of slicesOf(requests)) {
+    for (const slice of slicesOf(requests, this.#batch)) {
       if (outage) {
         const error = outage;
         yield slice.map((request) => ({ error: request instanceof PoolError ? request : error }));
@@ -123,10 +124,10 @@ export class Bulk {
   }
 }
 
-function* slicesOf<T>(values: Iterable<T>): Generator<T[]> {
+function* slicesOf<T>(values: Iterable<T>, size: number): Generator<T[]> {
   let slice: T[] = [];
   for (const value of values) {
-    if (slice.push(value) < SLICE) continue;
+    if (slice.push(value) < size) continue;
     yield slice;
     slice = [];
   }

@@ -53,8 +53,6 @@ export interface ReclaimResult {
 
 /** Unless a request or a provider says otherwise. */
 export const DEFAULT_GRACE_SECONDS = 600;
-/** Allocations that one commit changes at most. */
-const SLICE = 500;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
 
@@ -76,9 +74,9 @@ export class Reclaim {
     readonly transactions: Transactions;
     readonly visibility: Visibility;
     readonly destructions: Destructions;
-    readonly atOnce?: number | undefined;
+    readonly atOnce: number;
   }) {
-    const { pool, transactions, visibility, destructions, atOnce = SLICE } = options;
+    const { pool, transactions, visibility, destructions, atOnce } = options;
     this.#destructions = destructions;
     this.#visibility = visibility;
     this.#atOnce = atOnce;

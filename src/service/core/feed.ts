@@ -3,6 +3,7 @@ import type { History, Where } from '../../store/history.ts';
 import { formatPosition } from '../../store/position.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import { nextSlice } from '../../time-slicer.ts';
+import { THRESHOLDS } from './thresholds.ts';
 
 /** Receives deliveries after they have been applied. */
 export interface Listener {
@@ -46,8 +47,6 @@ const RING_EVENTS = 65_536;
 const START = formatPosition(0);
 /** Deliveries to one listener between two turns of the event loop. */
 const TURN = 64;
-/** A delivery with more events takes each listener a slice of its own: there may be hundreds, such as one for each agent. */
-const MANY_EVENTS = 500;
 
 /**
  * Passes live deliveries to listeners, and lets each continue after a position:
@@ -261,7 +260,8 @@ class Cursor implements Subscription {
   }
 
   async #receive(delivered: Delivered): Promise<void> {
-    if (delivered.events.length > MANY_EVENTS) await nextSlice();
+    // Each listener gets a slice of its own for a large commit, because there may be hundreds, such as one for each agent.
+    if (delivered.events.length > THRESHOLDS.largeCommit) await nextSlice();
     if (!this.#isOpen) return;
     try {
       await this.#listener.receive(delivered);

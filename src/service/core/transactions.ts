@@ -29,12 +29,11 @@ import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { NEEDS_BARRIER, networksToSweep } from './stale-errors.ts';
 import { nextSlice, TimeSlicer } from '../../time-slicer.ts';
+import { THRESHOLDS } from './thresholds.ts';
 import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
 const ATTEMPTS = 16;
-/** Parts of a change, or events, that take a few milliseconds. */
-const FEW = 500;
 /** The cost of ending the hold of an address; see {@link Steps}. */
 const UNHOLD = 20;
 
@@ -62,6 +61,7 @@ export interface TransactionsOptions {
   readonly clock: Clock;
   /** Leases that one commit ends at most. */
   readonly atOnce?: number | undefined;
+  readonly largeCommit?: number;
   /** Time limit of a request with everything that it needs; milliseconds. Absent: the store's own limits. */
   readonly timeoutMs?: number | undefined;
 }
@@ -84,6 +84,7 @@ export class Transactions {
   readonly #clock: Clock;
   readonly #inFlight: InFlight;
   readonly #expiry: Expiry;
+  readonly #largeCommit: number;
   readonly #timeoutMs: number | undefined;
 
   constructor({
@@ -99,6 +100,7 @@ export class Transactions {
     applier,
     clock,
     atOnce,
+    largeCommit = THRESHOLDS.largeCommit,
     timeoutMs,
   }: TransactionsOptions) {
     this.#visibility = visibility;
@@ -109,6 +111,7 @@ export class Transactions {
     this.#onCommit = onCommit;
     this.#heapShare = heapShare;
     this.#timeoutMs = timeoutMs;
+    this.#largeCommit = largeCommit;
     this.#pool = pool;
     this.#store = store;
     this.#committer = new Committer(pool, store, applier);
@@ -362,7 +365,7 @@ export class Transactions {
 
   /** Whether work with this many parts is done in slices; see {@link inSlices}. */
   #isSliced(count: number): boolean {
-    return count > FEW && !this.#isShared;
+    return count > this.#largeCommit && !this.#isShared;
   }
 
   /** Resolves when every delivery has been applied and published. Undefined if that is already so. */

@@ -39,13 +39,10 @@ export interface NetworksOptions {
   /** Of networks that are added without a gateway; undefined: none. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
   /** The most allocations that one commit may change. */
-  readonly atOnce?: number | undefined;
+  readonly atOnce: number;
   /** For how long deleted networks can be restored; milliseconds. */
   readonly keepDeletedMs?: number | undefined;
 }
-
-/** Allocations that one commit releases with their network: about 10 ms of work. */
-const SLICE = 500;
 
 /** The use cases of networks. */
 export class Networks {
@@ -58,7 +55,7 @@ export class Networks {
   readonly #keepMs: number;
 
   constructor(options: NetworksOptions) {
-    const { pool, transactions, visibility, random, defaultGateway, atOnce = SLICE, keepDeletedMs = 0 } = options;
+    const { pool, transactions, visibility, random, defaultGateway, atOnce, keepDeletedMs = 0 } = options;
     this.#keepMs = keepDeletedMs;
     this.#defaultGateway = defaultGateway;
     this.#atOnce = atOnce;

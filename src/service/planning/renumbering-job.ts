@@ -45,12 +45,15 @@ type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, hol
 /** Does the work of renumberings. Each commit is decided on the state alone, so several nodes may run it, and die, at any time. */
 export class RenumberingJob {
   readonly #options: RenumberingOptions;
+  readonly #batch: number;
   readonly #restsUntil = new WeakMap<Renumbering, number>();
   #running: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(options: RenumberingOptions) {
+  /** @param batch lowers the number of addresses in one commit */
+  constructor(options: RenumberingOptions, batch = BATCH) {
     this.#options = options;
+    this.#batch = Math.min(batch, BATCH);
   }
 
   /** Takes each renumbering as far as it can go now. Concurrent calls share one pass. @throws PoolError when the store refuses */
@@ -146,13 +149,13 @@ export class RenumberingJob {
     const source = pool.find(renumbering.source);
     for await (const slice of source ? slicesOf(source) : []) {
       for (const found = slice.filter(isSelected); found.length > 0;) {
-        const batch = found.splice(0, BATCH);
+        const batch = found.splice(0, this.#batch);
         let old = batch;
         const { events } = await this.#commit(renumbering, (current, origin, hold) => {
           old = batch.flatMap((each) => pool.network(current.source).byOwner(each) ?? []).filter(isSelected);
           return decide(current, old, origin, hold);
         });
-        if (events.length === 0 && old.length === BATCH) return;
+        if (events.length === 0 && old.length === this.#batch) return;
         await nextSlice(); // the changes that have waited for this commit go first
       }
     }
