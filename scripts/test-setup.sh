@@ -18,11 +18,12 @@ fi
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 short_form() {
-  install_packages busybox-static chromium curl fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make mount openssl procps \
-    python3 redis-tools shellcheck systemd util-linux
+  install_packages buildah busybox-static chromium curl docker-compose fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make \
+    mount openssl procps python3 redis-tools shellcheck strace systemd util-linux
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
+  cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   cached dnsmasq unpack dnsmasq-base isc-dhcp-client libdbus-1-3 libjansson4 libmnl0 libnetfilter-conntrack3 libnfnetlink0 \
     libnftables1 libnftnl11 libxtables12
   cached libfaketime unpack libfaketime
@@ -40,8 +41,7 @@ short_form() {
 }
 
 full_form() {
-  install_packages bsdutils buildah docker-compose fish golang-go man-db mandoc perl-base slowhttptest strace zsh
-  cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
+  install_packages bsdutils fish golang-go man-db mandoc perl-base slowhttptest zsh
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2

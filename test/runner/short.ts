@@ -6,7 +6,9 @@ import type { Tier } from './tiers.ts';
  */
 export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>> = {
   integration: [
+    'test/libvirt/migration.integration.test.ts',
     'test/libvirt/first-vm.integration.test.ts',
+    'test/container/image.integration.test.ts',
     'test/setup/tarball.integration.test.ts',
     'test/docs/guides.integration.test.ts',
     'test/docs/production.integration.test.ts',
@@ -47,7 +49,11 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
   ],
   faults: [
     'test/faults/cluster/etcd-short.faults.test.ts',
+    'test/faults/cluster/postgres-short.faults.test.ts',
     'test/faults/powercut.faults.test.ts',
+    'test/faults/io-error.faults.test.ts',
+    'test/faults/kill.faults.test.ts',
+    'test/faults/full.faults.test.ts',
     // At their full size, these two check the roles and the tenant isolation of every endpoint.
     'test/http/access/scope.test.ts',
     'test/http/access/access.test.ts',
