@@ -3,6 +3,9 @@
 /** An address: IPv4 as a number, IPv6 as decimal digits. So nothing has to be parsed to test a claim. */
 export type EncodedAddress = number | string;
 
+/** The kind of claim that an allocation is unchanged. Its stored name has nothing to do with the hold of an agent. */
+export const INTACT = 'hold';
+
 /**
  * A condition of a change. All claims of a change are tested before any part of it is applied; if one does not hold, the
  * change has no effect. Refusing is always safe: the node that proposed the change decides it again.
@@ -13,8 +16,8 @@ export type Claim =
   /** Nothing has the key in its space. */
   | readonly [kind: 'own', space: string, key: string]
   /** There is an allocation of exactly this span, unchanged since the decision. */
-  | readonly [kind: 'hold', network: string, first: EncodedAddress, last?: EncodedAddress]
-  /** The span contains no allocation other than those that the change names with `hold`. */
+  | readonly [kind: typeof INTACT, network: string, first: EncodedAddress, last?: EncodedAddress]
+  /** The span contains no allocation other than those that the change claims to be intact. */
   | readonly [kind: 'clear', network: string, first: EncodedAddress, last: EncodedAddress]
   /** The aspect of the state is unchanged since the decision. */
   | readonly [kind: 'same', aspect: string]

@@ -57,7 +57,7 @@ export class Network {
   /** Cached, because most responses contain them. */
   cidrText: string;
   gatewayText: string | undefined;
-  /** Its free offsets, and those that are held for decisions that are not durable yet. */
+  /** Its free offsets, and those that are earmarked for decisions that are not durable yet. */
   readonly freeSpace: FreeSpace;
   readonly #allocations: AllocationTable;
   readonly #seed: number;
@@ -133,7 +133,7 @@ export class Network {
     return this.#allocations.leases;
   }
 
-  /** How many addresses are free, including those that are held for decisions that are not durable yet. */
+  /** How many addresses are free, including those that are earmarked for decisions that are not durable yet. */
   get available(): bigint {
     return this.freeSpace.available;
   }

@@ -16,7 +16,7 @@ function busy() {
   setting.allocate(network, 'a', { ip: '10.0.0.5' });
   setting.allocate(network, 'b', { ip: '10.0.0.6' });
   setting.release(network, 'b');
-  network.freeSpace.hold(250n, 250n);
+  network.freeSpace.earmark(250n, 250n);
   const change = (wish: NetworkSpec) => {
     const events = decideUpdateNetwork(setting.pool, network, wish, setting.origin);
     assert.equal(events.length, 1);

@@ -92,7 +92,7 @@ export class Pair {
 
   hold(id: string, held: { readonly first: bigint; readonly last: bigint }): void {
     const { origin } = this.network(id);
-    this.network(id).freeSpace.hold(held.first - origin, held.last - origin);
+    this.network(id).freeSpace.earmark(held.first - origin, held.last - origin);
     this.models.get(id)!.held.push(held);
   }
 
@@ -106,7 +106,7 @@ export class Pair {
       assert.equal(network.available, model.count().available);
     }
     if (!held) return;
-    network.freeSpace.unhold(held.first - network.origin);
+    network.freeSpace.clearEarmark(held.first - network.origin);
     model.held = model.held.filter((one) => one !== held);
   }
 

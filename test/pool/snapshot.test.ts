@@ -114,7 +114,7 @@ describe('snapshotOf', () => {
   it('contains nothing that is not durable', () => {
     const pool = poolOf(['10.0.0.0/28']);
     const before = [...snapshotOf(pool)];
-    pool.network('n0').freeSpace.hold(5n, 5n);
+    pool.network('n0').freeSpace.earmark(5n, 5n);
     assert.deepEqual([...snapshotOf(pool)], before);
     assert.ok(rebuilt(snapshotOf(pool)).network('n0').free.has(5n));
   });

@@ -38,7 +38,7 @@ export class PendingBlocks {
     return this.#blocks.length;
   }
 
-  hold(free: FreeBlocks, cidr: Cidr): void {
+  earmark(free: FreeBlocks, cidr: Cidr): void {
     this.#blocks.push({ free, cidr });
   }
 
@@ -147,7 +147,7 @@ export function* decideCarve(
       add(child, cidr); // its errors are more specific
       throw takenError(pool, container, cidr);
     }
-    pending.hold(free, cidr);
+    pending.earmark(free, cidr);
     return { child, cidr };
   });
   const events: PoolEvent[] = [];

@@ -124,7 +124,7 @@ function named(
       cooling_until: until,
     });
   }
-  if (network.freeSpace.isOnHold({ first, last }))
+  if (network.freeSpace.isEarmarked({ first, last }))
     throw new PoolError('conflict', `ip ${ip} is being allocated to another owner`, { field: 'ip' });
   refuseUnassignable(network, assignable, { first, last }, isPrefix);
   return { offset: first, last, requested: true };
@@ -184,9 +184,9 @@ function reservedFor(
   return undefined;
 }
 
-/** Whether one of the offsets is allocated, held for a pending decision, or cooling for another owner. */
+/** Whether one of the offsets is allocated, earmarked for a pending decision, or cooling for another owner. */
 function isClaimed(network: Network, span: Span, owner?: Owner): boolean {
-  if (network.freeSpace.isOnHold(span) || network.within(span)) return true;
+  if (network.freeSpace.isEarmarked(span) || network.within(span)) return true;
   for (const cooling of network.cooldown.from(span.first)) {
     if (cooling.offset > span.last) break;
     if (!owner || !sameOwner(cooling, owner)) return true;
@@ -222,7 +222,7 @@ function oldestCooling(network: Network, region: Region | undefined): bigint | u
   };
   const isAllocatable = (cooling: CoolingSpan) =>
     firstAssignableIn(cooling) !== undefined &&
-    !network.freeSpace.isOnHold({ first: cooling.offset, last: cooling.last });
+    !network.freeSpace.isEarmarked({ first: cooling.offset, last: cooling.last });
   const cooling = network.cooldown.oldest(isAllocatable);
   return cooling && firstAssignableIn(cooling);
 }

@@ -1,4 +1,4 @@
-import type { Claim, EncodedAddress } from '../../claim.ts';
+import { type Claim, type EncodedAddress, INTACT } from '../../claim.ts';
 import { type Address, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import type { Span } from '../../collections/span.ts';
@@ -22,7 +22,7 @@ export type LimitsOf = (allocated: {
 
 /** A single address is named once. */
 export function claimOf(
-  kind: 'take' | 'hold',
+  kind: 'take' | typeof INTACT,
   network: string,
   [first, last]: readonly [EncodedAddress, EncodedAddress],
 ): Claim {
@@ -35,7 +35,7 @@ export function* clearClaims(network: Network, { first, last }: Span): Generator
   for (const allocation of network.allocations(first - origin)) {
     if (allocation.offset > last - origin) break;
     const span = [placeOf(cidr, origin + allocation.offset), placeOf(cidr, origin + allocation.last)] as const;
-    yield claimOf('hold', id, span);
+    yield claimOf(INTACT, id, span);
   }
   yield ['clear', id, placeOf(cidr, first), placeOf(cidr, last)];
 }

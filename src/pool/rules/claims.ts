@@ -1,4 +1,4 @@
-import type { Claim, Requirements } from '../../claim.ts';
+import { type Claim, INTACT, type Requirements } from '../../claim.ts';
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
@@ -82,17 +82,17 @@ class Draft {
         this.#allocate(event);
         return;
       case 'ip_updated':
-        this.#hold(event);
+        this.#requireIntact(event);
         this.#ownMac(event);
         return;
       case 'ip_adopted':
-        this.#hold(event);
+        this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event.from));
         this.#own(OWNERS + network, ownerKey(event));
         this.#ownMac(event);
         return;
       case 'ip_released':
-        this.#hold(event);
+        this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event));
         this.#free(IDS, new AllocationIds().ofEvent(event));
         this.#released.push(event);
@@ -181,8 +181,8 @@ class Draft {
     if (key !== undefined) this.#freed.add(`${space}\0${key}`);
   }
 
-  #hold(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
-    this.claims.push(claimOf('hold', event.network, spanOf(event)));
+  #requireIntact(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
+    this.claims.push(claimOf(INTACT, event.network, spanOf(event)));
   }
 
   #update(event: NetworkUpdated): void {

@@ -18,7 +18,7 @@ export interface Inconsistency {
  *     assignable    |--------------------------------------|
  *     allocations       [---]      [-]
  *     cooling                [--]
- *     on hold                           []
+ *     earmarked                         []
  *     free          [--]         [-]  [-]  [--------------]
  *
  * @returns undefined for a step without a finding
@@ -70,6 +70,6 @@ function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency 
   }
   const claim = network.byOffset(first) ?? released?.at(first);
   if (claim) return claim;
-  if (freeSpace.isOnHold({ first, last: first })) return { last: first };
+  if (freeSpace.isEarmarked({ first, last: first })) return { last: first };
   return { kind: 'lost', first, last: first, problem: 'is not free, and nobody has it' };
 }

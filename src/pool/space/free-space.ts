@@ -14,15 +14,15 @@ interface Claim {
 }
 
 /**
- * The free offsets: those that are assignable and neither allocated, nor cooling, nor on hold for a pending decision. A decision is
- * pending until its events are durable.
+ * The free offsets: those that are assignable and neither allocated, nor cooling, nor earmarked. A decision earmarks the
+ * offsets that it has chosen until its events are durable.
  */
 export class FreeSpace {
   #assignable: Assignable;
   /** Undefined until it is read or changed: all assignable offsets are free. */
   #free: Offsets | undefined;
   /** The offsets of pending decisions. */
-  #holds: SortedIntervals<Claim> | undefined;
+  #earmarks: SortedIntervals<Claim> | undefined;
   readonly #allocations: AllocationTable;
   readonly #released: () => Cooldown | undefined;
 
@@ -52,11 +52,11 @@ export class FreeSpace {
   get available(): bigint {
     if (!this.#free) return this.#assignable.spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
     let available = this.#free.count;
-    if (!this.#holds || this.#holds.size === 0) return available;
-    for (const { offset, last } of this.#holds.values()) {
+    if (!this.#earmarks || this.#earmarks.size === 0) return available;
+    for (const { offset, last } of this.#earmarks.values()) {
       // It may have been delivered already, or was cooling before.
       if (offset === last) {
-        // An import holds tens of thousands of single addresses.
+        // An import earmarks tens of thousands of single addresses.
         const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
         if (!claim && spanAt(this.#assignable.spans, offset)) available++;
         continue;
@@ -78,30 +78,31 @@ export class FreeSpace {
   release({ offset, last }: Claim): void {
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
-    for (const claim of this.#holds?.from(offset) ?? []) {
+    for (const claim of this.#earmarks?.from(offset) ?? []) {
       if (claim.offset > last) break;
       this.take(claim);
     }
     this.#released()?.sticky.update({ offset, last });
   }
 
-  /** Excludes offsets from the next decisions until {@link unhold}. */
-  hold(offset: bigint, last: bigint): void {
-    (this.#holds ??= new SortedIntervals<Claim>(ownBounds())).set({ offset, last });
+  /** Excludes offsets from the next decisions until {@link clearEarmark}. */
+  earmark(offset: bigint, last: bigint): void {
+    (this.#earmarks ??= new SortedIntervals<Claim>(ownBounds())).set({ offset, last });
     this.take({ offset, last });
   }
 
-  unhold(offset: bigint): void {
-    const hold = this.#holds?.get(offset);
-    if (!hold) return;
-    this.#holds?.delete(hold);
-    const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset); // usually the allocation that the hold was for: nothing becomes free
-    if (claim === undefined || claim.last < hold.last) this.release(hold);
+  clearEarmark(offset: bigint): void {
+    const earmark = this.#earmarks?.get(offset);
+    if (!earmark) return;
+    this.#earmarks?.delete(earmark);
+    // This is usually the allocation that the earmark was for, and then nothing becomes free.
+    const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
+    if (claim === undefined || claim.last < earmark.last) this.release(earmark);
   }
 
   /** Whether one of the offsets belongs to a pending decision. */
-  isOnHold({ first, last }: Span): boolean {
-    for (const hold of this.#holds?.from(first) ?? []) return hold.offset <= last;
+  isEarmarked({ first, last }: Span): boolean {
+    for (const earmark of this.#earmarks?.from(first) ?? []) return earmark.offset <= last;
     return false;
   }
 

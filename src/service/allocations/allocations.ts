@@ -75,7 +75,7 @@ export class Allocations {
       return { networks: [part.network], owners: lockKeysOf([part]), part };
     };
     try {
-      const result = await this.#transactions.commit(scope, affected, (origin, _hold, { part }) =>
+      const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#pool, part, undefined, this.#random, origin),
       );
       if (result.created) this.counters.created++;
@@ -117,7 +117,7 @@ export class Allocations {
     const decideOne = this.#decide.bind(this);
     const decide: DecideStepwise<AllocationResult[], ReturnType<typeof affected>> = function* (
       originNow,
-      hold,
+      earmark,
       { parts, all },
     ) {
       let mac: string | undefined;
@@ -126,7 +126,7 @@ export class Allocations {
       const results = new Map<RequestPart, AllocationResult>();
       for (const part of parts) {
         const decision = decideOne(part, mac, originNow(), parts.length);
-        if (requests.length > 1) hold(decision.events);
+        if (requests.length > 1) earmark(decision.events);
         if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
         events.push(...decision.events);
         results.set(part, decision.result);

@@ -103,13 +103,13 @@ export class Bulk {
       }
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: [...subjects], parts };
     };
-    const decide: Decide<AllocationResult[], ReturnType<typeof affected>> = (origin, hold, { parts }) => {
+    const decide: Decide<AllocationResult[], ReturnType<typeof affected>> = (origin, earmark, { parts }) => {
       const events: PoolEvent[] = [];
       const result: AllocationResult[] = [];
       for (const part of parts) {
         const decision = attempt(() => decidePart(this.#pool, part, undefined, this.#random, origin));
         if (!decision || decision.events.length === 0) continue;
-        hold(decision.events);
+        earmark(decision.events);
         events.push(...decision.events);
         result[part.index] = decision.result;
       }

@@ -52,7 +52,7 @@ export class NetworkPicker {
       return { networks, owners: [...new Set(parts.flatMap((part) => lockKeysOf([part])))], parts };
     };
     try {
-      const result = await transactions.commit(scope, affected, (origin, _hold, { networks, parts }) => {
+      const result = await transactions.commit(scope, affected, (origin, _earmark, { networks, parts }) => {
         const current = forwarding.findCurrent(networks, request.owner);
         const own = parts.find(({ network }) => network === current);
         const decide = (part: RequestPart) => {

@@ -56,7 +56,7 @@ export class VmAddresses {
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };
-    const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _hold, { found }) => {
+    const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _earmark, { found }) => {
       if (found.length === 0) throw notFoundError({ vm_id: vmId });
       const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
       if (ip !== undefined && !found.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset)) {

@@ -46,20 +46,20 @@ export function hasEvents({ events, also }: Decision<unknown>): boolean {
 /**
  * Makes a decision. It may be called several times, and only its last decision is committed.
  *
- * @param hold keeps the addresses of events from the later parts of the same decision
+ * @param earmark keeps the addresses of events from the later parts of the same decision
  * @param affected what the attempt affects, as it was computed
  */
-export type Decide<T, A = undefined> = (origin: Origin, hold: Hold, affected: A) => Decision<T>;
+export type Decide<T, A = undefined> = (origin: Origin, earmark: Earmark, affected: A) => Decision<T>;
 
 /**
  * As {@link Decide}, in steps.
  *
  * @param originNow call it in each step: an address may have been released since the previous one
  */
-export type DecideStepwise<T, A> = (originNow: () => Origin, hold: Hold, affected: A) => Steps<Decision<T>>;
+export type DecideStepwise<T, A> = (originNow: () => Origin, earmark: Earmark, affected: A) => Steps<Decision<T>>;
 
 export function inOneStep<T, A>(decide: DecideStepwise<T, A>): Decide<T, A> {
-  return (origin, hold, affected) => finish(decide(() => origin, hold, affected));
+  return (origin, earmark, affected) => finish(decide(() => origin, earmark, affected));
 }
 
 /**
@@ -85,9 +85,13 @@ export function refuseOtherOwners(
 }
 
 /** As {@link Decide}, with exclusive access to a network, or to all, which a long decision shares with others now and then. */
-export type DecideExclusive<T> = (origin: Origin, hold: Hold, access: Exclusive) => Decision<T> | Promise<Decision<T>>;
+export type DecideExclusive<T> = (
+  origin: Origin,
+  earmark: Earmark,
+  access: Exclusive,
+) => Decision<T> | Promise<Decision<T>>;
 
-export type Hold = (events: readonly PoolEvent[]) => void;
+export type Earmark = (events: readonly PoolEvent[]) => void;
 
 /** The network and the owner of an allocation, and the owner that it will have. */
 export function affectedBy(

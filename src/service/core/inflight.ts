@@ -42,7 +42,7 @@ export interface Reserved {
   readonly networks?: Iterable<string> | undefined;
 }
 
-/** The exclusive access of one change to a network, or to all. It must put its addresses on hold before it lets others run. */
+/** The exclusive access of one change to a network, or to all. It must put its addresses on earmark before it lets others run. */
 export interface Exclusive {
   /** Lets other changes run during some work, and then waits for them. */
   share<T>(reserved: Reserved, work: () => Promise<T>): Promise<T>;
@@ -136,7 +136,7 @@ export class InFlight {
     for (let other = this.anyIn(network); other; other = this.anyIn(network)) await other.catch(nothing);
   }
 
-  /** The end of a change that may have an address of a network on hold. */
+  /** The end of a change that may have an address of a network on earmark. */
   holderIn(network: string): Promise<void> | undefined {
     return this.anyIn(network) ?? this.#shared?.ended;
   }
@@ -152,7 +152,7 @@ export class InFlight {
   }
 
   /** Excludes the addresses that events allocate, and their MACs, from the next decisions. Returns a function that ends this. */
-  hold(events: readonly PoolEvent[]): () => void {
+  earmark(events: readonly PoolEvent[]): () => void {
     const spans: [Network, bigint][] = [];
     const macs: [Network, string][] = [];
     for (const event of events) {
@@ -165,11 +165,14 @@ export class InFlight {
       if (event.type !== 'ip_allocated') continue;
       const offset = network?.offsetOf(event.ip);
       if (!network || offset === undefined) continue;
-      network.freeSpace.hold(offset, event.end_ip === undefined ? offset : (network.offsetOf(event.end_ip) ?? offset));
+      network.freeSpace.earmark(
+        offset,
+        event.end_ip === undefined ? offset : (network.offsetOf(event.end_ip) ?? offset),
+      );
       spans.push([network, offset]);
     }
     return () => {
-      for (const [network, offset] of spans) network.freeSpace.unhold(offset);
+      for (const [network, offset] of spans) network.freeSpace.clearEarmark(offset);
       for (const [network, mac] of macs) network.pendingMacs.remove(mac);
     };
   }
@@ -177,7 +180,7 @@ export class InFlight {
   /**
    * Records a change as under way until `commit` settles.
    *
-   * @param letGo called then: see {@link hold}
+   * @param letGo called then: see {@link earmark}
    * @returns a promise that settles as `commit` does
    */
   track(

@@ -17,7 +17,7 @@ import {
   type DecideStepwise,
   type Decision,
   hasEvents,
-  type Hold,
+  type Earmark,
   refuseOtherOwners,
 } from './decision.ts';
 import { Expiry } from './expiry.ts';
@@ -34,7 +34,7 @@ import type { Visibility } from './visibility.ts';
 
 /** How often a transaction is decided again after a conflict. After each of them, another node has made progress. */
 const ATTEMPTS = 16;
-/** The cost of ending the hold of an address; see {@link Steps}. */
+/** The cost of ending the earmark of an address; see {@link Steps}. */
 const UNHOLD = 20;
 
 /** Checks every change of networks before it is committed. Allocations do not pass through it. */
@@ -192,7 +192,7 @@ export class Transactions {
    * 2. If another change of one of them is in flight, wait for it and start again.
    * 3. If one of these owners has an expired lease, release it and start again.
    * 4. Decide, add the events that a renumbering mirrors and the holds that agents need, and charge the quotas.
-   * 5. Hold the chosen addresses, so that later decisions skip them, and start the commit.
+   * 5. Earmark the chosen addresses, so that later decisions skip them, and start the commit.
    *
    * An attempt that reaches step 5 has not awaited anything since step 1. That is why an allocation needs no mutex.
    *
@@ -225,7 +225,7 @@ export class Transactions {
    * As {@link commit}, for a change that may have thousands of parts. It then decides in slices, during which only the changes of its
    * own owners and quotas have to wait.
    *
-   * @param decide must hold the events of each step within that step
+   * @param decide must earmark the events of each step within that step
    * @param count how many parts it has
    */
   commitStepwise<T, A extends Affected>(
@@ -238,16 +238,16 @@ export class Transactions {
     return this.commitExclusive(
       scope,
       () => ALL,
-      async (origin, hold, access) => {
+      async (origin, earmark, access) => {
         const own = affected();
         const all = this.#mirror.withPartners(own);
         const owners = new Set(all.owners);
         access.open({ owners }, this.#quotas.lockKeysOf(scope, all.networks));
         await this.#expiry.releaseAllOf(all); // they may have expired during the wait for access
         await nextSlice(); // finding thousands of owners was a long step
-        const holdOwn: Hold = (events) => {
+        const holdOwn: Earmark = (events) => {
           refuseOtherOwners(this.#pool, events, owners);
-          hold(events);
+          earmark(events);
         };
         const decision = await this.inSlices(decide(() => this.#origin(scope), holdOwn, own));
         const events = this.#mirror.withMirroredEvents(scope, decision.events, origin);
@@ -276,8 +276,8 @@ export class Transactions {
 
   /** Decides as {@link commit} does, after the same changes and with the same errors, and commits nothing. */
   dryRun<T, A extends Affected>(scope: Scope, affected: () => A, decide: Decide<T, A>): Promise<T> {
-    return this.commit(scope, affected, (origin, hold, own) => {
-      const { events, assurances, result } = decide(origin, hold, own);
+    return this.commit(scope, affected, (origin, earmark, own) => {
+      const { events, assurances, result } = decide(origin, earmark, own);
       const mirrored = this.#mirror.withMirroredEvents(scope, events, origin);
       this.#quotas.charge(scope, this.#agents?.protect(mirrored, origin, assurances) ?? mirrored);
       if (this.#heapShare) refuseFirstUse(this.#pool, mirrored, this.#heapShare);
@@ -303,8 +303,8 @@ export class Transactions {
       const access = await this.#inFlight.alone(network);
       const holds: (() => void)[] = [];
       const heldIn = new Set<string>();
-      const hold: Hold = (some) => {
-        holds.push(this.#inFlight.hold(some));
+      const earmark: Earmark = (some) => {
+        holds.push(this.#inFlight.earmark(some));
         for (const event of some) if ('network' in event) heldIn.add(event.network);
       };
       let leftovers: Steps | undefined;
@@ -313,7 +313,7 @@ export class Transactions {
         if (isLate() || id() !== network) return { earlier: AT_ONCE }; // the text may name another network by now
         const origin = this.#origin(scope);
         this.#pool.advance(origin.at);
-        const decided = await decide(origin, hold, access);
+        const decided = await decide(origin, earmark, access);
         const decision = this.#guard.permit(scope, decided);
         if (decided.uncommitted) this.#agents?.protect(decided.uncommitted, origin, decided.assurances);
         const guarded = this.#agents?.protect(decision.events, origin, decided.assurances) ?? decision.events;
@@ -439,7 +439,7 @@ export class Transactions {
     const holds: (() => void)[] = [];
     const releaseHolds = () => holds.forEach((release) => release());
     try {
-      const decision = decide(origin, (some) => holds.push(this.#inFlight.hold(some)), own);
+      const decision = decide(origin, (some) => holds.push(this.#inFlight.earmark(some)), own);
       if (decision.events.length === 0) {
         releaseHolds();
         return { decision, committed: undefined };
@@ -448,7 +448,7 @@ export class Transactions {
       const guarded = this.#agents?.protect(mirrored, origin, decision.assurances) ?? mirrored;
       const events = this.#quotas.charge(scope, guarded);
       if (this.#heapShare) refuseFirstUse(this.#pool, events, this.#heapShare);
-      if (holds.length === 0) holds.push(this.#inFlight.hold(events));
+      if (holds.length === 0) holds.push(this.#inFlight.earmark(events));
       const committed = this.#inFlight.track(networks, owners, this.#committer.commit(events), releaseHolds);
       return { decision, committed };
     } catch (error) {

@@ -105,7 +105,7 @@ export class HostVms {
       return { ...affectedOf(vmId, all, []), all };
     };
     await transactions.catchUp();
-    await transactions.commit(scope, affected, (origin, _hold, { all }) => {
+    await transactions.commit(scope, affected, (origin, _earmark, { all }) => {
       return { events: decide(all, origin), assurances, result: undefined };
     });
     return this.#local(scope, host).get(vmId);

@@ -183,13 +183,13 @@ export class Carving {
     yield slice;
   }
 
-  /** Runs a decision that must not choose any of these blocks. They stay held until the draft is released. */
+  /** Runs a decision that must not choose any of these blocks. They stay earmarked until the draft is released. */
   *#avoiding<T>(container: Container, occupied: readonly Cidr[], { pending }: CarveDraft, decide: Steps<T>): Steps<T> {
     const before = pending.count;
     for (const block of occupied) {
       const free = this.#options.pool.tree.free(container);
       pending.exclude();
-      for (const part of free.within(block)) pending.hold(free, part);
+      for (const part of free.within(block)) pending.earmark(free, part);
     }
     const hasSkipped = pending.count > before;
     try {

@@ -51,7 +51,7 @@ export class Workloads {
       const parts = partsOf(forwarding, scope, requests, 'requested_ips');
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
-    return transactions.commit(scope, affected, (origin, _hold, { parts }) => {
+    return transactions.commit(scope, affected, (origin, _earmark, { parts }) => {
       const decisions = parts.map((part) => decidePart(pool, part, undefined, random, origin));
       return { events: decisions.flatMap(({ events }) => events), result: decisions.map(({ result }) => result) };
     });
@@ -66,7 +66,7 @@ export class Workloads {
       const found = allocationsOf(networks, request);
       return { networks, owners: found.flatMap((each) => ownerLockKey(each.network, each.allocation) ?? []), found };
     };
-    await transactions.commit(scope, affected, (origin, _hold, { found }) => {
+    await transactions.commit(scope, affected, (origin, _earmark, { found }) => {
       const events = found.flatMap(({ network, allocation }) => {
         const others = referencesOf(allocation.attributes).filter((each) => !isSameReference(each, request));
         if (others.length === 0) return decideRelease(network, allocation, 'released', origin);

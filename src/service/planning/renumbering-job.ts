@@ -18,7 +18,7 @@ import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
-import type { Hold } from '../core/decision.ts';
+import type { Earmark } from '../core/decision.ts';
 import { ALL } from '../core/inflight.ts';
 import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
@@ -40,7 +40,7 @@ const SLICE = 1000;
 const REST_MS = 10_000;
 const SELF: Scope = { actor: 'ippool', requestId: 'renumbering' };
 
-type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, hold: Hold) => Step;
+type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, earmark: Earmark) => Step;
 
 /** Does the work of renumberings. Each commit is decided on the state alone, so several nodes may run it, and die, at any time. */
 export class RenumberingJob {
@@ -99,7 +99,7 @@ export class RenumberingJob {
     // Everybody who sees the two networks reads the problem, so it must not count the addresses of others.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
     let problem: string | undefined;
-    await this.#inBatches(renumbering, this.#inStage(renumbering, 'waiting'), (current, old, origin, hold) => {
+    await this.#inBatches(renumbering, this.#inStage(renumbering, 'waiting'), (current, old, origin, earmark) => {
       const network = pool.network(current.source);
       const events: PoolEvent[] = [];
       for (const allocation of old) {
@@ -107,7 +107,7 @@ export class RenumberingJob {
           const target = requireTarget(this.#options, network, pool.find(current.target));
           const more = decideNewAddress(pool, { network, allocation }, target, random, origin);
           quotas.charge(reader, [...events, ...more]);
-          hold(more);
+          earmark(more);
           events.push(...more);
         } catch (error) {
           if (!(error instanceof PoolError)) throw error;
@@ -151,9 +151,9 @@ export class RenumberingJob {
       for (const found = slice.filter(isSelected); found.length > 0;) {
         const batch = found.splice(0, this.#batch);
         let old = batch;
-        const { events } = await this.#commit(renumbering, (current, origin, hold) => {
+        const { events } = await this.#commit(renumbering, (current, origin, earmark) => {
           old = batch.flatMap((each) => pool.network(current.source).byOwner(each) ?? []).filter(isSelected);
-          return decide(current, old, origin, hold);
+          return decide(current, old, origin, earmark);
         });
         if (events.length === 0 && old.length === this.#batch) return;
         await nextSlice(); // the changes that have waited for this commit go first
@@ -164,20 +164,20 @@ export class RenumberingJob {
   /** Commits a step, unless the renumbering has another status by now. One whose source is deleted is removed instead. */
   #commit(
     { source, target, status, created_at }: Renumbering,
-    decide: (current: Renumbering, origin: Origin, hold: Hold) => Step,
+    decide: (current: Renumbering, origin: Origin, earmark: Earmark) => Step,
   ): Promise<Step> {
     const { pool, renumberings, transactions } = this.#options;
-    const stepOf = (origin: Origin, hold: Hold): Step => {
+    const stepOf = (origin: Origin, earmark: Earmark): Step => {
       const current = renumberings.all.get(source);
       if (this.#isClosed || current?.status !== status || current.created_at !== created_at) return NO_STEP;
-      if (pool.find(source)) return decide(current, origin, hold);
+      if (pool.find(source)) return decide(current, origin, earmark);
       return { events: [], also: [{ type: 'renumbering_removed', source, ...origin }] };
     };
     return transactions.commitExclusive(
       SELF,
       () => ALL,
-      (origin, hold) => {
-        const step = stepOf(origin, hold);
+      (origin, earmark) => {
+        const step = stepOf(origin, earmark);
         return { ...step, reserved: { networks: [source, target] }, result: step };
       },
     );

@@ -46,7 +46,7 @@ function stateAt(network: Network, offset: bigint): State {
     const by = allocation.vm_id === '' ? 'an owner without a VM' : allocation.vm_id;
     return { state: 'allocated', reason: `it is allocated to ${by}`, allocation };
   }
-  if (network.freeSpace.isOnHold({ first: offset, last: offset }))
+  if (network.freeSpace.isEarmarked({ first: offset, last: offset }))
     return { state: 'allocated', reason: 'it is being allocated at this moment' };
   const cooling = network.cooldown.at(offset);
   if (cooling) {

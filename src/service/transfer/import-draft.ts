@@ -12,7 +12,7 @@ import { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
-import type { Hold } from '../core/decision.ts';
+import type { Earmark } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
@@ -42,7 +42,7 @@ export interface ImportDraftOptions {
   readonly scope: Scope;
   readonly origin: Origin;
   /** Keeps addresses of existing networks from the later rows. */
-  readonly hold: Hold;
+  readonly earmark: Earmark;
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
@@ -136,7 +136,7 @@ export class ImportDraft {
     }
     for (const subject of subjects) this.#subjects.add(subject);
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
-    else this.#options.hold(events);
+    else this.#options.earmark(events);
     this.events.push(...events);
     if (events.length === 0) return 'unchanged';
     return events.some(({ type }) => type === 'ip_allocated') ? 'new' : 'changed';

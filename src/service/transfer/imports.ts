@@ -1,7 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Decision, Hold } from '../core/decision.ts';
+import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
 import { ALL, type Exclusive, type Reserved } from '../core/inflight.ts';
@@ -57,7 +57,7 @@ interface Listed {
 
 interface Run<R> {
   readonly scope: Scope;
-  readonly draftOf: (origin: Origin, hold: Hold) => Draft<R>;
+  readonly draftOf: (origin: Origin, earmark: Earmark) => Draft<R>;
   /** Of all commits so far. */
   readonly withMac: LocatedAllocation[];
 }
@@ -83,14 +83,15 @@ export class Imports {
    * @throws PoolError `storage_full`, `store_unavailable`, `import_refused` after a part of a cluster's import
    */
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<ImportResult> {
-    const draftOf = (origin: Origin, hold: Hold) => new ImportDraft({ ...this.#options, scope, origin, hold });
+    const draftOf = (origin: Origin, earmark: Earmark) => new ImportDraft({ ...this.#options, scope, origin, earmark });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
   /** Restores the records of an export as they were. @throws PoolError as {@link import} */
   restore(scope: Scope, rows: Iterable<RestoreRow>, dryRun: boolean): Promise<ImportResult> {
     const ids = new Map<string, string>();
-    const draftOf = (origin: Origin, hold: Hold) => new RestoreDraft({ ...this.#options, scope, origin, hold, ids });
+    const draftOf = (origin: Origin, earmark: Earmark) =>
+      new RestoreDraft({ ...this.#options, scope, origin, earmark, ids });
     return this.#run({ scope, draftOf, withMac: [] }, rows, dryRun);
   }
 
@@ -140,8 +141,8 @@ export class Imports {
   ): Promise<T> {
     const all = () => ALL;
     let events: readonly PoolEvent[] = [];
-    const result = await this.#options.transactions.commitExclusive(scope, all, async (origin, hold, access) => {
-      const decision = await decide(draftOf(origin, hold), access);
+    const result = await this.#options.transactions.commitExclusive(scope, all, async (origin, earmark, access) => {
+      const decision = await decide(draftOf(origin, earmark), access);
       events = decision.events;
       return decision;
     });

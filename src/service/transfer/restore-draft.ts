@@ -12,7 +12,7 @@ import { ownerKey } from '../../pool/allocation.ts';
 import { parseAllocationId } from '../../pool/allocation-id.ts';
 import type { IpAllocated, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Hold } from '../core/decision.ts';
+import type { Earmark } from '../core/decision.ts';
 import type { Reserved } from '../core/inflight.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
@@ -29,7 +29,7 @@ export type RestoreRow =
 
 export interface RestoreDraftOptions extends RestoreNetworksOptions {
   /** Keeps addresses of existing networks from the later rows. */
-  readonly hold: Hold;
+  readonly earmark: Earmark;
 }
 
 /** The part of a restore that is decided so far. */
@@ -135,21 +135,21 @@ export class RestoreDraft {
     // An earlier row says something newer of the owner, or of the address.
     const isKnown = !spec.superseded && subject !== undefined && this.#subjects.has(subject);
     const event = isOver || isKnown ? undefined : restoreReleased(network, spec, origin);
-    const isTaken = event?.cooling_until !== undefined && !isNew && isOnHold(network, event);
+    const isTaken = event?.cooling_until !== undefined && !isNew && isEarmarked(network, event);
     return this.#take(isTaken ? undefined : event, isNew);
   }
 
   #take(event: PoolEvent | undefined, isNew: boolean): Outcome {
     if (!event) return 'unchanged';
     if (isNew) this.#networks.apply(event);
-    else this.#options.hold([event]);
+    else this.#options.earmark([event]);
     this.#events.push(event);
     return 'new';
   }
 
   /** Rows of an existing network are not applied to it before the commit. */
   #refuseTwice(network: Network, event: IpAllocated): void {
-    if (isOnHold(network, event)) {
+    if (isEarmarked(network, event)) {
       const text = `ip ${event.ip} is in an earlier row`;
       throw new PoolError('address_taken', text, { field: 'ip', ip: event.ip });
     }
@@ -172,7 +172,10 @@ function subjectOf(network: Network, owner: Owner): string | undefined {
   return key === undefined ? undefined : `${network.id}\0${key}`;
 }
 
-function isOnHold(network: Network, { ip, end_ip = ip }: { readonly ip: string; readonly end_ip?: string }): boolean {
+function isEarmarked(
+  network: Network,
+  { ip, end_ip = ip }: { readonly ip: string; readonly end_ip?: string },
+): boolean {
   const [first, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];
-  return first !== undefined && last !== undefined && network.freeSpace.isOnHold({ first, last });
+  return first !== undefined && last !== undefined && network.freeSpace.isEarmarked({ first, last });
 }

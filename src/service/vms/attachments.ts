@@ -108,7 +108,7 @@ export class Attachments {
       return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };
     };
     await transactions.catchUp();
-    await transactions.commit(scope, affected, (origin, _hold, { attached }) => {
+    await transactions.commit(scope, affected, (origin, _earmark, { attached }) => {
       const events = attached.flatMap((located) => {
         const { network, allocation } = located;
         const labels = labelsWithout(goneOf(located), allocation.attributes);

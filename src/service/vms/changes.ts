@@ -7,7 +7,7 @@ import { storedOwner } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
-import type { Affected, Assurances, Decide, Decision, Hold } from '../core/decision.ts';
+import type { Affected, Assurances, Decide, Decision, Earmark } from '../core/decision.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
@@ -81,7 +81,7 @@ export class VmChanges {
     const declared = this.#commit(
       scope,
       () => this.#replacing(scope, declaration),
-      (origin, hold, subject) => this.#decide(scope, declaration, subject, origin, hold),
+      (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
       options,
     );
     return options.dryRun
@@ -104,7 +104,10 @@ export class VmChanges {
     const declared = this.#commit(
       scope,
       affected,
-      (origin, hold, subject) => ({ ...this.#decide(anyHost, subject.declaration, subject, origin, hold), assurances }),
+      (origin, earmark, subject) => ({
+        ...this.#decide(anyHost, subject.declaration, subject, origin, earmark),
+        assurances,
+      }),
       {},
     );
     return this.#counted(declared, 1);
@@ -135,7 +138,7 @@ export class VmChanges {
       const existing = finder.visible(scope, removal);
       return { ...affectedOf(vmId, existing, []), existing };
     };
-    const decide = (origin: Origin, _hold: Hold, { existing }: Pick<Subject, 'existing'>) => {
+    const decide = (origin: Origin, _earmark: Earmark, { existing }: Pick<Subject, 'existing'>) => {
       if (existing.length === 0) throw vmNotFoundError(vmId);
       if (!removal.allVrfs && realms.of(existing).length > 1)
         throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
@@ -188,12 +191,12 @@ export class VmChanges {
     return { ...affectedOf(vmId, existing, slots), slots, existing, releasable };
   }
 
-  #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, hold: Hold): Decision<Declared> {
+  #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, earmark: Earmark): Decision<Declared> {
     const { pool, finder, random } = this.#options;
     const { slots, existing, releasable } = subject;
     const placement = placementOf(scope, request, existing);
     const before = finder.assemble(request.vmId, existing);
-    const draft = new Draft({ pool, random, origin, hold, declaration: request, before, placement });
+    const draft = new Draft({ pool, random, origin, earmark, declaration: request, before, placement });
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
       if (releasable.includes(located)) draft.release(located);

@@ -14,7 +14,7 @@ import { storedOwner } from '../../pool/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { allocationAfter, type AllocationResult } from '../allocations/allocation-request.ts';
-import type { Hold } from '../core/decision.ts';
+import type { Earmark } from '../core/decision.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
 import type { Placement } from './placement.ts';
@@ -25,7 +25,7 @@ interface DraftOptions {
   readonly pool: AddressSpace;
   readonly random: () => number;
   readonly origin: Origin;
-  readonly hold: Hold;
+  readonly earmark: Earmark;
   readonly declaration: Declaration;
   /** The VM until now. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
   readonly before: Vm;
@@ -136,7 +136,7 @@ export class Draft {
   }
 
   #add(events: PoolEvent[]): PoolEvent[] {
-    this.#options.hold(events);
+    this.#options.earmark(events);
     this.events.push(...events);
     return events;
   }

@@ -1,4 +1,4 @@
-import type { Claim, ClaimedState, EncodedAddress, PlaceSpan } from '../../claim.ts';
+import { type Claim, type ClaimedState, type EncodedAddress, INTACT, type PlaceSpan } from '../../claim.ts';
 import { newerVersionError } from './format.ts';
 import type { Unit } from './record.ts';
 
@@ -27,7 +27,7 @@ export class Changes {
   add({ claims, changes }: Unit, at: number): void {
     for (const aspect of changes) this.#keys.set(aspect, at);
     for (const claim of claims) {
-      if (claim[0] !== 'hold') continue;
+      if (claim[0] !== INTACT) continue;
       const [, network, place, end = place] = claim;
       const changed = { network, first: BigInt(place), last: BigInt(end), at };
       this.#keys.set(keyOf(network, place), at);
@@ -80,7 +80,7 @@ function holds(claim: Claim, unit: Unit, state: ClaimedState, changes: Changes):
     }
     case 'own':
       return !state.isOwned(claim[1], claim[2]);
-    case 'hold': {
+    case INTACT: {
       const [, network, place, end = place] = claim;
       if (changes.hasChangedAt(network, place, unit.on)) return false;
       const found = state.allocatedIn(network, BigInt(place), BigInt(place));
@@ -109,7 +109,7 @@ function isClear(
     if (found === null) return false;
     if (found === undefined) return true;
     named ??= new Set(
-      unit.claims.flatMap((each) => (each[0] === 'hold' && each[1] === network ? [BigInt(each[2])] : [])),
+      unit.claims.flatMap((each) => (each[0] === INTACT && each[1] === network ? [BigInt(each[2])] : [])),
     );
     if (!named.has(found.first)) return false;
     first = found.last + 1n;

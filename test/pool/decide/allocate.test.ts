@@ -38,7 +38,7 @@ describe('decideAllocate, a requested address', () => {
 
   it('refuses one that is on hold for a pending decision', () => {
     const { setting, network } = busy();
-    network.freeSpace.hold(20n, 23n);
+    network.freeSpace.earmark(20n, 23n);
     assert.equal(refusalOf(() => setting.decide(network, 'x', { ip: '10.0.0.22' })).code, 'conflict');
   });
 
@@ -46,9 +46,9 @@ describe('decideAllocate, a requested address', () => {
     const { setting, network } = busy();
     const before = network.available;
     setting.release(network, 'a');
-    network.freeSpace.hold(4n, 6n); // for the owner of .5, by name: .4 was free, .5 and .6 are cooling
+    network.freeSpace.earmark(4n, 6n); // for the owner of .5, by name: .4 was free, .5 and .6 are cooling
     assert.equal(network.available, before);
-    network.freeSpace.unhold(4n);
+    network.freeSpace.clearEarmark(4n);
     assert.equal(network.available, before);
     assert.equal(network.free.has(4n), true);
     assert.equal(network.free.has(5n), false);

@@ -59,9 +59,9 @@ describe('decideAllocate, the choice of a place', () => {
   it('allocates the network address to one prefix only', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120', { cooldown_seconds: 60 });
-    network.freeSpace.hold(0n, 0n);
+    network.freeSpace.earmark(0n, 0n);
     assert.equal(setting.allocate(network, 'a', { prefixLength: 127 }), 'fd00::2-fd00::3', 'it is being given');
-    network.freeSpace.unhold(0n);
+    network.freeSpace.clearEarmark(0n);
     assert.equal(setting.allocate(network, 'b', { prefixLength: 127 }), 'fd00::-fd00::1');
     setting.release(network, 'b');
     assert.equal(setting.allocate(network, 'c', { prefixLength: 127 }), 'fd00::4-fd00::5', 'it is cooling');

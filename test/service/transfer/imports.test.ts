@@ -90,7 +90,7 @@ describe('imports.import', () => {
       return { list: 'allocations' as const, index, row: row(`vm-${index}`, network.ipAt(BigInt(index + 2))) };
     });
     const imported = imports.import(SCOPE, rows, false);
-    while (!network.freeSpace.isOnHold({ first: 2n, last: 2n })) await settled(); // the first rows are decided
+    while (!network.freeSpace.isEarmarked({ first: 2n, last: 2n })) await settled(); // the first rows are decided
     const [known, taken] = [ask('vm-0'), ask('late', { ip: '10.0.0.2' })];
     const other = ask('other', { ip: '10.0.200.1' });
     while (store.commits.length === 0) await settled();
