@@ -28,7 +28,7 @@ describe('a server on a machine that boots in 1970', () => {
       args: ['--data', join(folder, 'data')],
       env: { IS_SET: isSet, NODE_OPTIONS: `--import "data:text/javascript,${encodeURIComponent(UNSET)}"` },
     });
-    t.after(() => server.child.kill('SIGKILL'));
+    t.after(() => server.kill('SIGKILL'));
     const urls = ['allocations', 'networks/default/reservations'].map((path) => `${server.url}/api/v1/${path}`);
     const [url = '', reservations = ''] = urls;
     const post = async (to: string, body: object) => {

@@ -11,7 +11,7 @@ interface Allocated {
 
 async function serve(t: TestContext, ...args: string[]) {
   const server = await startServer({ args });
-  t.after(() => server.child.kill('SIGKILL'));
+  t.after(() => server.kill('SIGKILL'));
   return { server, ...client(server) };
 }
 

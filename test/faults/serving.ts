@@ -10,7 +10,7 @@ const MAIN = fileURLToPath(new URL('../../dist/main.js', import.meta.url));
 
 /** The part of a test context of node:test that is used here. */
 export interface Context {
-  after(cleanUp: () => void): void;
+  after(cleanUp: () => unknown): void;
 }
 
 /** A folder that is deleted after the test. */
@@ -36,8 +36,13 @@ export async function serve(
 ): Promise<Server> {
   const [program, ...rest] = under.length > 0 ? [...under, process.execPath, MAIN] : [process.execPath, MAIN];
   const server = await startServer({ args: ['--data', data, ...args], env, command: [program, ...rest] });
-  context.after(() => server.child.kill('SIGKILL'));
-  return server;
+  context.after(() => server.kill('SIGKILL'));
+  // A kill must be able to hit any instruction, so the server gets no chance to report its state. Its journal is still replayed.
+  const kill = (signal: NodeJS.Signals) => {
+    server.child.kill(signal);
+    return server.exited;
+  };
+  return { ...server, kill };
 }
 
 /**

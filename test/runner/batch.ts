@@ -2,6 +2,9 @@ import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
+import { hookSources } from '../support/replay/hooks.mjs';
+import { replayOnClose } from '../support/replay/in-process.ts';
+import { observeJournals } from '../support/replay/observe.mjs';
 import { startTimer } from './times.ts';
 
 /**
@@ -12,6 +15,8 @@ import { startTimer } from './times.ts';
  */
 export async function runBatch(files: readonly string[], log: string): Promise<void> {
   fc.configureGlobal({ seed: SEED });
+  hookSources();
+  observeJournals(replayOnClose);
   for (const file of files) {
     const stop = startTimer(file, log);
     await describe(file, async () => {

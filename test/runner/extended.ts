@@ -59,4 +59,5 @@ export const EXTENDED: readonly string[] = [
   'test/store/journal/interrupted.',
   'test/store/journal/renew.',
   'test/store/replicated/',
+  'test/support/replay/',
 ];

@@ -1,9 +1,13 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { LIMIT_MS } from './limit.ts';
+import { JournalReport, REPORTER_ARGS } from './replay/process.ts';
 import { secretIn } from './secrets.ts';
 
 export const MAIN = fileURLToPath(new URL('../../dist/main.js', import.meta.url));
+/** A server with one of these flags has no journal. */
+const OTHER_STORES = ['--memory', '--etcd', '--postgres', '--cluster'];
 
 export interface Exit {
   readonly code: number | null;
@@ -19,6 +23,8 @@ export interface ServerOptions {
   readonly cwd?: string;
   /** The program to run with the arguments; the compiled server by default. */
   readonly command?: readonly [string, ...string[]];
+  /** Why the journal is not replayed when the server ends, for example because the test damages the folder while it runs. */
+  readonly skipReplay?: string;
 }
 
 export interface Server {
@@ -27,28 +33,36 @@ export interface Server {
   readonly child: ChildProcessWithoutNullStreams;
   stdout(): string;
   stderr(): string;
-  /** Resolves when the process has exited, for any reason. Rejects if its log has a secret. */
+  /** Resolves when the process has exited, for any reason. Rejects if its log has a secret, or if its journal does not replay. */
   readonly exited: Promise<Exit>;
   /** Sends SIGTERM and waits for the exit. */
   stop(): Promise<Exit>;
-  /** Sends a signal and waits for the exit. */
+  /** Sends a signal and waits for the exit. SIGKILL lets the server report its state first; `child.kill` does not. */
   kill(signal: NodeJS.Signals): Promise<Exit>;
 }
 
-/** Starts the real server as a process and waits until it is ready. Rejects with its stderr if it exits first. */
+/**
+ * Starts the real server as a process and waits until it is ready. Rejects with its stderr if it exits first.
+ * When the server ends, its journal is replayed and compared with its live state.
+ */
 export async function startServer(options: ServerOptions = {}): Promise<Server> {
   const { args = [], port = 0, env = {}, cwd, command = [process.execPath, MAIN] } = options;
-  const [program, ...first] = command;
+  const hasJournal = !args.some((arg) => OTHER_STORES.includes(arg));
+  const isReplayed = hasJournal && command.includes(MAIN) && options.skipReplay === undefined;
+  const [program, ...rest] = command;
+  const first = rest.flatMap((word) => (isReplayed && word === MAIN ? [...REPORTER_ARGS, MAIN] : [word]));
   const child = spawn(program, [...first, '--port', String(port), ...args], {
     // Jobs write to the journal, and a test may begin at any time of the day.
     env: { PATH: process.env.PATH ?? '', IPPOOL_JOBS: 'off', ...env },
     ...(cwd === undefined ? {} : { cwd }),
-  });
+    stdio: isReplayed ? ['pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
+  }) as ChildProcessWithoutNullStreams;
+  const report = isReplayed ? new JournalReport(child) : undefined;
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const) {
     child[stream].setEncoding('utf8').on('data', (text: string) => (output[stream] += text));
   }
-  const exited = new Promise<Exit>((resolve, reject) => {
+  const closed = new Promise<Exit>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code, signal) => {
       const secret = secretIn(output.stdout + output.stderr, args, env);
@@ -56,10 +70,6 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
       else reject(new Error(`the server has logged a secret: ${secret}`));
     });
   });
-  const kill = (signal: NodeJS.Signals) => {
-    child.kill(signal);
-    return exited;
-  };
   const url = await new Promise<string>((resolve, reject) => {
     const late = setTimeout(() => {
       child.kill('SIGKILL');
@@ -71,11 +81,20 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
       clearTimeout(late);
       resolve(found);
     });
-    exited.then(({ code, signal }) => {
+    closed.then(({ code, signal }) => {
       clearTimeout(late);
       reject(new Error(`the server exited with ${code ?? signal ?? ''}: ${output.stderr}`));
     }, reject);
   });
+  // The server has reported its folder by now, but on another pipe, which may be read later in this turn.
+  if (report) await nextTurn();
+  // If the test does not await this promise, a rejection is unhandled, which fails the test too.
+  const exited = closed.finally(() => report?.assertReplays());
+  const kill = (signal: NodeJS.Signals) => {
+    if (report && signal === 'SIGKILL') report.kill();
+    else child.kill(signal);
+    return exited;
+  };
   return {
     url,
     pid: child.pid ?? 0,

@@ -12,6 +12,7 @@ const MAX_REQUESTS = 500_000;
 /** The built server and its journal. */
 export async function startIppool(place: Place, { seconds, quick }: PeerOptions): Promise<Peer> {
   const server = await startServer({
+    skipReplay: 'the replay would distort the measurement',
     command: [...endsWithParent(), process.execPath, MAIN],
     args: ['--host', '127.0.0.1', '--data', mkdtempSync(join(place.folder, 'ippool-')), '--network', '10.0.0.0/8'],
   });

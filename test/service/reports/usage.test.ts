@@ -7,6 +7,8 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { createTestApp, NOW } from '../../support/app.ts';
+import { replayOnClose } from '../../support/replay/in-process.ts';
+import { observe } from '../../support/replay/observe.mjs';
 import { requestOf, SCOPE } from '../../support/service.ts';
 import { seededRandom } from '../../support/site.ts';
 import { sized } from '../../support/size.ts';
@@ -16,10 +18,11 @@ const HOUR_MS = 3_600_000;
 /** An application on a journal that is compacted often, at some time. */
 async function open(dir: string, now: number) {
   const pool = new AddressSpace();
+  const reducers = reducersOf(pool);
   const store = new Journal({
     dir,
     requireExisting: false,
-    reducers: reducersOf(pool),
+    reducers,
     accept: () => undefined,
     fatal: (error) => assert.fail(error),
     log: () => undefined,
@@ -27,6 +30,7 @@ async function open(dir: string, now: number) {
     compactBytes: 4096,
     compactRatio: 0,
   });
+  observe(store, { dir, reducers }, replayOnClose);
   const app = await createTestApp({ store, pool, cidr: '10.0.0.0/24', cooldown_seconds: 5400 });
   app.pass(now - NOW);
   return { ...app, close: () => store.close() };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
 import { etcdBinary } from './etcd-binary.ts';
+import { assertAllReplay } from '../replay/replay.ts';
 import { MAIN } from '../server.ts';
 import { missingTools } from './tools.ts';
 import { LIMIT_MS } from '../limit.ts';
@@ -83,7 +84,11 @@ export class Machine {
     const ended = new Promise((resolve) => this.#init.on('close', resolve));
     this.#init.kill('SIGKILL');
     await ended;
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+    try {
+      await assertAllReplay(this.folder);
+    } finally {
+      rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+    }
   }
 
   async #words(line: string): Promise<[string, string[]]> {
