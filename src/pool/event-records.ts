@@ -3,6 +3,7 @@ import { parseRange } from '../net/range.ts';
 import { Allocation } from './allocation.ts';
 import type { CoolingSpan } from './space/cooling-span.ts';
 import type { IpCooling, IpReleased, Owner, PoolEvent, ReservationAdded } from './events.ts';
+import { heldForOf } from './hold.ts';
 import type { Network } from './network.ts';
 import type { Reservation } from './reservation.ts';
 
@@ -42,6 +43,7 @@ export function reservationOf(network: Network, event: ReservationAdded): Reserv
     first: (range?.first ?? 0n) - network.origin,
     last: (range?.last ?? 0n) - network.origin,
     reason,
+    held_for: heldForOf(event),
     owner: vm_id === undefined ? undefined : { vm_id, nic },
     expires_at,
     created_at,

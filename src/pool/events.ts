@@ -121,6 +121,8 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly reservation: string;
   readonly range: string;
   readonly reason: string;
+  /** Makes the reservation a hold for these hosts. Read it with `heldForOf`, because older holds lack it. */
+  readonly held_for?: readonly string[];
   readonly vm_id?: string;
   readonly nic?: string;
   /** Milliseconds since 1970. */

@@ -8,7 +8,9 @@ import type {
   IpUpdated,
   Origin,
   PoolEvent,
+  ReservationAdded,
 } from '../../pool/events.ts';
+import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
@@ -46,6 +48,8 @@ export class AgentGuard {
       }
       if (event.type === 'reservation_removed' && assurances.withdrawnOn === undefined)
         this.#refuseRemoval(holdOf(network, network.reservations.get(event.reservation)));
+      if (event.type === 'reservation_added' && assurances.withdrawnOn === undefined)
+        this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
       const isTaken = event.type === 'ip_updated' || event.type === 'ip_adopted' || event.type === 'ip_released';
       return isTaken ? this.#holdFor(network, event, origin, assurances) : [];
@@ -96,6 +100,16 @@ export class AgentGuard {
       `${ip} is held because the agent on ${host} may still be serving it. ` +
       `Stop the VM and wait for that agent, or declare ${host} dead if it is off`;
     throw new PoolError('address_reserved', text, { ip, network: held.network.id, host });
+  }
+
+  /** An import restores the holds of an export, but it must not add a hold that binds an agent which already serves the network. */
+  #refuseImportedHold({ id }: Network, event: ReservationAdded): void {
+    const host = heldForOf(event)?.find((name) => this.#hosts.serves(name, id));
+    if (host === undefined) return;
+    const text =
+      `Reservation ${event.reservation} would hold ${event.range} for ${host}, whose agent already serves this network. ` +
+      'Only ippool adds such holds: remove the reservation from the import, or change its reason';
+    throw new PoolError('invalid_request', text, { field: 'reservations', network: id, host });
   }
 
   #refuseAwaited({ id, cidrText }: Network): void {
@@ -153,7 +167,7 @@ function endOf({ expires_at = Infinity }: Attributes): number {
   return expires_at;
 }
 
-/** The import of an export ignores reservations, which is what holds are. */
+/** An import of an export ignores reservations when it adds allocations, so holds need a check of their own. */
 function refuseHeld({ ip, end_ip = ip, vm_id }: IpAllocated, holds: readonly HeldAddress[]): void {
   for (const { network, offset, owner, hosts } of holds) {
     const [first, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];

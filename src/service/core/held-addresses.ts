@@ -1,12 +1,10 @@
 import { invalid } from '../../errors.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
+import { HOLD_REASON, holdFields } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 import { newId, numbersFrom } from './id.ts';
-
-/** Followed by the names of the hosts, which contain no spaces. */
-const REASON = 'Held until these hosts have stopped serving it: ';
 
 /**
  * An address that hosts may still serve by DHCP, although the pool has taken it from them. It is stored as a reservation for its
@@ -17,17 +15,15 @@ export interface HeldAddress {
   readonly offset: bigint;
   readonly owner: Owner;
   readonly hosts: readonly string[];
-  /** That of the reservation. It changes with every change, so a late confirmation cannot end a newer hold. */
+  /** The ID of the reservation. Each change of the hold gives it a new ID, so a late confirmation cannot end a newer hold. */
   readonly id: string;
 }
 
-/** Undefined for the reservation of a user. */
+/** Returns undefined for a user's reservation. */
 export function holdOf(network: Network, reservation: Reservation | undefined): HeldAddress | undefined {
-  if (!reservation?.reason.startsWith(REASON)) return undefined;
-  const { id, first, last, owner, reason, expires_at } = reservation;
-  // An import, or an earlier release, accepts any reason.
-  if (!owner || first !== last || expires_at !== undefined) return undefined;
-  return { network, offset: first, owner, hosts: reason.slice(REASON.length).split(' '), id };
+  if (!reservation?.held_for || !reservation.owner) return undefined;
+  const { id, first, owner, held_for } = reservation;
+  return { network, offset: first, owner, hosts: held_for, id };
 }
 
 export function heldIn(network: Network): HeldAddress[] {
@@ -46,13 +42,17 @@ export function isReservedByUser(network: Network, offset: bigint): boolean {
   return reservation !== undefined && !holdOf(network, reservation);
 }
 
-/** For the reservation of a user. @throws PoolError `invalid_request` if it would pass for a hold */
+/**
+ * Checks the reason of a user's reservation.
+ *
+ * @throws PoolError `invalid_request` if the reservation would be read as a hold
+ */
 export function refuseReasonOfHold(reason: string): void {
-  if (!reason.startsWith(REASON)) return;
-  throw invalid('reason', `"${REASON.trim()}" marks the addresses that ippool holds for agents. Use other words`);
+  if (!reason.startsWith(HOLD_REASON)) return;
+  throw invalid('reason', `"${HOLD_REASON.trim()}" marks the addresses that ippool holds for agents. Use other words`);
 }
 
-/** Holds an address for exactly these hosts; for none, the hold ends. @param held with an `id` if it is held already */
+/** Holds an address for exactly these hosts, or ends the hold if there are none. Pass an `id` to replace an existing hold. */
 export function decideHold(
   { network, offset, owner, id }: Omit<HeldAddress, 'id' | 'hosts'> & { readonly id?: string | undefined },
   hosts: readonly string[],
@@ -67,7 +67,7 @@ export function decideHold(
     ...network.vrfField,
     reservation: newId('res', numbersFrom(`${range} ${id ?? ''} ${origin.at} ${origin.request_id}`)),
     range,
-    reason: REASON + hosts.join(' '),
+    ...holdFields(hosts),
     vm_id: owner.vm_id,
     nic: owner.nic,
     ...origin,
@@ -75,7 +75,7 @@ export function decideHold(
   return [...ended, added];
 }
 
-/** Ends the part that one host has in a hold. */
+/** Removes one host from a hold. */
 export function decideLetGo(held: HeldAddress, host: string, origin: Origin): PoolEvent[] {
   const others = held.hosts.filter((each) => each !== host);
   return decideHold(held, others, origin);

@@ -66,6 +66,49 @@ describe('hosts', () => {
     const [hold] = await admin.networks.reservations('lan');
     const forged = { range: '10.9.0.5', vm_id: 'vm5', reason: hold?.reason ?? '' };
     await assert.rejects(admin.networks.reserve('lan', forged), { code: 'invalid_request', message: /reason/ });
+    const withField = { ...forged, reason: 'mine', held_for: ['hv1'] };
+    await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
+  });
+
+  it('store the hosts of a hold in a field, beside the reason by which earlier releases recognize it', async (t) => {
+    const { app, admin, hv2 } = await start(t);
+    await hv2.declare(1, { reason: 'migrate' });
+    await admin.vms.delete('vm1');
+    const reason = 'Held until these hosts have stopped serving it: hv1 hv2';
+    const stored = [...app.reducers.snapshot().events].find(({ type }) => type === 'reservation_added');
+    assert.deepEqual([stored?.held_for, stored?.reason], [['hv1', 'hv2'], reason]);
+    const [shown] = await admin.networks.reservations('lan');
+    assert.deepEqual([shown?.held_for, shown?.reason], [undefined, reason]);
+  });
+
+  it('get their holds back from an export that is imported into a new service', async (t) => {
+    const { admin } = await start(t);
+    await admin.vms.delete('vm1');
+    const exported = JSON.parse(await text(admin.export()));
+    await admin.import(exported); // changes nothing, because the hold exists
+
+    const next = await startLan(t);
+    await next.admin.import(exported);
+    await next.admin.hosts.report('hv1', { bindings: BINDINGS });
+    const [held] = (await next.admin.hosts.getVm('hv1', 'vm1')).held;
+    assert.equal(held?.id, exported.reservations[0].id);
+    await assert.rejects(next.admin.networks.unreserve('lan', held?.id ?? ''), { code: 'address_reserved' });
+  });
+
+  it('refuse an import that would forge or replace a hold', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await admin.vms.delete('vm1');
+    const before = await admin.networks.reservations('lan');
+    const exported = JSON.parse(await text(admin.export()));
+    const importWith = (changes: object) =>
+      admin.import({ ...exported, reservations: [{ ...exported.reservations[0], ...changes }] });
+    const other = { id: 'res-forged', range: '10.9.0.5', vm_id: 'vm5' };
+    await assert.rejects(importWith(other), { code: 'invalid_request', message: /would hold 10.9.0.5 for hv1/ });
+    await assert.rejects(importWith({ ...other, reason: 'mine', held_for: ['hv1'] }), { message: /1 row is refused/ });
+    await assert.rejects(importWith({ id: 'res-mine', reason: 'mine' }), { message: /1 row is refused/ });
+    await importWith({ reason: 'mine' }); // the same ID and range, so the row counts as present
+    assert.deepEqual(await admin.networks.reservations('lan'), before);
+    assert.equal((await hv1.held('vm1')).length, 1);
   });
 
   it('refuse a dry run as they refuse the request', async (t) => {
