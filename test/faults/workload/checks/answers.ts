@@ -1,0 +1,31 @@
+import type { Failure } from '../failure.ts';
+import type { Exchange } from '../history.ts';
+import type { Json, Node } from '../node.ts';
+
+/** No response, and no line of a bulk or an import, reports an internal error. */
+export function checkAnswers(exchanges: readonly Exchange[]): Failure[] {
+  return exchanges.filter(isInternalError).map(({ id, method, url }) => ({
+    kind: '500',
+    problem: `${method} ${url} reported an internal error`,
+    requests: [id],
+  }));
+}
+
+function isInternalError({ status, body }: Exchange): boolean {
+  const lines: Json[] = [body?.results, body?.refused].filter(Array.isArray).flat();
+  return status === 500 || lines.some((line) => line.status === 500 || line.code === 'internal');
+}
+
+/** The clients drain networks that are in use, which is allowed, and which /verify points out. */
+function isDrained({ kind, problem }: Json): boolean {
+  return kind === 'allocation_in_inactive_network' && problem.includes(' is deprecated ');
+}
+
+/** The service's own check finds no conflict. */
+export async function checkVerify(node: Node): Promise<Failure[]> {
+  const { status, body } = await node.send({ method: 'GET', url: '/api/v1/verify' });
+  if (status !== 200) return [{ kind: 'verify', problem: `/verify responded with ${status}` }];
+  return body.conflicts
+    .filter((conflict: Json) => !isDrained(conflict))
+    .map(({ kind, problem }: Json) => ({ kind: 'verify', problem: `${kind}: ${problem}` }));
+}

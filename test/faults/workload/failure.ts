@@ -1,0 +1,13 @@
+/** README.md explains each kind. */
+export type FailureKind =
+  '500' | 'unreadable log' | 'two owners' | 'lost' | 'half applied' | 'state differs' | 'verify' | 'crash';
+
+/** A broken promise of the service. */
+export interface Failure {
+  readonly kind: FailureKind;
+  readonly problem: string;
+  /** IDs of the requests that were involved. */
+  readonly requests?: readonly string[];
+  /** The address that it is about. */
+  readonly ip?: string;
+}

@@ -1,0 +1,45 @@
+import { parseArgs } from 'node:util';
+import { describeEvent, describeExchange, describeFailures, Summary } from './report.ts';
+import { runSeed } from './run.ts';
+import { openSite, STORES } from './site.ts';
+
+const USAGE = `Usage: node --import tsx test/faults/workload/main.ts ${STORES.join('|')} [--seeds A-B] [--routes] [--trace]
+
+  --seeds   one seed or a range; default: 1-20
+  --routes  print how often each route was sent and succeeded
+  --trace   print the errors that the service logs, every request, and every stored event`;
+
+const { store, first, last, routes, trace } = parseCommandLine();
+const site = await openSite(store);
+const summary = new Summary(store);
+const began = performance.now();
+try {
+  for (let seed = first; seed <= last; seed++) {
+    const outcome = await runSeed(site, seed, trace ? { logLevel: 'error' } : {});
+    summary.add(outcome);
+    if (trace) console.log([...outcome.exchanges.map(describeExchange), ...outcome.log.map(describeEvent)].join('\n'));
+    if (outcome.failures.length > 0) console.log(describeFailures(store, outcome));
+  }
+} finally {
+  await site.close();
+}
+if (routes) console.log(summary.describeRoutes());
+console.log(`${store}, ${Math.round((performance.now() - began) / 1000)} s: ${summary.describe()}`);
+process.exitCode = summary.hasFailures ? 1 : 0;
+
+function parseCommandLine() {
+  try {
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
+      options: { seeds: { type: 'string', default: '1-20' }, routes: { type: 'boolean' }, trace: { type: 'boolean' } },
+    });
+    const store = STORES.find((name) => name === positionals.join(' '));
+    if (!store) throw new Error(`"${positionals.join(' ')}" is not a store`);
+    const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(values.seeds) ?? [];
+    if (!(Number(first) <= Number(last))) throw new Error(`"${values.seeds}" is not a seed or an ascending range`);
+    return { ...values, store, first: Number(first), last: Number(last) };
+  } catch (error) {
+    console.error(`${(error as Error).message}\n\n${USAGE}`);
+    process.exit(2);
+  }
+}

@@ -1,0 +1,58 @@
+import { THRESHOLDS, type Thresholds } from '../../../src/service/core/thresholds.ts';
+import { Random } from '../random.ts';
+
+const UUID = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
+const VMS = ['web', UUID, UUID.toUpperCase(), 'db', 'lb1', 'lb2', 'lb3', 'cache'];
+
+/**
+ * What differs between seeds. A fault often needs a few features to meet, and the others only get in its way, so each seed
+ * exaggerates some features and leaves out others ("swarm testing", Groce et al., 2012).
+ */
+export interface Profile {
+  readonly thresholds: Thresholds;
+  readonly compactBytes: number;
+  /** The probability that long work pauses at a point where it may. */
+  readonly pauses: number;
+  /** The most turns of the event loop that a write to the journal takes. */
+  readonly diskTurns: number;
+  /** Virtual milliseconds in a turn of the event loop. */
+  readonly turnMs: number;
+  readonly vms: readonly string[];
+  /** How many addresses at the start of a network the requests name. */
+  readonly addresses: number;
+  /** Whether users sign in with OpenID Connect. */
+  readonly hasUsers: boolean;
+  /** Whether a renumbering is already running when the clients start. */
+  readonly isRenumbering: boolean;
+  /** The probability that a request has each feature. */
+  readonly odds: Readonly<Record<Feature, number>>;
+}
+
+export type Feature = 'ip' | 'floating' | 'lease' | 'ownerless' | 'nic' | 'mac' | 'host' | 'range' | 'token' | 'detail';
+
+export function profileOf(seed: number): Profile {
+  const random = new Random(seed);
+  return {
+    thresholds: seed % 2 === 0 ? { largeCommit: 2, batch: 2 } : THRESHOLDS,
+    compactBytes: random.pick([2 ** 24, 2 ** 24, 40_000, 8000]),
+    pauses: random.pick([0, 0, 0.05, 0.3]),
+    diskTurns: random.pick([1, 3, 8]),
+    turnMs: random.pick([5, 20, 60]),
+    vms: VMS.slice(0, random.pick([3, 5, 8])),
+    addresses: random.pick([2, 3, 6]),
+    hasUsers: seed % 10 === 3,
+    isRenumbering: random.next() < 0.35,
+    odds: {
+      ip: random.pick([0.2, 0.6, 0.9]),
+      floating: random.pick([0, 0.3, 0.9]),
+      lease: random.pick([0, 0.3, 0.8]),
+      ownerless: random.pick([0, 0.1, 0.4]),
+      nic: random.pick([0, 0, 0.3]),
+      mac: random.pick([0, 0, 0.3]),
+      host: random.pick([0, 0, 0.3]),
+      range: random.pick([0, 0, 0.15]),
+      token: random.pick([0, 0, 0.3]),
+      detail: random.pick([0.05, 0.2]),
+    },
+  };
+}

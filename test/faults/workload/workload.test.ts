@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import Router from '@koa/router';
+import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
+import { startNode } from './node.ts';
+import { operationsOn } from './operations/mix.ts';
+
+const READS = ['GET', 'HEAD', 'OPTIONS'];
+
+describe('the workload', () => {
+  it('draws on every route that can change something', async (context) => {
+    const register = context.mock.method(Router.prototype, 'register');
+    const node = await startNode({ memory: true }, assert.ifError);
+    await node.stop();
+    const registered = register.mock.calls.flatMap(({ arguments: [path, methods] }) =>
+      methods.map((method) => `${method.toUpperCase()} ${String(path).replaceAll(/:(\w+)/g, '{$1}')}`),
+    );
+    // Only the nodes of a cluster register the routes for its members. Routes that end in {*rest} respond with 404.
+    const routes = [...registered, ...Object.keys(OPERATIONS_BY_ID)].filter(
+      (route) => !READS.includes(route.split(' ')[0]!) && !route.endsWith('{*rest}'),
+    );
+    const drawn = operationsOn('etcd').map(({ route }) => route);
+    assert.deepEqual(new Set(drawn), new Set(routes), 'add each missing route to test/faults/workload/operations');
+  });
+});
