@@ -42,6 +42,7 @@ export type ErrorCode =
   | 'network_overlap'
   | 'network_exists'
   | 'network_in_use'
+  | 'history_incomplete'
   | 'ambiguous_vrf'
   | 'ambiguous_network'
   | 'network_draining'

@@ -54,6 +54,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   network_overlap: 'The CIDR overlaps another network in the VRF.',
   network_exists: 'Another network already has this name or ID.',
   network_in_use: 'Something in the network, or something that refers to it, prevents this change.',
+  history_incomplete: 'A deleted network cannot be restored, because the history lacks some of its allocations.',
   network_draining: 'The network is not `active`, so it provides no new addresses.',
   network_realized: "The network's cloud subnet cannot follow this change.",
   ambiguous_vrf:

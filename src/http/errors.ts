@@ -30,6 +30,7 @@ export const STATUS = {
   network_overlap: 409,
   network_exists: 409,
   network_in_use: 409,
+  history_incomplete: 409,
   ambiguous_vrf: 409,
   ambiguous_network: 409,
   network_draining: 409,

@@ -56,6 +56,8 @@ export interface Restorable {
   readonly since?: number;
   /** For how long; milliseconds since 1970. */
   readonly until: number;
+  /** How many allocations the deletion has released. Absent unless the network was drained, in imports, and in events of earlier releases. */
+  readonly allocations?: number;
   /** As a snapshot would have it, without allocations. Empty: nothing restores it any longer. */
   readonly events: readonly (NetworkAdded | ContainerChanged | ReservationAdded)[];
 }

@@ -127,6 +127,7 @@ export function decideUpdateNetwork(
  * @param force releases its allocations; only a drained network permits it
  * @param atOnce the most allocations that are released; a network that has more stays, without them
  * @param keepMs for how long it can be restored
+ * @param releasedBefore how many allocations earlier commits of this deletion have released
  * @throws PoolError `network_in_use`
  */
 export function decideRemoveNetwork(
@@ -135,6 +136,7 @@ export function decideRemoveNetwork(
   origin: Origin,
   atOnce = Number.POSITIVE_INFINITY,
   keepMs = 0,
+  releasedBefore = 0,
 ): PoolEvent[] {
   if (network.count > 0 && !(force && network.settings.drain)) {
     const count = `has ${network.count} ${network.count === 1 ? 'allocation' : 'allocations'}`;
@@ -150,8 +152,11 @@ export function decideRemoveNetwork(
     released.push(...decideRelease(network, allocation, 'network_removed', origin));
   }
   const { id, vrfField, cidrText: cidr } = network;
-  const kept = restorableFor(network, keepMs, origin);
-  return [...released, { type: 'network_removed', network: id, ...vrfField, cidr, ...kept, ...origin }];
+  const kept = restorableFor(network, keepMs, origin)?.kept;
+  // Only a drained network can be deleted with allocations. Their number lets a restore tell whether the history has all of them.
+  const count = network.settings.drain ? { allocations: releasedBefore + released.length } : undefined;
+  const restorable = kept && { kept: { ...kept, ...count } };
+  return [...released, { type: 'network_removed', network: id, ...vrfField, cidr, ...restorable, ...origin }];
 }
 
 function settingsOf(

@@ -14,6 +14,7 @@ import { ALL } from '../core/inflight.ts';
 import { networkNotFoundError } from '../core/network-errors.ts';
 import { coolingAgain, fitting, type Released } from '../transfer/restore-released.ts';
 import { coolingAtDeletion } from './cooling-history.ts';
+import { releasedBy, requireAllReleased } from './deletion-history.ts';
 import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -41,9 +42,6 @@ export interface DeletedNetworksOptions {
 /** Allocations that one commit restores: about 10 ms of work. */
 const SLICE = 500;
 
-/** A deletion that releases many allocations takes several commits, all within this time. */
-const DELETION_MS = 3_600_000;
-
 /** The use cases of networks and containers that are deleted and can be restored. */
 export class DeletedNetworks {
   readonly #options: DeletedNetworksOptions;
@@ -65,7 +63,7 @@ export class DeletedNetworks {
    * released, and with what was cooling. One that exists is returned as it is, so that a request can be repeated.
    *
    * @param text id, name, or CIDR; of several, the one that was deleted last
-   * @throws PoolError `network_not_found`; as {@link decideRestoreDeleted}; `forbidden` as for an addition
+   * @throws PoolError `network_not_found`, `history_incomplete`; as {@link decideRestoreDeleted}; `forbidden` as for an addition
    */
   async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
     const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
@@ -193,21 +191,15 @@ export class DeletedNetworks {
   /**
    * What is cooling or sticky since before the deletion of a network, followed by what the deletion has released, the last first.
    *
-   * @param after the record of the deletion; undefined: the newest one
+   * @param after the record of the deletion, when a restore continues; undefined: the newest one, which is about to be restored
+   * @throws PoolError `history_incomplete` before a restore begins
    */
   async #releasedBy(deletion: Deletion, after?: string): Promise<Released[]> {
     const { history, transactions } = this.#options;
-    const released: Released[] = await coolingAtDeletion(history, deletion, transactions.now(), after);
-    const query = {
-      network: deletion.network,
-      since: deletion.at - DELETION_MS,
-      types: ['ip_released', 'network_added'],
-    };
-    for await (const { event } of history.search({ ...query, ...(after !== undefined && { after }) })) {
-      if (!isPoolEvent(event) || event.type !== 'ip_released') break;
-      if (event.reason === 'network_removed') released.push(event);
-    }
-    return released;
+    const released = await releasedBy(history, deletion, after);
+    if (after === undefined) await requireAllReleased(history, deletion, released);
+    const cooling = await coolingAtDeletion(history, deletion, transactions.now(), after);
+    return [...cooling, ...released.map(({ event }) => event)];
   }
 }
 

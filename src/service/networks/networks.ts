@@ -134,14 +134,15 @@ export class Networks {
     precondition?: Precondition<Network>,
     keepMs = this.#keepMs,
   ): Promise<void> {
-    let isRemoved = false;
-    while (!isRemoved) {
-      isRemoved = await this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
+    for (let released = 0; ;) {
+      const events = await this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, text, vrf);
-        const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs);
+        const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs, released);
         const events = decideIf(precondition?.(network), decide);
-        return { events, result: events.at(-1)?.type !== 'ip_released' };
+        return { events, result: events };
       });
+      if (events.at(-1)?.type !== 'ip_released') return;
+      released += events.length;
     }
   }
 

@@ -63,6 +63,19 @@ describe('a deleted network', () => {
     ]);
   });
 
+  it('stays deleted if it was imported without the history of its allocations', async () => {
+    const source = await start();
+    const { id } = await source.add('10.1.0.0/24', { name: 'lab' });
+    await source.give({ network: 'lab', vm_id: 'a' });
+    await source.patch('/networks/lab', { drain: true });
+    await source.drop('lab?force=true');
+    const { post, restore, deleted } = await start();
+    const { networks, ...rest } = (await source.get<{ networks: { id: string }[] }>('/export')).body;
+    assert.equal((await post('/import', { ...rest, networks: networks.filter((each) => each.id === id) })).status, 200);
+    assert.equal((await restore('lab')).body.code, 'history_incomplete');
+    assert.equal((await deleted()).length, 1);
+  });
+
   it('comes back with the allocations that its deletion has released', async () => {
     const { give, add, patch, post, restore, drop, get } = await start();
     await add('10.1.0.0/24', { name: 'lab' });

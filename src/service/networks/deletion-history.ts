@@ -1,0 +1,80 @@
+import { PoolError } from '../../errors.ts';
+import type { Deletion } from '../../pool/deleted.ts';
+import type { IpReleased } from '../../pool/events.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
+import { type History, isRecordNumber } from '../../store/history.ts';
+
+// The state keeps only the settings and reservations of a deleted network. Its allocations are in the history, which a repair, the
+// retention, a restored backup, or a migration may have cut.
+
+/** A deletion that releases many allocations takes several commits, all within this time. */
+const DELETION_MS = 3_600_000;
+
+type Searchable = Pick<History, 'search'>;
+
+/**
+ * The allocations that a deletion has released, the last first, with the IDs of their records.
+ *
+ * @param after the record of the deletion; undefined: the newest one
+ */
+export async function releasedBy(history: Searchable, deletion: Deletion, after?: string) {
+  const released: { readonly id: string; readonly event: IpReleased }[] = [];
+  const types = ['ip_released', 'network_added'];
+  const query = { network: deletion.network, since: deletion.at - DELETION_MS, types };
+  for await (const { id, event } of history.search({ ...query, ...(after !== undefined && { after }) })) {
+    if (!isPoolEvent(event) || event.type !== 'ip_released') break;
+    if (event.reason === 'network_removed') released.push({ id, event });
+  }
+  return released;
+}
+
+/**
+ * Makes sure that a network can return with all its allocations.
+ *
+ * @param released what {@link releasedBy} has found
+ * @throws PoolError `history_incomplete`
+ */
+export async function requireAllReleased(
+  history: Searchable,
+  deletion: Deletion,
+  released: readonly { readonly id: string }[],
+): Promise<void> {
+  const { allocations, events } = deletion.kept;
+  const isDrained = events.some((event) => event.type === 'network_added' && event.drain);
+  if (!isDrained || allocations === 0) return;
+  // A restore that takes several commits finds the remaining allocations through this record.
+  const id = await recordOf(history, deletion);
+  if (id !== undefined) {
+    // Earlier releases did not count the allocations.
+    const oldest = released.at(-1)?.id ?? id;
+    if (allocations === undefined ? await hasNoGap(history, oldest, id) : released.length >= allocations) return;
+  }
+  const { network, cidr } = deletion;
+  const known = allocations === undefined ? '' : ` (it has ${released.length} of ${allocations})`;
+  const text =
+    `${cidr} cannot be restored, because the history of its deletion is missing or incomplete${known}, so addresses that are ` +
+    'in use could be allocated again. Restore a backup that has this history, or add the network again and import its allocations';
+  throw new PoolError('history_incomplete', text, {
+    network,
+    found: released.length,
+    ...(allocations && { allocations }),
+  });
+}
+
+/** The ID of the record of a deletion. One that was imported has none: it happened elsewhere. */
+async function recordOf(history: Searchable, { network, at, kept }: Deletion): Promise<string | undefined> {
+  if (kept.since !== undefined) return undefined;
+  for await (const { id } of history.search({ network, since: at, types: ['network_removed'] })) return id;
+  return undefined;
+}
+
+/** Whether every record from the one before `first` up to `last` can be read. Only a journal can lose single records. */
+async function hasNoGap(history: Searchable, first: string, last: string): Promise<boolean> {
+  if (!isRecordNumber(last)) return true;
+  let expected = Number(last) - 1;
+  for await (const { id } of history.search({ after: last })) {
+    if (Number(id) !== expected) return false;
+    if (expected-- < Number(first)) return true;
+  }
+  return false;
+}
