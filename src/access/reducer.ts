@@ -109,9 +109,4 @@ class AccessOffline {
     const earlier = (all: readonly Since[]) => all.map(([id, at]): Since => [id, Math.min(at, time)]);
     return { ...event, at: time, vrfs: earlier(event.vrfs), networks: earlier(event.networks) };
   }
-
-  /** Nothing: of a token whose records are damaged, better none is left than one that was revoked. */
-  overrule(): void {
-    return;
-  }
 }

@@ -4,9 +4,10 @@ import type { Config } from '../config/config.ts';
 import type { ClusterSource, ClusterState } from '../migration/cluster-state.ts';
 import { exportText } from '../service/transfer/export-text.ts';
 import type { Reducers } from '../store/reducers.ts';
+import { Replay } from '../store/replay.ts';
 import type { Membership } from '../store/membership.ts';
 import { FORMAT_VERSION } from '../store/journal/codec/format.ts';
-import { recover } from '../store/journal/recover.ts';
+import { replayFolder } from '../store/journal/corrections.ts';
 import { formatOf, later, load, repair, setTime, verify } from '../store/journal/offline.ts';
 import { allReducers } from './reducers.ts';
 
@@ -65,7 +66,9 @@ export const offline = {
    */
   look: async (dir: string) => {
     const reducers = emptyReducers();
-    await recover(dir, reducers);
+    const replay = new Replay(reducers);
+    await replayFolder(dir, replay);
+    replay.correct();
     const facts = { allocations: 0, newest: 0, expiring: [] as { readonly name: string; readonly at: number }[] };
     for (const event of reducers.snapshot().events) {
       if (reducers.kindOf(event) === 'allocations') facts.allocations++;

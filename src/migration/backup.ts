@@ -1,4 +1,5 @@
 import { backupLines } from '../store/backup/write.ts';
+import type { Delivered } from '../store/delivered.ts';
 import type { Reducers } from '../store/reducers.ts';
 import { inspect } from '../store/journal/offline.ts';
 import { PoolError } from '../errors.ts';
@@ -40,9 +41,18 @@ export async function backupCluster(
 
 function linesOf(
   reducers: Reducers,
-  { position, history }: ClusterOrigin,
+  origin: ClusterOrigin,
   { created, application, withHistory }: OfflineBackup,
 ): AsyncIterable<string> {
   const snapshot = reducers.snapshot();
-  return backupLines({ created, application, position, snapshot, history: withHistory ? history.after() : undefined });
+  const history = withHistory ? commitsOf(origin) : undefined;
+  return backupLines({ created, application, position: origin.position, snapshot, history });
+}
+
+async function* commitsOf({ position, history, corrections = [] }: ClusterOrigin): AsyncGenerator<Delivered> {
+  for await (const delivered of history.after()) {
+    if (delivered.position > position) break;
+    yield delivered;
+  }
+  if (corrections.length > 0) yield { position, source: 'replay', events: corrections };
 }

@@ -1,5 +1,6 @@
 import { PoolError } from '../errors.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
+import { Replay } from '../store/replay.ts';
 import { ArchiveIndexer } from '../store/replicated/archive-indexer.ts';
 import type { History, Past } from '../store/history.ts';
 import { formatPosition } from '../store/position.ts';
@@ -44,6 +45,8 @@ const RETRY_MS = 500;
 export interface ClusterOrigin {
   readonly position: string;
   readonly history: Pick<History, 'after'>;
+  /** The events that are part of the state, but not of the history; see {@link Replay.correct}. */
+  readonly corrections?: readonly DomainEvent[];
   /** The history that a migration copies; undefined: none. */
   readonly past?: Past;
 }
@@ -155,9 +158,10 @@ export class ClusterState implements ClusterSource {
 
   /** Reads the newest state into families without a state. Nodes may run meanwhile. Returns what led to it. */
   async read(reducers: Reducers): Promise<ClusterOrigin> {
+    const replay = new Replay(reducers);
     const deliver = ({ events }: { readonly events: readonly DomainEvent[] }) => {
       for (const event of events) {
-        const violation = reducers.admit(event);
+        const violation = replay.admit(event);
         if (violation !== undefined) throw new PoolError('data_corrupt', `${this.place}: ${violation}`);
       }
     };
@@ -167,7 +171,8 @@ export class ClusterState implements ClusterSource {
     const view = await this.#engine.view();
     await applyAll(await readAll(view), replica, deliver);
     this.#read = view.position;
-    return { position: formatPosition(replica.position), history: new LogHistory(this.#engine, replica) };
+    const history = new LogHistory(this.#engine, replica);
+    return { position: formatPosition(replica.position), history, corrections: replay.correct() };
   }
 
   /** @throws PoolError `data_locked` while nodes run, or when one has started since {@link read}: it registers late */

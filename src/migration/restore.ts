@@ -2,10 +2,11 @@ import { PoolError } from '../errors.ts';
 import type { BackupCommit } from '../store/backup/format.ts';
 import { type BackupFacts, readBackup } from '../store/backup/read.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
+import { Replay } from '../store/replay.ts';
 import type { Past } from '../store/history.ts';
 import { createFolder } from '../store/journal/create.ts';
 import { load } from '../store/journal/offline.ts';
-import { parsePosition } from '../store/position.ts';
+import { parsePosition, POSITION_GAP } from '../store/position.ts';
 import { type Summary, summaryOf } from './checksum.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { copy, verify } from './migrate.ts';
@@ -19,11 +20,6 @@ export interface LoadedBackup extends BackupFacts {
   readonly summary: Summary;
 }
 
-/**
- * Changes between the position of a backup and the first one after its restore. Whoever continues from a position after the
- * backup, such as a reader of the events, is refused, instead of missing what has another content now.
- */
-const GAP = 1_000_000_000;
 const REMEDY = 'Select a new folder, or use --replace, which moves the existing files to a subfolder';
 /** Events of the history that are written at once. */
 const BATCH = 5000;
@@ -37,13 +33,15 @@ const BATCH = 5000;
  */
 export async function loadBackup(file: string, registry: Reducers, name = file): Promise<LoadedBackup> {
   const reducers = registry.empty();
+  const replay = new Replay(reducers);
   const state = (events: readonly DomainEvent[]) => {
     for (const event of events) {
-      const violation = reducers.admit(event);
+      const violation = replay.admit(event);
       if (violation !== undefined) throw new PoolError('data_corrupt', `${name} is inconsistent: ${violation}`);
     }
   };
   const facts = await readBackup(file, { head: (head) => reducers.requireKnown(head.families), state }, name);
+  replay.correct();
   return { ...facts, file, reducers, summary: summaryOf(reducers) };
 }
 
@@ -85,7 +83,7 @@ export async function restoreCluster(backup: LoadedBackup, cluster: ClusterState
 
 function pastOf({ file, head, counts: { history: count } }: LoadedBackup): Past {
   return {
-    last: (parsePosition(head.position) ?? 0) + count + GAP,
+    last: (parsePosition(head.position) ?? 0) + count + POSITION_GAP,
     count,
     read: (receive) => readCommits(file, (commits) => receive(commits.map(([, events]) => ({ events })))),
   };

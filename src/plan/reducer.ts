@@ -64,7 +64,6 @@ export class PlanReducer {
       afterReplay: (event: PlanEvent) => event,
       afterMove: (event: PlanEvent) => event,
       notAfter: (event: PlanEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
-      overrule: (event: PlanEvent) => plans.apply(event),
     };
   }
 }

@@ -1,5 +1,4 @@
 import type { Requirements } from '../claim.ts';
-import { findSameId } from './allocation-id.ts';
 import { ClaimedPool } from './rules/claimed-pool.ts';
 import type { LimitsOf } from './rules/claim-keys.ts';
 import { requirementsOf } from './rules/claims.ts';
@@ -10,8 +9,10 @@ import type { PoolEvent } from './events.ts';
 import { type ExportFilter, exportOf } from './export.ts';
 import { violation } from './rules/invariants.ts';
 import { AddressSpace } from './address-space.ts';
+import { ofBrokenCommit, overrule } from './salvage.ts';
 import { coolingAt } from './space/network-pools.ts';
 import { snapshotOf } from './snapshot.ts';
+import { PoolTolerance } from './tolerance.ts';
 
 /** The kind under which a summary counts an event of a snapshot. The compiler requires exactly the event types. */
 const KINDS: Readonly<Record<PoolEvent['type'], string | undefined>> = {
@@ -73,6 +74,10 @@ export class PoolReducer {
     return exportOf(this.pool, filter);
   }
 
+  tolerance(): PoolTolerance {
+    return new PoolTolerance(this.pool);
+  }
+
   get offline(): PoolOffline {
     return new PoolOffline(this.pool);
   }
@@ -122,15 +127,11 @@ class PoolOffline {
     return notAfter(event, time, network && offset !== undefined ? coolingAt(network, offset) : undefined);
   }
 
-  /** Replaces the allocations that this one contradicts: their releases are lost. */
-  overrule(event: PoolEvent): void {
-    if (event.type !== 'ip_allocated') return;
-    const network = this.#pool.find(event.network);
-    const offset = network?.offsetOf(event.ip);
-    if (!network || offset === undefined) return;
-    for (const stale of [network.byOffset(offset), network.byOwner(event)]) if (stale) network.remove(stale);
-    const sameId = findSameId(this.#pool, event);
-    sameId?.network.remove(sameId.allocation);
-    if (violation(this.#pool, event) === undefined) this.#pool.apply(event);
+  overrule(event: PoolEvent): PoolEvent[] {
+    return overrule(this.#pool, event);
+  }
+
+  ofBrokenCommit(events: readonly PoolEvent[]): (PoolEvent | undefined)[] {
+    return ofBrokenCommit(this.#pool, events);
   }
 }

@@ -77,9 +77,10 @@ export interface History {
    *
    * @param position undefined: from the oldest commit that is kept
    * @param where may leave out whatever does not match, or reduce an event of another type to its type
+   * @param gaps what to do where a repair has left a gap. By default, it is skipped only if no position is given
    * @throws PoolError `position_gone` when the history does not go back that far
    */
-  after(position?: string, where?: Where): AsyncIterable<Delivered>;
+  after(position?: string, where?: Where, gaps?: 'skip' | 'refuse'): AsyncIterable<Delivered>;
   /** The use by hour, oldest part first, up to where {@link after} is faster. Nothing is missing in between. */
   use(): AsyncIterable<PartOfUse>;
   /** The id of the record of a delivered event. @param place of the event in its delivery, from 0 */

@@ -6,6 +6,12 @@ import { PoolError } from '../errors.ts';
 const DIGITS = 16;
 
 /**
+ * How far the positions skip ahead when changes may have been lost, in a restore or a repair. A reader of the events that continues
+ * from an earlier position is then refused, and reads the state again.
+ */
+export const POSITION_GAP = 1_000_000_000;
+
+/**
  * Formats the sequence number of a record, or a revision, as a position. The width is fixed, so that positions compare as
  * plain text: `a < b` when `a` was delivered before `b`.
  */

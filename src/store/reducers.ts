@@ -57,6 +57,21 @@ export interface Reducer<E extends DomainEvent = DomainEvent> {
   /** What claims are tested against. Each family answers for its own networks, spaces, and counters. */
   readonly claimed: ClaimedState;
   readonly offline: OfflineReducer<E>;
+  /** A new tolerance, for one replay. Absent: no release has written a contradiction of this family. */
+  tolerance?(): Tolerance<E>;
+}
+
+/**
+ * Recognizes and corrects the contradictions that earlier releases wrote. {@link ./replay.ts} calls it before it applies an
+ * event. It must ignore the events of other families.
+ */
+export interface Tolerance<E extends DomainEvent = DomainEvent> {
+  /** Whether an earlier release could have written this event, which has a violation. If so, it is applied next. */
+  accept(event: E): boolean;
+  /** Receives each event without a violation. */
+  follow(event: E): void;
+  /** The events that undo the harm. Apply each before reading the next. */
+  corrections(): Iterable<E>;
 }
 
 /** What the commands need that work on a data folder while no server uses it. */
@@ -76,10 +91,15 @@ export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
    * written while the clock was ahead. Milliseconds since 1970.
    */
   notAfter(event: E, time: number): E;
-  /** What must be added to the state of a backup before it is served again. @param at milliseconds since 1970 */
+  /** What must be added to a state that may lack changes, such as that of a backup, before it is served. @param at milliseconds since 1970 */
   afterRestore?(at: number): readonly E[];
-  /** Applies an event that has a violation because records before it are lost: the later record is the true one. */
-  overrule(event: E): void;
+  /**
+   * For a repair: what to apply for an event that has a violation because records before it are lost. These are the events that the
+   * lost records must have had, followed by the event itself. Empty or absent: the event is left out.
+   */
+  overrule?(event: E): readonly E[];
+  /** For a repair: what to apply for each event of a commit that has lost records; undefined: nothing. Absent: each as it is. */
+  ofBrokenCommit?(events: readonly E[]): readonly (E | undefined)[];
 }
 
 /** What an export includes. What has ended by `now`, in milliseconds since 1970, is left out. */
@@ -151,9 +171,25 @@ export class Reducers implements ClaimedState {
     return violation;
   }
 
-  /** Applies an event although it has a violation; see {@link OfflineReducer.overrule}. */
-  overrule(event: DomainEvent): void {
-    this.#of(event).offline.overrule(event);
+  /** See {@link Reducer.tolerance}. */
+  tolerances(): Tolerance[] {
+    return this.#reducers.flatMap((reducer) => reducer.tolerance?.() ?? []);
+  }
+
+  /** See {@link OfflineReducer.overrule}. */
+  overrule(event: DomainEvent): readonly DomainEvent[] {
+    return this.#of(event).offline.overrule?.(event) ?? [];
+  }
+
+  /** See {@link OfflineReducer.ofBrokenCommit}. */
+  ofBrokenCommit(events: readonly DomainEvent[]): (DomainEvent | undefined)[] {
+    const usable = new Map<DomainEvent, DomainEvent | undefined>();
+    for (const reducer of this.#reducers) {
+      const own = events.filter((event) => this.#of(event) === reducer);
+      const results = reducer.offline.ofBrokenCommit?.(own) ?? own;
+      for (const [index, event] of own.entries()) usable.set(event, results[index]);
+    }
+    return events.map((event) => usable.get(event));
   }
 
   /** The shortest history that leads to the states of all families at the moment of the call. */

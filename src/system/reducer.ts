@@ -118,7 +118,6 @@ export class SystemReducer {
         return rest;
       },
       notAfter: (event: SystemEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
-      overrule: (event: SystemEvent) => system.apply(event),
     };
   }
 }

@@ -87,9 +87,7 @@ describe('access.AccessFamily', () => {
   });
 
   it('restores no token whose records are damaged', () => {
-    const reducer = new AccessReducer();
-    const reducers = new Reducers([reducer]);
-    for (const event of [rotated('a', 'new'), revoked('b')]) reducers.overrule(event);
-    assert.ok(reducer.tokens.isEmpty);
+    const reducers = new Reducers([new AccessReducer()]);
+    for (const event of [rotated('a', 'new'), revoked('b')]) assert.deepEqual(reducers.overrule(event), []);
   });
 });

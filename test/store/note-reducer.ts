@@ -74,8 +74,8 @@ export class NoteReducer implements Reducer<NoteEvent>, OfflineReducer<NoteEvent
     return (event.at ?? 0) > time ? { ...event, at: time } : event;
   }
 
-  overrule(event: NoteEvent): void {
-    this.apply(event);
+  overrule(event: NoteEvent): NoteEvent[] {
+    return [event];
   }
 
   export(): { notes: Iterable<object> } {

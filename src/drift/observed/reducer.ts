@@ -72,7 +72,6 @@ export class ProviderReducer {
       afterReplay: (event: ProviderEvent) => event,
       afterMove: (event: ProviderEvent) => event,
       notAfter,
-      overrule: (event: ProviderEvent) => observed.apply(event),
     };
   }
 }

@@ -74,7 +74,6 @@ export class ProposalReducer {
       afterMove: (event: ProposalEvent) => event,
       afterRestore: (at: number) => decideAfterRestore(table, at),
       notAfter: (event: ProposalEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
-      overrule: (event: ProposalEvent) => table.apply(event),
     };
   }
 }

@@ -69,7 +69,6 @@ export class DriftReducer {
       afterReplay: (event: DriftEvent) => event,
       afterMove: (event: DriftEvent) => event,
       notAfter: (event: DriftEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
-      overrule: (event: DriftEvent) => records.apply(event),
     };
   }
 }

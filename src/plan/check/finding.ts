@@ -7,6 +7,7 @@ export type Severity = (typeof SEVERITIES)[number];
 
 /** All rules; docs/reference/health-checks.md says what each of them finds. */
 export const RULE_SEVERITIES = {
+  disputed_address: 'error',
   duplicate_mac: 'error',
   duplicate_name: 'warning',
   special_use: 'warning',

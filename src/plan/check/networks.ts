@@ -1,5 +1,6 @@
 import { type Cidr, contains, parseCidr } from '../../net/cidr.ts';
 import { findRegisteredUse } from '../../net/special-use.ts';
+import { disputesIn } from '../../pool/disputes.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { statusOf } from '../../pool/network-status.ts';
@@ -22,7 +23,8 @@ const ASSIGNED = parseCidr('2000::/3');
  */
 export function checkBlock(block: Block, names: RegExp | undefined, now: number): Finding[] {
   const found = [checkName(block, names), checkSpace(block)];
-  if (block.kind === 'network') found.push(checkDrain(block, now), checkReservations(block, now));
+  if (block.kind === 'network')
+    found.push(checkDrain(block, now), checkReservations(block, now), ...checkDisputes(block));
   return found.flatMap((finding) => finding ?? []);
 }
 
@@ -75,6 +77,16 @@ function hasRandomId({ base }: Cidr): boolean {
   if (base >> 120n !== 0xfdn) return false;
   const bytes = [80n, 88n, 96n, 104n, 112n].map((shift) => (base >> shift) & 255n);
   return bytes.filter((byte) => byte === 0n).length <= 2;
+}
+
+function checkDisputes(network: Network): Finding[] {
+  return disputesIn(network).map(({ id, first, problem, remedy, command }) => {
+    const at = network.ipAt(first);
+    const subject = { kind: 'reservation', id, vrf: network.vrf, at } as const;
+    return findingOf('disputed_address', [subject], `${at} ${problem}`, [remedy, command], {
+      key: `${network.id}:${id}`,
+    });
+  });
 }
 
 function checkDrain(network: Network, now: number): Finding | undefined {

@@ -106,6 +106,7 @@ export class HoursOfUse {
     for await (const delivered of this.#options.history.after(
       recent.until === '' ? undefined : recent.until,
       within && { within },
+      'skip',
     )) {
       if (delivered.position > end) break;
       for (const event of delivered.events) recent.use.add(event);

@@ -1,5 +1,6 @@
 import { DAY_MS, type FindingSubject, subjectOf } from '../../plan/check/finding.ts';
 import type { Allocation } from '../../pool/allocation.ts';
+import { disputesIn } from '../../pool/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
@@ -124,6 +125,8 @@ export class Verification {
     const { next = Infinity } = network.leases;
     if (next < now - OVERDUE_MS)
       add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
+    for (const dispute of disputesIn(network))
+      add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
     for (const { id, first, last, expires_at, created_at } of network.reservations.values()) {
       if (expires_at !== undefined || now - created_at < DAY_MS) continue;
       const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;

@@ -9,6 +9,7 @@ import {
   listFolder,
   makeFolder,
   type Numbered,
+  REPAIR_PLAN,
   segmentName,
   syncFolder,
 } from './folder.ts';
@@ -46,14 +47,14 @@ export async function createFolder(
   const lock = await lockFolder(dir);
   try {
     if (keepIn !== undefined) await moveAll(dir, await listFolder(dir), keepIn);
-    const { journals: found, snapshots, segments, unfinished } = await listFolder(dir);
+    const { journals: found, snapshots, segments, unfinished, isRepairing } = await listFolder(dir);
     const journals = snapshots.length + segments.length > 0 ? found : await withoutLeftover(found);
-    if (journals.length + snapshots.length + segments.length > 0) {
+    if (journals.length + snapshots.length + segments.length > 0 || isRepairing) {
       throw new PoolError('data_mismatch', `${dir} already contains data: nothing was changed. ${remedy}`, {
         dir,
       });
     }
-    await deleteUnfinished(dir, { journals, snapshots, segments, unfinished, indexes: [] });
+    await deleteUnfinished(dir, { unfinished });
     const head = past ? { seq: past.last, chain: await writePast(dir, past, created) } : FIRST;
     const log = await Log.create(dir, head.seq, head.chain, created);
     await log.close();
@@ -82,13 +83,13 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
 }
 
 async function moveAll(dir: string, contents: Contents, name: string): Promise<void> {
-  const { journals, snapshots, segments, indexes } = contents;
-  const files = [...journals, ...snapshots, ...segments, ...indexes];
+  const { journals, snapshots, segments, indexes, isRepairing } = contents;
+  // The snapshots last: what is left after an interruption is refused by a start, and not read as another state.
+  const files = [...segments, ...indexes, ...journals, ...snapshots].map((file) => file.name);
+  if (isRepairing) files.push(REPAIR_PLAN);
   if (files.length === 0) return;
   await mkdir(join(dir, name), { mode: 0o700 });
-  // The snapshots last: what is left after an interruption is refused by a start, and not read as another state.
-  for (const file of [...segments, ...indexes, ...journals, ...snapshots])
-    await rename(file.path, join(dir, name, file.name));
+  for (const file of files) await rename(join(dir, file), join(dir, name, file));
   await syncFolder(join(dir, name));
   await syncFolder(dir);
 }

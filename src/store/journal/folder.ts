@@ -15,6 +15,7 @@ import { syncFolder as sync } from '../../host/folder.ts';
  *     history-0.index.json     its index; made while the journal is written, or from the file when it is missing
  *     *.tmp                    unfinished; deleted at start
  *     *.torn-<time>            the torn tail of a journal, kept for inspection
+ *     repair.json              the plan of a repair that has not finished; see repair.ts
  */
 
 export interface Numbered {
@@ -30,8 +31,11 @@ export interface Contents {
   readonly segments: readonly Numbered[];
   readonly indexes: readonly Numbered[];
   readonly unfinished: readonly string[];
+  /** Whether a repair was interrupted while it exchanged the files. */
+  readonly isRepairing: boolean;
 }
 
+export const REPAIR_PLAN = 'repair.json';
 export const journalName = (base: number) => `journal-${base}.jsonl`;
 export const segmentName = (base: number) => `history-${base}.jsonl`;
 export const indexName = (base: number) => `history-${base}.index.json`;
@@ -59,7 +63,13 @@ export async function listFolder(dir: string): Promise<Contents> {
     segments: numbered(/^history-(\d{1,15})\.jsonl$/),
     indexes: numbered(/^history-(\d{1,15})\.index\.json$/),
     unfinished: names.filter((name) => name.endsWith('.tmp')),
+    isRepairing: names.includes(REPAIR_PLAN),
   };
+}
+
+/** Whether a folder has files from which a state can be read or repaired. */
+export function hasData({ journals, snapshots, isRepairing }: Contents): boolean {
+  return journals.length + snapshots.length > 0 || isRepairing;
 }
 
 /** Creates a folder and its parents durably, accessible to the owner only. @throws PoolError `data_io` */
@@ -96,7 +106,7 @@ export async function publish(dir: string, temporary: PathLike, name: string): P
 }
 
 /** Deletes the files of an interrupted compaction. */
-export async function deleteUnfinished(dir: string, { unfinished }: Contents): Promise<void> {
+export async function deleteUnfinished(dir: string, { unfinished }: Pick<Contents, 'unfinished'>): Promise<void> {
   for (const name of unfinished) await unlink(join(dir, name));
 }
 
@@ -131,4 +141,10 @@ export function noDataError(dir: string): PoolError {
   return new PoolError('data_mismatch', `${dir} contains no ippool data: mount its volume, or correct the path`, {
     dir,
   });
+}
+
+/** Some of the files are from before the repair, and some from after it. */
+export function interruptedRepairError(dir: string): PoolError {
+  const text = `A repair of ${dir} was interrupted. Nothing was changed. Finish it with: ippool journal repair ${dir}`;
+  return new PoolError('data_corrupt', text, { file: REPAIR_PLAN, offset: 0, rule: 'generation' });
 }

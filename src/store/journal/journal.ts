@@ -7,8 +7,10 @@ import { Delivery, type Deliver } from '../delivered.ts';
 import type { OnBatch } from '../batches.ts';
 import type { Store, StoreHealth } from '../store.ts';
 import type { DomainEvent } from '../reducers.ts';
+import { Replay } from '../replay.ts';
 import type { History } from '../history.ts';
 import { Compaction, type CompactionOptions } from './compaction.ts';
+import { replayFolder, storeCorrections } from './corrections.ts';
 import { encodeCommit, type EncodedCommit } from './codec/encoded-commit.ts';
 import { FORMAT_VERSION } from './codec/format.ts';
 import { deleteUnfinished, ioError, makeFolder, syncFolder } from './folder.ts';
@@ -18,7 +20,6 @@ import { LoadProgress } from './load-progress.ts';
 import { LOCKING } from './file.ts';
 import { isSigned, lockFolder, signLock } from './lock.ts';
 import { Log, type LogCommit } from './log.ts';
-import { recover, type RecordSink } from './recover.ts';
 import { lostJournalError, openError, refuseEmpty, unavailable, unregisteredError } from './refusals.ts';
 import { endCrash } from './torn.ts';
 
@@ -141,16 +142,9 @@ export class Journal implements Store {
   async #load(lock: FileHandle): Promise<void> {
     const { dir, reducers, accept, now, log } = this.#options;
     const started = now();
-    const sink: RecordSink = {
-      requireKnown: (names) => reducers.requireKnown(names),
-      admit: (event, seq) => {
-        const violation = reducers.violation(event);
-        if (violation === undefined) this.#deliver(new Delivery(seq, 'replay', [event]));
-        return violation;
-      },
-    };
+    const replay = new Replay(reducers, (event, seq = 0) => this.#deliver(new Delivery(seq, 'replay', [event])));
     this.#loading = new LoadProgress((facts, message) => log('info', { dir, ...facts }, message), now);
-    const found = await recover(dir, sink, this.#loading).finally(() => (this.#loading = undefined));
+    const found = await replayFolder(dir, replay, this.#loading).finally(() => (this.#loading = undefined));
     if (!found.last && (await isSigned(lock))) throw lostJournalError(dir);
     accept();
     await deleteUnfinished(dir, found.contents);
@@ -164,6 +158,7 @@ export class Journal implements Store {
       this.#log = await this.#compaction.renew(this.#log, found.last);
       log('info', { dir, from: found.last.v, to: FORMAT_VERSION }, 'converted the journal to a newer format');
     }
+    await storeCorrections(replay, this.#log, this.#options);
     this.#committed = endOf(this.#log);
     this.#compaction.tidy();
     log('info', { dir, records: this.#log.seq, ms: now() - started }, 'journal opened');

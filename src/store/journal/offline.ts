@@ -1,13 +1,15 @@
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { PoolError } from '../../errors.ts';
-import type { Reducers } from '../reducers.ts';
+import type { DomainEvent, Reducers } from '../reducers.ts';
+import { Replay } from '../replay.ts';
 import type { StateOrigin } from '../history.ts';
 import { formatPosition } from '../position.ts';
+import { replayFolder } from './corrections.ts';
 import { ioError, listFolder, noDataError } from './folder.ts';
 import { JournalHistory } from './history/history.ts';
 import { lockFolder, lockForReading } from './lock.ts';
-import { recover } from './recover.ts';
+import { refuseEmpty } from './refusals.ts';
 import { type Repaired, repairFolder } from './repair.ts';
 import { findLater, type Later, setFolderTime } from './set-time.ts';
 import { type Verified, verifyFolder } from './verify.ts';
@@ -31,7 +33,7 @@ export function verify(dir: string, registry: Reducers): Promise<Verified> {
  */
 export function repair(dir: string, registry: Reducers, acceptLoss: boolean, now: number): Promise<Repaired> {
   const time = new Date(now).toISOString();
-  return locked(dir, () => repairFolder(dir, registry, acceptLoss, time), lockToChange);
+  return locked(dir, () => repairFolder(dir, registry, acceptLoss, time), lockToChange, 'repair');
 }
 
 /** What in a folder is later than a time; see {@link findLater}. @throws PoolError as {@link repair} */
@@ -53,15 +55,16 @@ export function load(dir: string, registry: Reducers): Promise<Reducers> {
 export function inspect<T>(
   dir: string,
   registry: Reducers,
-  work: (reducers: Reducers, origin: StateOrigin) => Promise<T>,
+  work: (reducers: Reducers, origin: StateOrigin & { readonly corrections: readonly DomainEvent[] }) => Promise<T>,
 ): Promise<T> {
   return locked(dir, async () => {
-    const reducers = registry.empty();
-    const { last } = await recover(dir, reducers);
+    const replay = new Replay(registry.empty());
+    const { last } = await replayFolder(dir, replay);
     if (!last) throw noDataError(dir);
+    const corrections = replay.correct();
     const { base, end: bytes, seq, places } = last;
     const history = new JournalHistory(dir, () => ({ base, bytes, places: new Map([[base, places]]) }));
-    return work(reducers, { position: formatPosition(seq), history });
+    return work(replay.reducers, { position: formatPosition(seq), history, corrections });
   });
 }
 
@@ -80,8 +83,7 @@ export async function formatOf(dir: string): Promise<number> {
 }
 
 async function lockToChange(dir: string): Promise<FileHandle> {
-  const { journals, snapshots } = await listFolder(dir);
-  if (journals.length + snapshots.length === 0) throw noDataError(dir);
+  await refuseEmpty(dir);
   return lockFolder(dir);
 }
 
@@ -89,12 +91,13 @@ async function locked<T>(
   dir: string,
   work: () => Promise<T>,
   take: (dir: string) => Promise<FileHandle | undefined> = lockForReading,
+  verb = 'read',
 ): Promise<T> {
   const lock = await take(dir);
   try {
     return await work();
   } catch (error) {
-    throw error instanceof PoolError ? error : ioError(`read ${dir}`, error);
+    throw error instanceof PoolError ? error : ioError(`${verb} ${dir}`, error);
   } finally {
     await lock?.close();
   }

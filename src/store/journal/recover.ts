@@ -3,7 +3,7 @@ import { hex32 } from '../../net/hex.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
 import { addEvent } from './history/byte-ranges.ts';
-import { type Contents, listFolder } from './folder.ts';
+import { type Contents, interruptedRepairError, listFolder } from './folder.ts';
 import { corruptError, FORMAT_VERSION, type Header } from './codec/format.ts';
 import { type Damage, scanJournal, type Sink } from './scan.ts';
 import type { LoadProgress } from './load-progress.ts';
@@ -52,12 +52,19 @@ export interface RecordSink {
  *
  * @param loading counts the bytes
  * @param sink receives the events, in order
+ * @param from the snapshots after this record are ignored
  * @throws PoolError `data_corrupt` for damage, a gap, or a snapshot that is missing; `data_mismatch` for a newer version, or
  *   an event type or a family that this build does not know
  */
-export async function recover(dir: string, sink: RecordSink, loading?: LoadProgress): Promise<Recovered> {
+export async function recover(
+  dir: string,
+  sink: RecordSink,
+  loading?: LoadProgress,
+  from = Infinity,
+): Promise<Recovered> {
   const contents = await listFolder(dir);
-  const snapshot = contents.snapshots.at(-1);
+  if (contents.isRepairing) throw interruptedRepairError(dir);
+  const snapshot = contents.snapshots.findLast(({ seq }) => seq <= from);
   const base = snapshot?.seq ?? 0;
   const journals = contents.journals.filter(({ seq }) => seq >= base);
   const first = journals[0];

@@ -1,5 +1,5 @@
 import { PoolError } from '../../errors.ts';
-import { ioError, journalName, listFolder, noDataError } from './folder.ts';
+import { hasData, ioError, journalName, listFolder, noDataError } from './folder.ts';
 import { isFull } from './log.ts';
 
 // Why a journal does not open, or does not commit.
@@ -28,8 +28,7 @@ export function openError(dir: string, error: unknown): PoolError {
 
 /** @throws PoolError `data_mismatch` for a folder without journals and snapshots */
 export async function refuseEmpty(dir: string): Promise<void> {
-  const { journals, snapshots } = await listFolder(dir);
-  if (journals.length === 0 && snapshots.length === 0) throw noDataError(dir);
+  if (!hasData(await listFolder(dir))) throw noDataError(dir);
 }
 
 /** A folder with a signed lock and nothing else: an empty pool would allocate addresses twice. */

@@ -1,29 +1,53 @@
-import { rename } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent, Reducers } from '../reducers.ts';
+import { POSITION_GAP } from '../position.ts';
+import type { Reducers } from '../reducers.ts';
+import { Replay } from '../replay.ts';
 import { countsOf } from './counts.ts';
-import { journalName, listFolder, noDataError, type Numbered, syncFolder } from './folder.ts';
-import { missingRecords } from './codec/format.ts';
+import { AppendFile } from './file.ts';
+import { type Contents, indexName, listFolder, noDataError, publish, REPAIR_PLAN, syncFolder } from './folder.ts';
+import { HistoryWriter } from './history/rewrite.ts';
+import { headerOf } from './history/verify.ts';
 import { Log } from './log.ts';
-import { scanJournal } from './scan.ts';
-import { readSnapshot, type SnapshotHead, writeSnapshot } from './snapshot.ts';
-import { truncateTornTail } from './torn.ts';
 import { recover } from './recover.ts';
+import { Salvage } from './salvage.ts';
+import { writeSnapshot } from './snapshot.ts';
+import { truncateTornTail } from './torn.ts';
 
+/** The report of a repair, in lines. */
 export interface Repaired {
-  /** What was done, in lines; empty when there was nothing to do. */
+  /** What was done; empty when there was nothing to do. */
   readonly done: readonly string[];
-  /** What could not be saved, in lines. */
+  /** The changes that could not be saved. */
   readonly lost: readonly string[];
+  /** What else is known about the damage. */
+  readonly notes: readonly string[];
 }
+
+/** What remains to be done once the new files are complete. It stays in the folder as the record of the repair. */
+interface Plan extends Repaired {
+  /** Part of file names. */
+  readonly time: string;
+  readonly replaced: readonly string[];
+  readonly indexes: readonly string[];
+}
+
+/** The subfolder in which the new files are written. */
+const STAGE = 'repair.new';
 
 /**
  * Makes a damaged data folder fit for a start. Replaced files are kept as `*.damaged-<time>`.
  *
- * A torn tail is truncated, as a start does. A damaged snapshot is rebuilt when the generation before it is sound.
- * Any other damage loses records and requires `acceptLoss`. Every readable record is kept, also after the damage, because
- * the address of a lost allocation could be allocated twice.
+ * A torn tail is truncated, as a start does. A damaged snapshot is rebuilt when the generation before it is sound. Damage that loses
+ * a change requires `acceptLoss`. Every readable record is kept, also after the damage, because the address of a lost allocation
+ * could be allocated twice. The readable records also become the history.
  *
+ * An interrupted repair is safe to repeat. Nothing changes until the new files and the plan are durable. From then on, a start
+ * refuses the folder, and the next repair carries out the rest of the same plan.
+ *
+ * @param time RFC 3339
  * @throws PoolError `data_corrupt` when records would be lost and that is not accepted, or when nothing can be saved
  */
 export async function repairFolder(
@@ -32,137 +56,137 @@ export async function repairFolder(
   acceptLoss: boolean,
   time: string,
 ): Promise<Repaired> {
-  const suffix = `damaged-${time.replaceAll(':', '-')}`;
+  const contents = await listFolder(dir);
+  if (contents.isRepairing) return carryOut(dir);
   const sound = await readSound(dir, registry.empty());
   if (sound) {
     if (!sound.last) throw noDataError(dir);
-    if (sound.last.length === sound.last.end) return { done: [], lost: [] };
+    if (sound.last.length === sound.last.end) return { done: [], lost: [], notes: [] };
     const copy = await truncateTornTail(sound.last, time);
-    return { done: [`truncated an unfinished write, saved as ${copy}`], lost: [] };
+    return { done: [`truncated an unfinished write, saved as ${copy}`], lost: [], notes: [] };
   }
-  const salvage = new Salvage(registry);
-  const { journals, snapshots } = await listFolder(dir);
-  await salvage.read(snapshots, journals);
-  if (salvage.lost.length > 0 && !acceptLoss) {
-    throw new PoolError(
-      'data_corrupt',
-      `${dir} cannot be repaired without loss (${salvage.lost.join('; ')}). Nothing was changed. Copy the folder; to keep what can be read: ippool journal repair --accept-loss ${dir}`,
-      { lost: salvage.lost },
-    );
+  const stage = join(dir, STAGE);
+  await rm(stage, { recursive: true, force: true });
+  await mkdir(stage, { mode: 0o700 });
+  let plan: Plan;
+  try {
+    plan = await prepare(dir, contents, registry, acceptLoss, time);
+  } catch (error) {
+    await rm(stage, { recursive: true, force: true });
+    throw error;
   }
-  if (salvage.reducers.isEmpty()) {
-    throw new PoolError('data_corrupt', `${dir} has no readable network: restore it from a backup`, { dir });
-  }
-  const newest = Math.max(salvage.seq, ...[...snapshots, ...journals].map(({ seq }) => seq));
-  await writeGeneration(dir, salvage.reducers, { seq: newest + 1, chain: salvage.chain }, time);
-  for (const { path } of [...snapshots, ...journals]) await rename(path, `${path}.${suffix}`);
   await syncFolder(dir);
-  const kept = countsOf(salvage.reducers).get('allocations') ?? 0;
-  return {
-    done: [
-      `wrote a new generation with ${kept} ${kept === 1 ? 'allocation' : 'allocations'}; the old files are saved as *.${suffix}`,
-    ],
-    lost: salvage.lost,
-  };
+  await writePlan(dir, plan);
+  return carryOut(dir);
 }
 
 /** What a start would read; undefined when it would refuse the folder. */
 async function readSound(dir: string, reducers: Reducers) {
   try {
-    return await recover(dir, reducers);
+    return await recover(dir, new Replay(reducers));
   } catch (error) {
     if (error instanceof PoolError && error.code === 'data_corrupt') return undefined;
     throw error;
   }
 }
 
-/** The state that the readable files lead to, and what is missing. */
-class Salvage {
-  reducers: Reducers;
-  readonly lost: string[] = [];
-  seq = 0;
-  chain = 0;
-
-  constructor(registry: Reducers) {
-    this.reducers = registry.empty();
+/** Writes the history and a new generation into the stage. */
+async function prepare(
+  dir: string,
+  contents: Contents,
+  registry: Reducers,
+  acceptLoss: boolean,
+  time: string,
+): Promise<Plan> {
+  const { journals, snapshots } = contents;
+  const stage = join(dir, STAGE);
+  const [oldest] = journals;
+  const chain = Number.parseInt((oldest && (await headerOf(oldest))?.prev) ?? '', 16) || 0;
+  const history = new HistoryWriter(stage, { seq: oldest?.seq ?? 0, chain }, time);
+  const salvage = new Salvage(registry, (records) => history.add(records));
+  try {
+    await salvage.read(contents);
+    refuseLoss(dir, salvage, acceptLoss);
+    await writeGeneration(stage, salvage, await history.end(salvage.seq), time);
+  } finally {
+    await history.close();
   }
+  const { lost, notes, replay } = salvage;
+  const count = countsOf(replay.reducers).get('allocations') ?? 0;
+  const stamp = time.replaceAll(':', '-');
+  const allocations = `${count} ${count === 1 ? 'allocation' : 'allocations'}`;
+  return {
+    done: [`wrote a new generation with ${allocations}; the old files are saved as *.damaged-${stamp}`],
+    lost,
+    notes,
+    time: stamp,
+    // The snapshots come first and the newest journal last, so that what is left never leads to an older state.
+    replaced: [...snapshots, ...journals].map(({ name }) => name),
+    indexes: journals.map(({ seq }) => indexName(seq)),
+  };
+}
 
-  /**
-   * Starts from the newest snapshot after which everything is sound, otherwise from the one that loses least:
-   *
-   *     snapshot-120   journal-120 → snapshot-4711 (damaged)   journal-4711      nothing is lost: starts at 120
-   */
-  async read(snapshots: readonly Numbered[], journals: readonly Numbered[]): Promise<void> {
-    const starts: (Numbered | undefined)[] = [...snapshots].reverse();
-    if (journals[0]?.seq === 0) starts.push(undefined);
-    let best: Salvage | undefined;
-    for (const start of starts) {
-      const attempt = new Salvage(this.reducers);
-      if (!(await attempt.#from(start, journals))) continue;
-      if (!best || attempt.lost.length < best.lost.length) best = attempt;
-      if (best.lost.length === 0) break;
-    }
-    if (!best) {
-      this.lost.push('no snapshot is readable, and the first journal is missing');
-      return;
-    }
-    this.reducers = best.reducers;
-    this.seq = best.seq;
-    this.chain = best.chain;
-    this.lost.push(...best.lost);
+function refuseLoss(dir: string, { lost, replay }: Salvage, acceptLoss: boolean): void {
+  if (lost.length > 0 && !acceptLoss) {
+    const some = [...lost.slice(0, 10), ...(lost.length > 10 ? [`and ${lost.length - 10} more`] : [])];
+    throw new PoolError(
+      'data_corrupt',
+      `${dir} cannot be repaired without loss (${some.join('; ')}). Nothing was changed. Copy the folder; to keep what can be read: ippool journal repair --accept-loss ${dir}`,
+      { lost },
+    );
   }
+  if (replay.reducers.isEmpty())
+    throw new PoolError('data_corrupt', `${dir} has no readable network: restore it from a backup`, { dir });
+}
 
-  async #from(start: Numbered | undefined, journals: readonly Numbered[]): Promise<boolean> {
-    if (start) {
-      try {
-        const head = await readSnapshot(start.path, this.reducers);
-        this.seq = head.seq;
-        this.chain = head.chain;
-      } catch (error) {
-        if (error instanceof PoolError && error.code === 'data_corrupt') return false;
-        throw error;
-      }
-    }
-    for (const journal of journals) if (journal.seq >= (start?.seq ?? 0)) await this.#journal(journal);
-    if (start && !journals.some(({ seq }) => seq === start.seq)) this.lost.push(`${journalName(start.seq)} is missing`);
-    return true;
-  }
-
-  async #journal({ path, name, seq: base }: Numbered): Promise<void> {
-    let headless: string | undefined;
-    const end = await scanJournal(path, base, {
-      header: () => undefined,
-      commit: (records) => {
-        for (const { seq, event } of records) {
-          if (seq > this.seq + 1) this.lost.push(missingRecords(this.seq + 1, seq - 1));
-          this.seq = Math.max(this.seq, seq);
-          const violation = this.reducers.admit(event);
-          if (violation !== undefined) this.#overrule(event, violation);
-        }
-        return undefined;
-      },
-      damage: ({ offset, rule, what }) => {
-        const line = `${name} at byte ${offset}: ${what}`;
-        if (rule === 'header') headless = line;
-        else this.lost.push(line);
-      },
-    });
-    // The content of a header is known without it, and missing records are counted above, unless no record is left to count
-    // from.
-    if (headless !== undefined && end.seq === base) this.lost.push(headless);
-    this.chain = end.crc;
-  }
-
-  /** A violation means that an earlier record is lost: the later one is true. */
-  #overrule(event: DomainEvent, violation: string): void {
-    this.lost.push(violation);
-    this.reducers.overrule(event);
+/**
+ * After a loss, the state is treated like that of a restored backup: networks wait for their agents, and the record numbers skip
+ * ahead, because clients may have seen the lost records.
+ */
+async function writeGeneration(
+  stage: string,
+  { replay, lost, seq }: Salvage,
+  chain: number,
+  time: string,
+): Promise<void> {
+  const { reducers } = replay;
+  if (lost.length > 0) for (const event of reducers.afterRestore(Date.parse(time))) reducers.apply(event);
+  const head = { seq: lost.length > 0 ? seq + POSITION_GAP : seq, chain };
+  await writeSnapshot(stage, head, reducers.snapshot(), time);
+  const log = await Log.create(stage, head.seq, head.chain, time);
+  try {
+    const events = replay.correct();
+    if (events.length > 0) await log.append([{ events }]);
+  } finally {
+    await log.close();
   }
 }
 
-/** Numbered after all other files: a start sees either the old files, and refuses them, or the new generation. */
-async function writeGeneration(dir: string, reducers: Reducers, head: SnapshotHead, time: string): Promise<void> {
-  const log = await Log.create(dir, head.seq, head.chain, time);
-  await log.close();
-  await writeSnapshot(dir, head, reducers.snapshot(), time);
+async function writePlan(dir: string, plan: Plan): Promise<void> {
+  const temporary = join(dir, `${REPAIR_PLAN}.tmp`);
+  const file = await AppendFile.open(temporary, 0);
+  try {
+    await file.append(Buffer.from(`${JSON.stringify(plan, undefined, 2)}\n`));
+  } finally {
+    await file.close();
+  }
+  await publish(dir, temporary, REPAIR_PLAN);
+}
+
+/** Exchanges the old files for those in the stage. Each step may already have been taken. */
+async function carryOut(dir: string): Promise<Repaired> {
+  const [path, stage] = [join(dir, REPAIR_PLAN), join(dir, STAGE)];
+  const { done, lost, notes, time, replaced, indexes } = JSON.parse(await readFile(path, 'utf8')) as Plan;
+  for (const name of indexes) await rm(join(dir, basename(name)), { force: true });
+  for (const name of replaced.map((each) => basename(each))) {
+    // If the old file has been moved, this name may belong to a new one.
+    const saved = join(dir, basename(`${name}.damaged-${time}`));
+    if (!existsSync(saved)) await rename(join(dir, name), saved);
+  }
+  await syncFolder(dir);
+  for (const name of existsSync(stage) ? await readdir(stage) : []) await rename(join(stage, name), join(dir, name));
+  await syncFolder(dir);
+  await rm(stage, { recursive: true, force: true });
+  await publish(dir, path, basename(`repair-${time}.json`));
+  return { done, lost, notes };
 }

@@ -2,9 +2,11 @@ import { copyFile, link, mkdir, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
 import type { Reducers } from '../reducers.ts';
+import { Replay } from '../replay.ts';
+import { replayFolder } from './corrections.ts';
 import { noDataError, segmentName, syncFolder } from './folder.ts';
 import { Log } from './log.ts';
-import { type Recovered, recover, type Tail } from './recover.ts';
+import type { Recovered, Tail } from './recover.ts';
 import { writeSnapshot } from './snapshot.ts';
 import { truncateTornTail } from './torn.ts';
 
@@ -16,7 +18,7 @@ export interface Later {
   readonly isAny: boolean;
 }
 
-/** Finds what is later than a time, and changes nothing. @param time milliseconds since 1970 @throws PoolError as {@link recover} */
+/** Finds what is later than a time, and changes nothing. @param time milliseconds since 1970 @throws PoolError as {@link replayFolder} */
 export async function findLater(dir: string, registry: Reducers, time: number): Promise<Later> {
   return (await read(dir, registry, time)).later;
 }
@@ -31,17 +33,23 @@ export async function findLater(dir: string, registry: Reducers, time: number): 
  *
  * @param time milliseconds since 1970
  * @returns also the folder with the files from before, which is a data folder of its own; undefined: nothing was later
- * @throws PoolError as {@link recover}
+ * @throws PoolError as {@link replayFolder}
  */
 export async function setFolderTime(
   dir: string,
   registry: Reducers,
   time: number,
 ): Promise<Later & { readonly backup: string | undefined }> {
-  const { later, last, contents, next } = await read(dir, registry, time);
+  const { later, last, contents, next, corrections } = await read(dir, registry, time);
   if (!later.isAny) return { ...later, backup: undefined };
   const text = new Date(time).toISOString();
   if (last.length > last.end) await truncateTornTail(last, text);
+  if (corrections.length > 0) {
+    // As a start does, so that the history leads to the new snapshot.
+    const log = await Log.resume(last);
+    await log.append([{ events: corrections }]).finally(() => log.close());
+    return setFolderTime(dir, registry, time);
+  }
   const backup = join(dir, `before-set-time-${text.replaceAll(':', '-')}`);
   await keep(contents, last, backup);
 
@@ -58,8 +66,10 @@ export async function setFolderTime(
 
 async function read(dir: string, registry: Reducers, time: number) {
   const reducers = registry.empty();
-  const { last, contents } = await recover(dir, reducers);
+  const replay = new Replay(reducers);
+  const { last, contents } = await replayFolder(dir, replay);
   if (!last) throw noDataError(dir);
+  const corrections = replay.correct();
   const next = registry.empty();
   const counts = new Map<string, number>();
   let isAny = false;
@@ -72,7 +82,7 @@ async function read(dir: string, registry: Reducers, time: number) {
     const kind = reducers.kindOf(event);
     if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
   }
-  return { later: { counts, isAny }, last, contents, next };
+  return { later: { counts, isAny }, last, contents, next, corrections };
 }
 
 /** Keeps both generations in a folder. Links take no space; a journal that continues needs a copy. */

@@ -13,7 +13,7 @@ import { FastEncoder } from './codec/fast-encode.ts';
 /*
  * A snapshot is one JSON document with one event per line, so that it can be written and read in slices, and by jq:
  *
- *   {"v":5,"snapshot":"ippool","seq":4711,"chain":"8d02…","created":"2026-…","families":["pool"],"events":[
+ *   {"v":5,"snapshot":"ippool","seq":4711,"chain":"8d02…","created":"2026-…","corrected":true,"families":["pool"],"events":[
  *   {"type":"network_added",…},
  *   {"type":"ip_allocated",…}
  *   ],"count":2,"crc":"5f1c…"}
@@ -22,6 +22,7 @@ import { FastEncoder } from './codec/fast-encode.ts';
  *   seq       the state after this record
  *   chain     crc of that record, the same as `prev` in the header of journal-<seq>
  *   families  names of the event families that have events here; absent in formats 1 and 2
+ *   corrected the state includes the corrections of ../replay.ts; absent in the snapshots of earlier releases
  *   count     how many events
  *   crc       CRC-32 over all bytes of the document before `,"crc"`
  */
@@ -66,7 +67,15 @@ export async function writeSnapshot(
   try {
     const out = new SnapshotFile(handle, temporary);
     const encoder = new FastEncoder();
-    const head = { v: FORMAT_VERSION, snapshot: 'ippool', seq, chain: hex32(chain), created, families };
+    const head = {
+      v: FORMAT_VERSION,
+      snapshot: 'ippool',
+      seq,
+      chain: hex32(chain),
+      created,
+      corrected: true,
+      families,
+    };
     out.text = `${JSON.stringify(head).slice(0, -1)},"events":[`;
     let count = 0;
     let began = pace?.now();
@@ -152,6 +161,13 @@ export async function readSnapshot(
   if (events !== count)
     throw corruptError(file, end, 'count', `the snapshot should have ${count} events, it has ${events}`);
   return { seq: head.seq, chain: head.chain, size };
+}
+
+/** Whether a snapshot was written by a release that corrects the contradictions of earlier ones. Reads only its first line. */
+export async function isCorrected(path: string): Promise<boolean> {
+  for await (const { bytes } of blocksOf(path))
+    return parse(`${firstLine(bytes).toString('utf8')}]}`)?.corrected === true;
+  return false;
 }
 
 function eventOf(line: Line, decoder: FastDecoder): DomainEvent | undefined {

@@ -1,7 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import type { Reducers } from '../reducers.ts';
+import { Replay, type Tolerated } from '../replay.ts';
 import { countsOf } from './counts.ts';
-import { type Contents, listFolder, noDataError, type Numbered } from './folder.ts';
+import { type Contents, interruptedRepairError, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';
 import { checkHeader } from './recover.ts';
 import { type ScanEnd, scanJournal } from './scan.ts';
@@ -13,7 +14,7 @@ export interface JournalProblem {
   readonly offset: number;
   readonly rule: string;
   readonly what: string;
-  /** False for leftovers of a crash, which the next start removes. */
+  /** False for what does not stop a start, such as the leftovers of a crash. */
   readonly damage: boolean;
 }
 
@@ -36,32 +37,34 @@ export interface Verified {
 export async function verifyFolder(dir: string, registry: Reducers): Promise<Verified> {
   const contents = await listFolder(dir);
   const files = contents.journals.length + contents.snapshots.length;
+  if (contents.isRepairing) throw interruptedRepairError(dir);
   if (files === 0) throw noDataError(dir);
   const verifier = new Verifier(registry);
   for (const name of contents.unfinished) {
     verifier.note(name, 0, 'unfinished', 'left by an unfinished compaction; the next start deletes it');
   }
   await verifier.read(contents);
+  verifier.replay.correct();
   const history = await verifyHistory(contents, (file, offset, rule, what) => verifier.note(file, offset, rule, what));
   return {
     findings: asSeenByStart(verifier.findings, contents),
     files: files + contents.segments.length,
     records: verifier.records + history,
-    counts: countsOf(verifier.reducers),
+    counts: countsOf(verifier.replay.reducers),
   };
 }
 
 class Verifier {
   readonly findings: JournalProblem[] = [];
   records = 0;
-  reducers: Reducers;
+  replay: Replay;
   #seq: number | undefined;
   #chain: number | undefined;
   /** Whether there was damage after the last readable snapshot: then there is no state to compare the next one with. */
   #doubtful = false;
 
   constructor(registry: Reducers) {
-    this.reducers = registry.empty();
+    this.replay = new Replay(registry.empty());
   }
 
   note(file: string, offset: number, rule: string, what: string): void {
@@ -91,6 +94,13 @@ class Verifier {
     this.findings.push({ file, offset, rule, what, damage: true });
   }
 
+  #noteTolerated(file: string, offset: number, tolerated: readonly Tolerated[]): void {
+    for (const { seq, violation } of tolerated) {
+      const what = `${seq === undefined ? '' : `record ${seq}: `}${violation} (an earlier release wrote this; a start accepts it)`;
+      this.note(file, offset, 'contradiction', what);
+    }
+  }
+
   /** Reads one file; corruption that is thrown becomes a finding. */
   async #guard(file: string, work: () => Promise<void>): Promise<boolean> {
     try {
@@ -105,7 +115,7 @@ class Verifier {
   }
 
   async #snapshot({ path, name, seq }: Numbered): Promise<void> {
-    const own = this.reducers.empty();
+    const own = new Replay(this.replay.reducers.empty());
     const comparable = this.#seq === seq && !this.#doubtful;
     let head: { seq: number; chain: number } | undefined;
     const sound = await this.#guard(name, async () => {
@@ -115,11 +125,13 @@ class Verifier {
     if (head.seq !== seq) this.#damage(name, 0, 'generation', `it holds the state after record ${head.seq}`);
     if (comparable) {
       if (this.#chain !== head.chain) this.#damage(name, 0, 'chain', 'it does not belong to the journal before it');
-      if (!sameState(own, this.reducers)) {
+      if (!sameState(own.reducers, this.replay.reducers)) {
         this.#damage(name, 0, 'state', 'it is not the state that the journal before it leads to');
       }
     }
-    this.reducers = own;
+    this.#noteTolerated(name, 0, own.tolerated);
+    // The snapshot of an earlier release may lack a correction that the journal before it calls for.
+    if (!comparable || this.#doubtful || this.replay.tolerated.length === 0) this.replay = own;
     this.#seq = seq;
     this.#chain = head.chain;
     this.#doubtful = false;
@@ -146,9 +158,12 @@ class Verifier {
     await this.#guard(name, async () => {
       end = await scanJournal(path, seq, {
         header: (header) => checkHeader(name, header, seq, expected),
-        commit: (records) => {
+        commit: (records, from) => {
           this.records += records.length;
-          return records.map(({ event }) => this.reducers.admit(event)).find((problem) => problem !== undefined);
+          const known = this.replay.tolerated.length;
+          const violations = records.map(({ event, seq }) => this.replay.admit(event, seq));
+          this.#noteTolerated(name, from, this.replay.tolerated.slice(known));
+          return violations.find((violation) => violation !== undefined);
         },
         damage: ({ offset, rule, what }) => this.#damage(name, offset, rule, what),
       });

@@ -54,7 +54,6 @@ export class HostReducer {
       notAfter: (event: HostEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
       afterRestore: (restored_at: number) =>
         [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [{ ...report, restored_at }])),
-      overrule: (event: HostEvent) => hosts.apply(event),
     };
   }
 }

@@ -2,6 +2,7 @@ import { labelOf } from '../words.ts';
 
 /** What each health rule finds. */
 const TITLES: ReadonlyMap<string, string> = new Map([
+  ['disputed_address', 'Addresses that were promised to two VMs'],
   ['duplicate_mac', 'VMs that share a MAC'],
   ['duplicate_name', 'VMs that share a DNS name'],
   ['special_use', 'Networks in a special-purpose range'],

@@ -45,11 +45,13 @@ export const journalRepair: Command = {
   run: async ({ input, out }) => {
     const { operand: dir = '' } = input;
     const { offline } = await import('../../../compose/offline.ts');
-    const { done, lost } = await offline.repair(dir, input.on('accept-loss'), Date.now());
+    const { done, lost, notes } = await offline.repair(dir, input.on('accept-loss'), Date.now());
     for (const line of lost) await out.line(`LOST  ${line}`);
+    for (const line of notes) await out.line(`note  ${line}`);
     for (const line of done) await out.line(`done  ${line}`);
     if (done.length === 0) await out.line(`${dir}: nothing to repair`);
     if (lost.length > 0) {
+      await out.line('Networks with agents allocate nothing until their agents have registered their VMs again.');
       await out.line('Before the start, compare the allocations with the VMs that run: ippool journal export');
     }
     return 0;

@@ -74,15 +74,25 @@ export class JournalHistory implements History {
     }
   }
 
-  async *after(position?: string, where: Where = {}): AsyncGenerator<Delivered> {
+  async *after(
+    position?: string,
+    where: Where = {},
+    gaps = position === undefined ? 'skip' : 'refuse',
+  ): AsyncGenerator<Delivered> {
     const committed = await this.#committed();
     if (!committed) return;
     const bases = (await this.#bases(committed.base)).reverse();
     let seq = position === undefined ? (bases[0] ?? 0) : (parsePosition(position) ?? -1);
     const first = bases.findLastIndex((base) => base <= seq);
     if (first < 0) throw positionGoneError();
-    for (const base of bases.slice(first)) {
-      if (base > seq) throw positionGoneError(); // one is missing before it
+    for (const [index, base] of bases.entries()) {
+      if (index < first) continue;
+      if (base > seq) {
+        // The previous file may also have ended early, at damage. That is never skipped.
+        const previous = await this.#indexes.of(bases[index - 1] ?? 0);
+        if (gaps === 'refuse' || (previous?.last_seq ?? seq) > seq) throw positionGoneError();
+        seq = base;
+      }
       const { stretches, last_seq = seq } = await this.#indexes.toRead(base, where, committed);
       const commits = stretches?.length === 0 ? [] : this.#readAfter(seq, base, committed, stretches, where);
       for await (const records of commits) {

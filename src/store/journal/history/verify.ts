@@ -16,9 +16,10 @@ export async function verifyHistory({ segments, journals }: Contents, note: Note
   let records = 0;
   let before: { seq: number; crc: number } | undefined;
   const continues = (file: string, { base, prev }: Header) => {
-    if (!before) return;
-    if (base !== before.seq) note(file, 0, 'history', missingRecords(before.seq + 1, base, ' of the history'));
-    else if (prev !== hex32(before.crc)) note(file, 0, 'history', 'it does not continue the history before it');
+    // A repair that accepts a loss skips numbers, and continues the chain.
+    if (!before || prev === hex32(before.crc)) return;
+    if (base > before.seq) note(file, 0, 'history', missingRecords(before.seq + 1, base, ' of the history'));
+    else note(file, 0, 'history', 'it does not continue the history before it');
   };
   for (const { path, name, seq } of segments) {
     try {
@@ -48,7 +49,7 @@ export async function verifyHistory({ segments, journals }: Contents, note: Note
 }
 
 /** The header of a journal as far as it can be read; it is verified elsewhere. */
-async function headerOf({ path }: Numbered): Promise<Header | undefined> {
+export async function headerOf({ path }: Numbered): Promise<Header | undefined> {
   for await (const { bytes } of linesOf(path)) return unseal(bytes)?.value as unknown as Header | undefined;
   return undefined;
 }

@@ -51,7 +51,7 @@ describe('journal verify and repair: the history', () => {
         [],
       );
       const before = await place.files();
-      assert.deepEqual(await repairFolder(place.dir, reducersOf(), false, 'now'), { done: [], lost: [] });
+      assert.deepEqual(await repairFolder(place.dir, reducersOf(), false, 'now'), { done: [], lost: [], notes: [] });
       assert.deepEqual(await place.files(), before);
       const session = await place.open();
       await session.commit(allocated(100));
@@ -76,17 +76,18 @@ describe('journal verify and repair: the history', () => {
     assert.deepEqual((await verifyFolder(place.dir, reducersOf())).findings, []);
   });
 
-  it('is not changed by a repair of other files', async (t) => {
+  it('is not changed by a repair of other files, which adds their records to it', async (t) => {
     const place = await sound(t);
     const before = await place.files();
     const snapshot = [...before.keys()].filter((name) => name.startsWith('snapshot-')).at(-1)!;
+    const older = await names(place);
     await spoil(place, snapshot);
     await repairFolder(place.dir, reducersOf(), false, 'now');
     const after = await place.files();
-    for (const name of await names(place)) assert.deepEqual(after.get(name), before.get(name), name);
+    for (const name of older) assert.deepEqual(after.get(name), before.get(name), name);
     assert.deepEqual(
-      (await found(await history(place), {})).filter((n) => n <= 10),
-      [10, 9, 8, 7, 6, 5, 4, 3, 2, 1],
+      await found(await history(place), {}),
+      Array.from({ length: 20 }, (_, index) => 20 - index),
     );
   });
 });

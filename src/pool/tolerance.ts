@@ -1,0 +1,103 @@
+import type { AddressSpace } from './address-space.ts';
+import { type Allocation, identityOf, ownerOf } from './allocation.ts';
+import { BrokenPromises } from './broken-promises.ts';
+import { placeOf } from './decide/release.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from './events.ts';
+import type { Network } from './network.ts';
+import { violation } from './rules/invariants.ts';
+import { isUuid } from './uuid.ts';
+
+/**
+ * The contradictions that earlier releases wrote, and their corrections. This is the complete list:
+ *
+ * 1. A stale change: an update, takeover, or release that was decided while another change of the same allocation was in flight.
+ *    When it was applied, the allocation had another owner or had ended. See {@link BrokenPromises} for its correction.
+ * 2. A second address for one NIC of a VM whose ID is a UUID, from an import that spelled the UUID in both cases. The VM keeps both
+ *    addresses, one of them under another NIC name.
+ */
+export class PoolTolerance {
+  readonly #pool: AddressSpace;
+  readonly #promises: BrokenPromises;
+  /** The VMs with a second address. */
+  readonly #doubled = new Set<string>();
+
+  constructor(pool: AddressSpace) {
+    this.#pool = pool;
+    this.#promises = new BrokenPromises(pool);
+  }
+
+  accept(event: PoolEvent): boolean {
+    if (event.type === 'ip_allocated') {
+      if (!isSecondAddress(this.#pool, event)) return false;
+      this.#doubled.add(event.vm_id);
+      return true;
+    }
+    if (event.type !== 'ip_updated' && event.type !== 'ip_adopted' && event.type !== 'ip_released') return false;
+    const network = this.#pool.find(event.network);
+    if (!network || !isStale(network, event)) return false;
+    this.#promises.addStale(network, event);
+    return true;
+  }
+
+  follow(event: PoolEvent): void {
+    this.#promises.follow(event);
+  }
+
+  *corrections(): Generator<PoolEvent> {
+    const origin: Origin = { at: this.#pool.time, actor: 'ippool', request_id: 'correction' };
+    for (const vm_id of this.#doubled) yield* this.#renameSecondAddresses(vm_id, origin);
+    yield* this.#promises.corrections(origin);
+  }
+
+  /** The lowest address of a NIC keeps its name, so the result does not depend on whether a snapshot was read. */
+  *#renameSecondAddresses(vm_id: string, origin: Origin): Generator<PoolEvent> {
+    for (const network of new Set(this.#pool.ofVm(vm_id).map(({ network }) => network))) {
+      const nics = new Set<string>();
+      // The index by owner finds only one of the two.
+      for (const allocation of network.allocations()) {
+        if (allocation.vm_id !== vm_id) continue;
+        if (nics.has(allocation.nic)) yield renamed(network, allocation, origin);
+        nics.add(allocation.nic);
+      }
+    }
+  }
+}
+
+function isStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): boolean {
+  const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
+  if (first === undefined || last === undefined || event.vrf !== network.vrfField?.vrf) return false;
+  // The new owner of a takeover was always locked.
+  const own = event.type === 'ip_adopted' ? network.byOwner(event) : undefined;
+  if (own && own.offset !== first) return false;
+  // The releases with this fault wrote the time of the allocation. Only their updates may lack it.
+  if (event.allocated_at === undefined && event.type !== 'ip_updated') return false;
+  const current = network.within({ first, last });
+  if (!current) return true;
+  const { offset, allocated_at } = current;
+  return offset === first && current.last === last && allocated_at >= (event.allocated_at ?? allocated_at);
+}
+
+/** Whether the only fault of an allocation is that its owner, a VM with a UUID, has another one. */
+function isSecondAddress(pool: AddressSpace, event: IpAllocated): boolean {
+  return isUuid(event.vm_id) && violation(pool, { ...event, vm_id: '', key: undefined }) === undefined;
+}
+
+/** Moves an allocation to an unused NIC name of its VM. Unlike a request, this cannot be refused because of its MAC. */
+function renamed(network: Network, allocation: Allocation, origin: Origin): IpAdopted {
+  const { vm_id, attributes, allocated_at } = allocation;
+  let number = 1;
+  while (network.byOwner({ vm_id, nic: `duplicate-${number}` })) number++;
+  return {
+    type: 'ip_adopted',
+    network: network.id,
+    ...network.vrfField,
+    ...placeOf(network, allocation),
+    ...identityOf(allocation),
+    vm_id,
+    nic: `duplicate-${number}`,
+    from: ownerOf(allocation),
+    ...attributes,
+    allocated_at,
+    ...origin,
+  };
+}

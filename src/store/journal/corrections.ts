@@ -1,0 +1,73 @@
+import { describeEvent } from '../describe.ts';
+import type { Reducers } from '../reducers.ts';
+import { Replay } from '../replay.ts';
+import { blocksOf } from './codec/lines.ts';
+import type { CompactionOptions } from './compaction.ts';
+import { listFolder, type Numbered } from './folder.ts';
+import type { LoadProgress } from './load-progress.ts';
+import type { Log } from './log.ts';
+import { recover, type Recovered } from './recover.ts';
+import { isCorrected, readSnapshot } from './snapshot.ts';
+
+// How a data folder gets the corrections of a replay; see ../replay.ts.
+
+/** How many contradictions, and how many corrections, a warning lists. */
+const MAX_LISTED = 20;
+
+/** Occurs in every record that gives an allocation to another owner. A release could break a promise only around such a record. */
+const CHANGE_OF_OWNER = '"from":{';
+
+/** Reads a data folder as a start does. Changes nothing. @throws PoolError as {@link recover} */
+export async function replayFolder(dir: string, replay: Replay, loading?: LoadProgress): Promise<Recovered> {
+  return recover(dir, replay, loading, await startOfHidden(dir, replay.reducers));
+}
+
+/**
+ * A snapshot of an earlier release does not show that a VM lost its address to a contradiction, but the generation before it may.
+ * Returns where that generation begins, if it is sound and has something to correct.
+ */
+async function startOfHidden(dir: string, registry: Reducers): Promise<number | undefined> {
+  const { snapshots, journals } = await listFolder(dir);
+  const [newest, from] = [snapshots.at(-1), snapshots.at(-2)?.seq ?? 0];
+  if (!newest || (await isCorrected(newest.path))) return undefined;
+  try {
+    if (!(await hasChangeOfOwner(journals.filter(({ seq }) => seq >= from && seq < newest.seq)))) return undefined;
+    await readSnapshot(newest.path, { requireKnown: () => undefined, admit: () => undefined }); // damage must not go unnoticed
+    const trial = new Replay(registry.empty());
+    await recover(dir, trial, undefined, from);
+    const isHidden = trial.tolerated.some(({ seq = 0 }) => seq <= newest.seq);
+    return isHidden && trial.correct().length > 0 ? from : undefined;
+  } catch {
+    return undefined; // a start does not depend on the older generation, and reports any other damage itself
+  }
+}
+
+async function hasChangeOfOwner(journals: readonly Numbered[]): Promise<boolean> {
+  for (const { path } of journals) {
+    for await (const { bytes } of blocksOf(path)) if (bytes.includes(CHANGE_OF_OWNER)) return true;
+  }
+  return false;
+}
+
+/**
+ * Appends the corrections of a replay as an ordinary commit, and warns. The warning repeats at each start until the next compaction.
+ *
+ * @throws PoolError as {@link Log.append}
+ */
+export async function storeCorrections(
+  replay: Replay,
+  journal: Log,
+  { dir, log }: Pick<CompactionOptions, 'dir' | 'log'>,
+): Promise<void> {
+  const { tolerated } = replay;
+  if (tolerated.length === 0) return;
+  const events = replay.correct(journal.seq);
+  if (events.length > 0) await journal.append([{ events }]);
+  const contradictions = tolerated.slice(0, MAX_LISTED).map(({ seq = 0, violation }) => `record ${seq}: ${violation}`);
+  log(
+    'warn',
+    { dir, count: tolerated.length, contradictions, corrections: events.slice(0, MAX_LISTED).map(describeEvent) },
+    'an earlier release stored changes that contradict each other; keeping what clients were told last. ' +
+      'Run ippool check to see whether two VMs were promised one address',
+  );
+}

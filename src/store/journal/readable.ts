@@ -1,0 +1,77 @@
+import { crc32 } from 'node:zlib';
+import { crcMatches, isRecord, type JournalRecord, unseal } from './codec/format.ts';
+import { linesOf } from './codec/lines.ts';
+
+/** A part of a journal that is neither its header nor an intact record. */
+export interface Unreadable {
+  readonly offset: number;
+  readonly text: string;
+}
+
+/** Quotes are escaped inside JSON strings, so this occurs only at the beginning of a record. */
+const BEGINNING = /(?=\{"seq":\d{1,15},"event":)/;
+const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
+
+/**
+ * Every record of a damaged journal that is intact, and what lies between them. It finds more than a scan, which drops the whole
+ * commit around a damaged record: here, one changed byte costs at most one record.
+ *
+ * @param end where to stop, in bytes
+ */
+export async function* readableIn(path: string, end: number): AsyncGenerator<JournalRecord | Unreadable> {
+  /** The checksums that the next record may continue. Empty: the previous one is unknown. */
+  let chains: number[] = [];
+  /** A record whose checksum is wrong. If the next record continues its content, only the checksum itself has changed. */
+  let doubtful: { readonly part: Unreadable; readonly record: JournalRecord; readonly crc: number } | undefined;
+  for await (const { offset, bytes } of partsOf(path, end)) {
+    const sealed = unseal(bytes);
+    if (doubtful) yield sealed && crcMatches(sealed, doubtful.crc) ? doubtful.record : doubtful.part;
+    doubtful = undefined;
+    const record = sealed && isRecord(sealed.value) ? sealed.value : undefined;
+    const part = () => ({ offset, text: bytes.toString('utf8') });
+    if (!sealed) {
+      yield part();
+      chains = [];
+    } else if (offset === 0 && !record) {
+      const crc = crc32(sealed.body, Number.parseInt(String(sealed.value.prev), 16) || 0);
+      if (crc !== sealed.crc) yield part();
+      chains = [sealed.crc, crc];
+    } else if (record && (chains.length === 0 || chains.some((chain) => crcMatches(sealed, chain)))) {
+      yield record;
+      chains = [sealed.crc];
+    } else {
+      const crc = crc32(sealed.body, chains[0]);
+      if (record) doubtful = { part: part(), record, crc };
+      else yield part();
+      chains = [sealed.crc, crc];
+    }
+  }
+  if (doubtful) yield doubtful.part;
+}
+
+/** The lines of a file. A damaged line is split where a record begins or ends, because its newlines may be among the damage. */
+async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: number; bytes: Buffer }> {
+  for await (const line of linesOf(path)) {
+    let { offset } = line;
+    if (offset >= end) return;
+    for (const piece of line.bytes.toString('latin1').split(BEGINNING)) {
+      const seal = SEAL.exec(piece);
+      const length = seal ? seal.index + seal[0].length : piece.length;
+      // One byte after a seal is its newline, changed.
+      const texts =
+        piece.length > length + 1 ? [piece.slice(0, length), piece.slice(length)] : [piece.slice(0, length)];
+      for (const [index, text] of texts.entries())
+        yield { offset: offset + index * length, bytes: Buffer.from(text, 'latin1') };
+      offset += piece.length;
+    }
+  }
+}
+
+/** What the remains of a record suggest, for an operator. It is a guess, because the damage may be in any of these fields. */
+export function remainsOf({ text }: Unreadable): { readonly type: string } | undefined {
+  const fields = ['type', 'network', 'ip', 'end_ip', 'range', 'cidr', 'vm_id'].flatMap((name) => {
+    const value = new RegExp(`"${name}":"([!#-~]{1,128})"`).exec(text)?.[1];
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  return fields.length === 0 ? undefined : { type: 'an event', ...Object.fromEntries(fields) };
+}

@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { call } from '../compatibility/data/scenario.ts';
+import { ippool, startService } from './in-process.ts';
+
+type Ask = (method: string, path: string, body?: object) => ReturnType<typeof call>;
+
+describe('ippool journal repair', () => {
+  let root: string;
+
+  async function serving<T>(data: string, use: (ask: Ask) => Promise<T>): Promise<T> {
+    const service = await startService({ data });
+    return use((...request) => call(service.url, ...request)).finally(() => service.stop());
+  }
+
+  before(async () => {
+    root = mkdtempSync(join(tmpdir(), 'ippool-repair-'));
+    await serving(join(root, 'sound'), async (ask) => {
+      const must: Ask = async (...request) => {
+        const answer = await ask(...request);
+        assert.ok(answer.status < 300, JSON.stringify(answer.body));
+        return answer;
+      };
+      await must('POST', '/networks', { name: 'lab', cidr: '10.1.0.0/24' });
+      await must('POST', '/networks', { name: 'served', cidr: '10.2.0.0/24', unique_mac: true });
+      for (const vm_id of ['a', 'b', 'c']) await must('POST', '/allocations', { network: 'lab', vm_id });
+      await must('PATCH', '/networks/lab', { drain: true });
+      await must('DELETE', '/networks/lab?force=true');
+      await must('PUT', '/hosts/hv1', { bindings: [{ networks: ['served'] }] });
+      for (const vm_id of ['lost', 'edited']) await must('POST', '/ip/allocate', { vm_id });
+      await must('POST', '/ip/allocate', { vm_id: 'edited', hostname: 'new' });
+      await must('POST', '/ip/allocate', { vm_id: 'last' });
+    });
+  });
+  after(() => rmSync(root, { recursive: true }));
+
+  /** A copy in which one byte of the first matching line has changed. @param at from the end of the line, if negative */
+  function damaged(pattern: RegExp, at = 2): string {
+    const data = mkdtempSync(join(root, 'data-'));
+    cpSync(join(root, 'sound'), data, { recursive: true });
+    const bytes = readFileSync(join(data, 'journal-0.jsonl'));
+    const { index, 0: line } = new RegExp(`^.*${pattern.source}.*\n`, 'm').exec(bytes.toString())!;
+    const offset = index + (at < 0 ? line.length + at : at);
+    bytes[offset] = bytes[offset] === 0x30 ? 0x31 : 0x30;
+    writeFileSync(join(data, 'journal-0.jsonl'), bytes);
+    return data;
+  }
+
+  async function repair(data: string, ...flags: string[]): Promise<string[]> {
+    const { code, stdout, stderr } = await ippool(['journal', 'repair', ...flags, data]);
+    assert.equal(code, 0, stderr);
+    return stdout.split('\n').filter((line) => line.startsWith('LOST'));
+  }
+
+  const vmsOf = async (ask: Ask) => (await ask('GET', '/allocations')).body.map(({ vm_id }) => vm_id).sort();
+  const allocateServed = (ask: Ask) => ask('POST', '/allocations', { network: 'served', vm_id: 'new' });
+
+  for (const [what, at] of [
+    ['checksum', -5],
+    ['newline', -1],
+  ] as const) {
+    it(`loses nothing if only the ${what} of a record has changed`, async () => {
+      const data = damaged(/"vm_id":"lost"/, at);
+      assert.deepEqual(await repair(data), []);
+      await serving(data, async (ask) => {
+        assert.deepEqual(await vmsOf(ask), ['edited', 'last', 'lost']);
+        assert.equal((await allocateServed(ask)).status, 201);
+      });
+    });
+  }
+
+  it('names the one lost record, keeps the history, and makes networks wait for their agents', async () => {
+    const data = damaged(/"vm_id":"lost"/);
+    const lost = await repair(data, '--accept-loss');
+    assert.equal(lost.length, 1);
+    assert.match(lost[0]!, /record \d+ is missing; .* ip_allocated 172\.16\.0\.2 for lost /);
+    assert.equal((await ippool(['backup', join(data, 'backup.gz'), '--db', data])).code, 0);
+    await serving(data, async (ask) => {
+      assert.equal((await allocateServed(ask)).body.code, 'agents_pending');
+      assert.equal((await ask('POST', '/networks/lab/restore')).status, 200);
+      assert.deepEqual(await vmsOf(ask), ['a', 'b', 'c', 'edited', 'last']);
+    });
+  });
+
+  it('restores a lost allocation from a later change of it', async () => {
+    const data = damaged(/"vm_id":"edited"/);
+    assert.equal((await repair(data, '--accept-loss')).length, 1);
+    assert.deepEqual(await serving(data, vmsOf), ['edited', 'last', 'lost']);
+  });
+
+  it('keeps a network deleted if one of its releases is lost', async () => {
+    const data = damaged(/"ip_released".*"vm_id":"b"/);
+    assert.equal((await repair(data, '--accept-loss')).length, 1);
+    const { status, body } = await serving(data, (ask) => ask('POST', '/networks/lab/restore'));
+    assert.deepEqual([status, body.code], [409, 'history_incomplete']);
+  });
+
+  it('keeps a network with its allocations if its removal is lost', async () => {
+    const data = damaged(/"type":"network_removed"/);
+    await repair(data, '--accept-loss');
+    assert.deepEqual(await serving(data, vmsOf), ['a', 'b', 'c', 'edited', 'last', 'lost']);
+  });
+
+  it('comes to the same report and state when it is interrupted at any rename and repeated', async (t) => {
+    const whole = damaged(/"vm_id":"lost"/);
+    const expected = [await repair(whole, '--accept-loss'), await serving(whole, vmsOf)];
+    const { rename } = fs;
+    for (let step = 0; ; step++) {
+      const data = damaged(/"vm_id":"lost"/);
+      let left = step;
+      const failing = t.mock.method(fs, 'rename', (from, to) =>
+        left-- > 0 ? rename(from, to) : Promise.reject(new Error('interrupted')),
+      );
+      syncBuiltinESMExports();
+      const { code } = await ippool(['journal', 'repair', '--accept-loss', data]).finally(() => {
+        failing.mock.restore();
+        syncBuiltinESMExports();
+      });
+      if (code === 0) return assert.ok(step > 8, `only ${step} renames`);
+      await assert.rejects(startService({ data }), { code: 'data_corrupt' }, `step ${step}`);
+      assert.deepEqual([await repair(data, '--accept-loss'), await serving(data, vmsOf)], expected, `step ${step}`);
+    }
+  });
+});
