@@ -16,6 +16,7 @@ import {
   type RequestPart,
   partOf,
 } from './allocation-request.ts';
+import { lockKeysOf } from './request-parts.ts';
 
 /** Attempts to find a moment when no change of an owner of the slice is under way. */
 const ATTEMPTS = 8;
@@ -97,8 +98,10 @@ export class Bulk {
         if (request instanceof PoolError) continue;
         const part = attempt(() => partOf(this.#forwarding, scope, request, index));
         if (!part) continue;
-        if (part.subject !== undefined && subjects.has(part.subject)) continue;
-        if (part.subject !== undefined) subjects.add(part.subject);
+        // A request is decided on the stored state, so it cannot share a commit with another one that changes the same owner.
+        const keys = lockKeysOf([part]);
+        if (keys.some((key) => subjects.has(key))) continue;
+        for (const key of keys) subjects.add(key);
         parts.push(part);
       }
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: [...subjects], parts };
