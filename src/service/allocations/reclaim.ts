@@ -190,11 +190,11 @@ export class Reclaim {
     });
   }
 
-  /** The current state of an allocation; undefined when it has ended. */
-  #current(network: Network, { offset, allocated_at }: Allocation): Allocation | undefined {
+  /** The current state of an allocation, or undefined if it has ended or has been given to another owner. */
+  #current(network: Network, seen: Allocation): Allocation | undefined {
     if (this.#pool.find(network.id) !== network) return undefined;
-    const now = network.byOffset(offset);
-    return now?.offset === offset && now.allocated_at === allocated_at ? now : undefined;
+    const now = network.byOwner(seen);
+    return now?.offset === seen.offset && now.allocated_at === seen.allocated_at ? now : undefined;
   }
 }
 
