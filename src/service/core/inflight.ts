@@ -26,7 +26,8 @@ export function allocationsOf(network: Network, subject: LockKey): Allocation[] 
   if (vm_id !== '') return spellingsOf(vm_id).flatMap((vm_id) => network.byOwner({ vm_id, nic: second }) ?? []);
   const found =
     third === undefined ? network.byOwner({ vm_id: '', nic: '', key: second }) : network.byOffset(BigInt(third));
-  return found ? [found] : [];
+  // An allocation that has an owner is locked by that owner, not by its address.
+  return found && ownerLockKey(network, found, found.offset) === subject ? [found] : [];
 }
 
 interface Change {
