@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type Koa from 'koa';
 import { TokenTable } from '../../src/access/token-table.ts';
@@ -147,7 +148,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const hosts = new HostTable();
   const reducers = reducersOf(pool, tokens, system, plans, observed, records, proposalTable, hosts);
   const feed = feedOf(store);
-  const applier = new Applier(reducers);
+  const applier = new Applier(strictly(reducers));
   await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
   if (!cidr) throw new Error(`${options.cidr ?? ''} is not a network`);
@@ -246,6 +247,11 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   };
   const states = { pool, system, observed, proposalTable, reducers };
   return { handler, koa, ...states, health, feed, deliveries, ...cases, clock, pass, log };
+}
+
+/** Applies events as a start does, so that a test fails as soon as it stores an event that replay would refuse. */
+function strictly(reducers: Reducers): Pick<Reducers, 'apply'> {
+  return { apply: (event) => assert.equal(reducers.admit(event), undefined) };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */

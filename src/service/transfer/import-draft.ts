@@ -6,7 +6,7 @@ import { type AllocationSpec, decideAllocate, withoutOwnLength } from '../../poo
 import { decideAddNetwork, type NetworkSpec } from '../../pool/decide/network.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { PoolError } from '../../errors.ts';
-import type { NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
+import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
@@ -115,11 +115,11 @@ export class ImportDraft {
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
     const spec = withoutOwnLength(network, { ...row, owner, isInUse, ...lease });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
-    // Also the allocation that a VM adopts: only one can.
-    const owners = existing ? [spec.owner, existing] : [spec.owner];
-    const subjects = owners.flatMap((owner) => ownerLockKey(network, owner, existing?.offset) ?? []);
-    if (!row.keepsSpelling && subjects.some((subject) => this.#subjects.has(subject)))
-      throw duplicateError(network, spec, existing);
+    const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
+    // The allocation that a VM adopts is a subject too, because only one row can adopt it.
+    const adopted = existing && ownerLockKey(network, existing, existing.offset);
+    const subjects = [own, adopted].filter((subject) => subject !== undefined);
+    if (subjects.some((subject) => this.#subjects.has(subject))) throw duplicateError(network, spec, existing);
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const events = this.#decide(spec, () => {
       if (!existing) {
@@ -129,11 +129,9 @@ export class ImportDraft {
         ? decideUpdate(network, existing, attributes, origin)
         : decideAdopt(network, existing, { owner: spec.owner, attributes, force: false }, origin);
     });
-    for (const event of events) {
-      const offset = event.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined;
-      const made = ownerLockKey(network, spec.owner, offset);
-      if (made !== undefined) this.#subjects.add(made);
-    }
+    const [event] = events;
+    const made = ownerLockKey(network, owner, event?.type === 'ip_allocated' ? network.offsetOf(event.ip) : undefined);
+    if (made !== undefined) this.#subjects.add(made);
     for (const subject of subjects) this.#subjects.add(subject);
     if (pool === this.#fresh) for (const event of events) pool.apply(event);
     else this.#options.earmark(events);
@@ -175,6 +173,11 @@ export class ImportDraft {
       field: 'ip',
     });
   }
+}
+
+/** The key of an owner in exactly its spelling. It differs from every lock key. */
+function spelledKey(network: Network, owner: Owner): string {
+  return JSON.stringify([network.id, ownerKey(owner)]);
 }
 
 function activated(event: NetworkAdded): NetworkAdded {
