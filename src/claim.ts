@@ -1,32 +1,37 @@
-// What a change requires of the state that it meets in a log that several nodes write.
+// What a commit requires of the state. The gate compares these claims with those of the commits in flight, and a cluster tests them
+// again at the position where the commit lands in its log.
 
-/** An address: IPv4 as a number, IPv6 as decimal digits. So nothing has to be parsed to test a claim. */
+/** An IPv4 address as a number, or an IPv6 address as decimal digits, so that nothing has to be parsed to test a claim. */
 export type EncodedAddress = number | string;
 
 /** The kind of claim that an allocation is unchanged. Its stored name has nothing to do with the hold of an agent. */
 export const INTACT = 'hold';
 
 /**
- * A condition of a change. All claims of a change are tested before any part of it is applied; if one does not hold, the
- * change has no effect. Refusing is always safe: the node that proposed the change decides it again.
+ * A condition of a commit, as a cluster stores it. All claims are tested before any event is applied, and if one fails, the commit
+ * has no effect. Refusing is always safe, because the request is then decided again.
  */
 export type Claim =
-  /** The span contains no allocation, and none that has changed or ended since the decision. */
+  /** The span contains no allocation, and none in it has changed or ended since the decision. */
   | readonly [kind: 'take', network: string, first: EncodedAddress, last?: EncodedAddress]
-  /** Nothing has the key in its space. */
+  /** Nothing has this key in this space. */
   | readonly [kind: 'own', space: string, key: string]
-  /** There is an allocation of exactly this span, unchanged since the decision. */
+  /** There is an allocation of exactly this span, and it is unchanged since the decision. */
   | readonly [kind: typeof INTACT, network: string, first: EncodedAddress, last?: EncodedAddress]
-  /** The span contains no allocation other than those that the change claims to be intact. */
+  /** The span contains no allocation other than those that the commit claims to be intact. */
   | readonly [kind: 'clear', network: string, first: EncodedAddress, last: EncodedAddress]
   /** The aspect of the state is unchanged since the decision. */
   | readonly [kind: 'same', aspect: string]
   /** The counter stays within the limit that the state has for it. */
   | readonly [kind: 'count', counter: string, n: number];
 
-/** The claims of a change, and the aspects that it changes. */
+/** A claim, or the shorthand for "the span has exactly the allocations that it has now", which {@link storedClaims} expands. */
+export type Requirement =
+  Claim | readonly [kind: 'freeze', network: string, first: EncodedAddress, last: EncodedAddress];
+
+/** The claims of a commit, and the aspects of the state that it changes. */
 export interface Requirements {
-  readonly claims: readonly Claim[];
+  readonly claims: readonly Requirement[];
   readonly changes: readonly string[];
 }
 
@@ -38,13 +43,39 @@ export interface PlaceSpan {
 
 /** What the state has to answer so that claims can be tested. */
 export interface ClaimedState {
-  /** The first allocation with an address in a span; undefined: none; null: there is no such network. */
+  /** The first allocation with an address in a span. Undefined means that there is none, and null that the network does not exist. */
   allocatedIn(network: string, first: bigint, last: bigint): PlaceSpan | undefined | null;
   /** Whether something has a key in a space. True for a space that does not exist. */
   isOwned(space: string, key: string): boolean;
-  /** What is left of a counter's limit; undefined: there is no limit. */
+  /** What is left of a counter's limit, or undefined if it has no limit. */
   leftOf(counter: string): number | undefined;
 }
 
-/** That of a family without networks, spaces, and counters, whose claims are about aspects only. */
+/** The state of a family that has no networks, spaces, or counters, and whose claims are only about aspects. */
 export const NOTHING_CLAIMED: ClaimedState = { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
+
+/** The claims as a cluster stores them. @param state the one that the commit was decided on */
+export function storedClaims(claims: readonly Requirement[], state: Pick<ClaimedState, 'allocatedIn'>): Claim[] {
+  return claims.flatMap((claim): Claim[] => {
+    if (claim[0] !== 'freeze') return [claim];
+    const [, network, first, last] = claim;
+    const encode = typeof first === 'number' ? Number : String;
+    const expanded: Claim[] = [];
+    for (let from = BigInt(first); from <= BigInt(last);) {
+      const found = state.allocatedIn(network, from, BigInt(last));
+      if (!found) break;
+      expanded.push(spanClaim(INTACT, network, [encode(found.first), encode(found.last)]));
+      from = found.last + 1n;
+    }
+    return [...expanded, ['clear', network, first, last]];
+  });
+}
+
+/** A claim on a span, which names a single address only once. */
+export function spanClaim(
+  kind: 'take' | typeof INTACT,
+  network: string,
+  [first, last]: readonly [EncodedAddress, EncodedAddress],
+): Claim {
+  return first === last ? [kind, network, first] : [kind, network, first, last];
+}

@@ -56,6 +56,13 @@ export class AccessReducer {
     return this.tokens.violation(event);
   }
 
+  /** The state is small, so a copy serves as the overlay. */
+  overlay(): AccessReducer {
+    const copy = new AccessReducer();
+    for (const event of this.snapshot()) copy.apply(event);
+    return copy;
+  }
+
   apply(event: AccessEvent): void {
     this.tokens.apply(event);
   }

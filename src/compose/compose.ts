@@ -203,6 +203,7 @@ async function build(
     store,
     feed,
     applier,
+    log,
     onCommit: dnsmasq?.noteCommit,
     heapShare: heap && (() => heap.share),
     clock,
@@ -291,7 +292,7 @@ async function build(
     if (origin) await openToCallers(config, { log, tokens, useCase: cases.tokens, isNew: applier.isEmpty });
     if (origin && !config.readsOnly)
       await defaultNetwork.bringUp(
-        store,
+        cases.gate,
         () => ({ ...origin, at: clock.now() }),
         () => applier.isEmpty,
       );

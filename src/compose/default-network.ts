@@ -11,11 +11,9 @@ import type { Origin, PoolEvent } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { DEFAULT_NETWORK_ID } from '../service/networks/networks.ts';
-import type { Store } from '../store/store.ts';
+import { retryConflicts } from '../service/core/attempts.ts';
+import type { Gate } from '../service/core/gate.ts';
 import { StartSettings } from './start-settings.ts';
-
-/** Attempts to commit before a node gives up because other nodes were first each time. */
-const ATTEMPTS = 16;
 
 /** The network of the settings of `serve`: added to an empty store, and never replaced afterwards. */
 export class DefaultNetwork {
@@ -80,18 +78,13 @@ export class DefaultNetwork {
    * @param isEmpty whether the store has no events
    * @throws PoolError `data_mismatch`, and what a commit throws
    */
-  async bringUp(store: Pick<Store, 'commit'>, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
-    for (let attempt = 1; ; attempt++) {
-      if (clusterBackend(this.#config)) this.accept(origin(), isEmpty()); // a journal checks before it changes its folder
+  bringUp(gate: Gate, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
+    return retryConflicts(async () => {
+      // A journal has already checked this, before it changed its folder.
+      if (clusterBackend(this.#config)) this.accept(origin(), isEmpty());
       const events = this.settle(origin(), isEmpty());
-      if (events.length === 0) return;
-      try {
-        await store.commit(events);
-        return;
-      } catch (error) {
-        if (!(error instanceof PoolError) || error.code !== 'conflict' || attempt >= ATTEMPTS) throw error;
-      }
-    }
+      if (events.length > 0) await gate.commit(events);
+    });
   }
 
   /**

@@ -52,7 +52,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
     others: [
       ...poolMetrics(pool, changes),
       fullDateMetric(new ExhaustionDates(cases.usage, () => Date.now())),
-      ...storeMetrics(kind, store, batches),
+      ...storeMetrics(kind, store, batches, cases.gate),
       ...(kind === 'journal' ? folderMetrics(resolve(config.data)) : []),
       ...(cluster && node
         ? clusterMetrics({

@@ -2,6 +2,7 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { samplesOf } from '../http/metrics/histograms.ts';
 import type { Metric, Sample } from '../http/metrics/sample.ts';
+import type { Gate } from '../service/core/gate.ts';
 import type { Batches } from '../store/batches.ts';
 import type { Store } from '../store/store.ts';
 
@@ -9,7 +10,7 @@ const SYNC = 'ippool_store_sync_duration_seconds';
 const SIZE = 'ippool_store_batch_commits';
 
 /** @param kind journal, memory, etcd, or postgres */
-export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches: Batches): Metric[] {
+export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches: Batches, gate: Gate): Metric[] {
   return [
     {
       name: 'ippool_store_writable',
@@ -34,6 +35,12 @@ export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches
       help: 'Batches of changes that could not be stored',
       type: 'counter',
       read: () => [{ value: batches.failed }],
+    },
+    {
+      name: 'ippool_store_contradictions_total',
+      help: 'Changes that were refused because they would have damaged the data; each is a bug in ippool',
+      type: 'counter',
+      read: () => [{ value: gate.contradictions }],
     },
   ];
 }

@@ -38,7 +38,7 @@ export class PlanReducer {
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

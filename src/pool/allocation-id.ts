@@ -2,7 +2,7 @@ import { type Family, formatAddress } from '../net/address.ts';
 import { DEFAULT_VRF, isVrfName } from '../net/vrf.ts';
 import { AllocationIds, type DerivedId } from './derived-id.ts';
 import type { IpAllocated } from './events.ts';
-import type { LocatedAllocation } from './located-allocation.ts';
+import type { Allocation } from './allocation.ts';
 import type { Network } from './network.ts';
 import type { AddressSpace } from './address-space.ts';
 
@@ -26,12 +26,26 @@ export function parseAllocationId(id: string): DerivedId | undefined {
   return { vrf, ip: formatAddress(family, BigInt(`0x${digits}`)), allocated_at: Number.parseInt(time, 36) };
 }
 
+type Searchable = Pick<Network, 'offsetOf' | 'byOffset'>;
+
+interface Found<N> {
+  readonly network: N;
+  readonly allocation: Allocation;
+}
+
+/** The part of a pool that finds allocations by their IDs. */
+export interface IdLookup<N extends Searchable> {
+  readonly hasStoredIds: boolean;
+  networksAt(ip: string, vrf: string): readonly N[];
+  withStoredId(id: string): Found<N> | undefined;
+}
+
 /** The allocation with an id; undefined when it has ended, or when there never was one. */
-export function findById(pool: AddressSpace, id: string): LocatedAllocation | undefined {
+export function findById<N extends Searchable>(pool: IdLookup<N>, id: string): Found<N> | undefined {
   return findDerived(pool, id) ?? pool.withStoredId(id);
 }
 
-function findDerived(pool: AddressSpace, id: string): LocatedAllocation | undefined {
+function findDerived<N extends Searchable>(pool: IdLookup<N>, id: string): Found<N> | undefined {
   const parsed = parseAllocationId(id);
   const network = parsed && pool.networksAt(parsed.ip, parsed.vrf)[0]; // networks of a VRF do not overlap
   const offset = parsed && network?.offsetOf(parsed.ip);
@@ -44,7 +58,7 @@ function findDerived(pool: AddressSpace, id: string): LocatedAllocation | undefi
  * The allocation that already has the id of a new one. Without stored ids there is none: an address is allocated once at a
  * time, and later allocations of it have later times.
  */
-export function findSameId(pool: AddressSpace, event: IpAllocated): LocatedAllocation | undefined {
+export function findSameId<N extends Searchable>(pool: IdLookup<N>, event: IpAllocated): Found<N> | undefined {
   if (event.id !== undefined) return findById(pool, event.id);
   return pool.hasStoredIds ? pool.withStoredId(new AllocationIds().ofEvent(event)) : undefined;
 }

@@ -10,19 +10,25 @@ import type { Reservation } from './reservation.ts';
 // What events say, as the records that a network keeps.
 
 /** The allocation that an event adds. */
-export function allocationOf(network: Network, event: Extract<PoolEvent, { type: 'ip_allocated' }>): Allocation {
+export function allocationOf(
+  network: Pick<Network, 'offsetOf'>,
+  event: Extract<PoolEvent, { type: 'ip_allocated' }>,
+): Allocation {
   const offset = network.offsetOf(event.ip) ?? 0n;
   const { at, allocated_at = at, id } = event;
   return new Allocation(event, offset, lastOf(network, event, offset), allocated_at, event, id);
 }
 
 /** The allocation that an event changes. */
-export function allocationAt(network: Network, { ip }: { readonly ip: string }): Allocation | undefined {
+export function allocationAt(
+  network: Pick<Network, 'offsetOf' | 'byOffset'>,
+  { ip }: { readonly ip: string },
+): Allocation | undefined {
   const offset = network.offsetOf(ip);
   return offset === undefined ? undefined : network.byOffset(offset);
 }
 
-function lastOf(network: Network, { end_ip }: { readonly end_ip?: string }, offset: bigint): bigint {
+function lastOf(network: Pick<Network, 'offsetOf'>, { end_ip }: { readonly end_ip?: string }, offset: bigint): bigint {
   return end_ip === undefined ? offset : (network.offsetOf(end_ip) ?? offset);
 }
 
@@ -35,7 +41,7 @@ export function coolingSpanOf(network: Network, event: IpReleased | IpCooling): 
 }
 
 /** The reservation that an event adds. */
-export function reservationOf(network: Network, event: ReservationAdded): Reservation {
+export function reservationOf(network: Pick<Network, 'origin'>, event: ReservationAdded): Reservation {
   const range = parseRange(event.range);
   const { reservation: id, reason, vm_id, nic = '', expires_at, at, created_at = at } = event;
   return {

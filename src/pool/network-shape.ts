@@ -1,5 +1,6 @@
-import { formatAddress } from '../net/address.ts';
+import { formatAddress, parseAddress } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
+import type { Span } from '../collections/span.ts';
 import { announcedBy } from './metadata.ts';
 import type { NetworkSettings } from './network-settings.ts';
 
@@ -12,8 +13,20 @@ export interface NetworkShape {
 }
 
 /** The gateway as text; undefined: none. */
-export function formatGateway({ cidr, gateway }: NetworkShape): string | undefined {
+export function formatGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): string | undefined {
   return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
+}
+
+/** The offset of an address, or undefined if the text is not an address of the network. */
+export function offsetIn(
+  network: { readonly cidr: Cidr; readonly origin: bigint; readonly assignable: { readonly space: Span } },
+  ip: string,
+): bigint | undefined {
+  const address = parseAddress(ip);
+  if (address?.family !== network.cidr.family) return undefined;
+  const offset = address.value - network.origin;
+  const { first, last } = network.assignable.space;
+  return offset >= first && offset <= last ? offset : undefined;
 }
 
 /** Whether two shapes of the same CIDR have the same assignable addresses. */

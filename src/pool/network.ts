@@ -1,4 +1,4 @@
-import { formatAddress, parseAddress } from '../net/address.ts';
+import { formatAddress } from '../net/address.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Allocation } from './allocation.ts';
@@ -8,7 +8,7 @@ import type { Contents } from './table/amount.ts';
 import type { Owner } from './events.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Assignable } from './space/assignable.ts';
-import { formatGateway, hasSameAssignable, type NetworkShape } from './network-shape.ts';
+import { formatGateway, hasSameAssignable, type NetworkShape, offsetIn } from './network-shape.ts';
 import type { CoolingSpan } from './space/cooling-span.ts';
 import { Cooldown } from './space/cooldown.ts';
 import type { Offsets } from '../collections/offsets.ts';
@@ -144,11 +144,7 @@ export class Network {
 
   /** The offset of an address; undefined when the text is not an address of this network. */
   offsetOf(ip: string): bigint | undefined {
-    const address = parseAddress(ip);
-    if (address?.family !== this.#shape.cidr.family) return undefined;
-    const offset = address.value - this.origin;
-    const { first, last } = this.assignable.space;
-    return offset >= first && offset <= last ? offset : undefined;
+    return offsetIn(this, ip);
   }
 
   /** The address at an offset, as text. */

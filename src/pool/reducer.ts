@@ -8,6 +8,7 @@ import { isDeletion } from './deleted.ts';
 import type { PoolEvent } from './events.ts';
 import { type ExportFilter, exportOf } from './export.ts';
 import { violation } from './rules/invariants.ts';
+import { PoolOverlay } from './overlay/pool-overlay.ts';
 import { AddressSpace } from './address-space.ts';
 import { ofBrokenCommit, overrule } from './salvage.ts';
 import { coolingAt } from './space/network-pools.ts';
@@ -60,6 +61,10 @@ export class PoolReducer {
 
   violation(event: PoolEvent): string | undefined {
     return violation(this.pool, event);
+  }
+
+  overlay(): PoolOverlay {
+    return new PoolOverlay(this.pool);
   }
 
   apply(event: PoolEvent): void {

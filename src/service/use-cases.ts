@@ -5,7 +5,7 @@ import { DriftRecords } from '../drift/records/records.ts';
 import { PlanTable } from '../plan/plan-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Reducers } from '../store/reducers.ts';
-import type { Store } from '../store/store.ts';
+import type { ReadOnlyStore, Store } from '../store/store.ts';
 import { Accounts } from './access/accounts.ts';
 import { AddressCounts } from './reports/address-counts.ts';
 import { Allocations } from './allocations/allocations.ts';
@@ -48,6 +48,8 @@ import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './c
 import { RenumberingMirror } from './core/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
+import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
+import { Gate, type GateOptions } from './core/gate.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
 import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
@@ -129,6 +131,7 @@ export interface UseCases
 export interface BackgroundTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
+  readonly gate: Gate;
   readonly counters: AllocationCounters;
   readonly renumberingJob: RenumberingJob;
 }
@@ -144,14 +147,15 @@ export interface UseCasesOptions {
   readonly proposalTable?: ProposalTable;
   readonly hosts?: HostTable;
   /** Everything that exports and backups include; the state of `pool` is in it. */
-  readonly reducers: Pick<Reducers, 'export' | 'snapshot'>;
+  readonly reducers: GateOptions['reducers'] & Pick<Reducers, 'export' | 'snapshot'>;
   /** That of the last delivery that was applied. */
   readonly position: () => string;
   readonly store: Store;
   readonly feed: Feed;
-  readonly applier?: TransactionsOptions['applier'];
+  readonly applier?: GateOptions['applier'];
+  readonly log?: GateOptions['log'];
   readonly onCommit?: TransactionsOptions['onCommit'];
-  readonly heapShare?: TransactionsOptions['heapShare'];
+  readonly heapShare?: DecisionChecksOptions['heapShare'];
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -177,7 +181,8 @@ export interface UseCasesOptions {
 
 /** Wires the use cases to a pool and the store that makes its events durable. */
 export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks & { readonly ovn: OvnUseCases } {
-  const { pool, tokens, reducers, position, store, feed, clock, random, providerAccess: access } = options;
+  const { pool, tokens, reducers, position, feed, clock, random, providerAccess: access } = options;
+  const store: ReadOnlyStore = options.store;
   const { system = new SystemState(), plans = new PlanTable(), observed = new Observed() } = options;
   const { records = new DriftRecords(), proposalTable: table = new ProposalTable() } = options;
   const { defaultGateway, atOnce, keepDeletedMs, timeoutMs, checks: settings, replicas, schedules } = options;
@@ -190,27 +195,24 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const { hosts = new HostTable() } = options;
   const agents = new AgentGuard(pool, hosts);
+  const { heapShare, onCommit, applier, log } = options;
+  const gate = new Gate({ store: options.store, reducers, applier, log });
   const transactions = new Transactions({
     pool,
     visibility,
-    quotas,
-    mirror,
-    guard,
-    agents,
-    onCommit: options.onCommit,
-    heapShare: options.heapShare,
+    checks: new DecisionChecks({ pool, visibility, quotas, mirror, guard, agents, heapShare }),
+    gate,
     store,
-    applier: options.applier,
     clock,
-    atOnce: batch,
-    largeCommit,
+    thresholds: { largeCommit, batch },
+    onCommit,
     timeoutMs,
   });
   const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
   const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, tokens, hosts, quotas };
   const allocations = new Allocations(allocating);
   const events = new Events({ feed, history: store.history, transactions, visibility });
-  const changes = new SerialChanges(store, transactions, options.heapShare);
+  const changes = new SerialChanges(gate, transactions, heapShare);
   const listing = new Listing(allocating);
   const containers = new Containers({ pool, transactions, visibility, random, keepDeletedMs });
   const networks = new Networks({
@@ -263,7 +265,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility }),
     ...vms,
-    ...hostUseCases({ ...renumbering, ...vms, finder, changes, feed, isShared: replicas !== undefined }),
+    ...hostUseCases({ ...renumbering, ...vms, finder, changes, feed, isShared: store.isShared === true }),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,
@@ -319,6 +321,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     accounts: new Accounts({ system, changes, visibility }),
     webhooks: new Webhooks({ system, events, changes, random }),
     changes,
+    gate,
     clockCorrection: new ClockCorrection({ pool, transactions, clock }),
   };
 }

@@ -1,4 +1,5 @@
 import type { ClaimedState, PlaceSpan, Requirements } from '../claim.ts';
+import type { Steps } from '../collections/steps.ts';
 import { unknownFormatError } from './unknown.ts';
 
 /**
@@ -33,7 +34,11 @@ export interface DomainEvent {
  * or writes events (journal, snapshots, verify, repair, export, migration) goes through {@link Reducers} and knows no
  * type by name.
  */
-export interface Reducer<E extends DomainEvent = DomainEvent> {
+export type Reducer<E extends DomainEvent = DomainEvent> = Family<E> &
+  // A family that has rules must be able to check them against the earlier events of the same commit.
+  ({ violation(): undefined; readonly overlay?: never } | { overlay(): Overlay<E> });
+
+interface Family<E extends DomainEvent> {
   /** Recorded in the head of a snapshot; never changes. */
   readonly name: string;
   readonly types: readonly E['type'][];
@@ -73,6 +78,12 @@ export interface Tolerance<E extends DomainEvent = DomainEvent> {
   /** The events that undo the harm. Apply each before reading the next. */
   corrections(): Iterable<E>;
 }
+
+/** The state of a family as it would be after some events. Applying an event to it leaves the real state as it is. */
+export type Overlay<E extends DomainEvent = DomainEvent> = Pick<Family<E>, 'violation' | 'apply'>;
+
+/** The cost of checking an event; see {@link Steps}. */
+const CHECK = 16;
 
 /** What the commands need that work on a data folder while no server uses it. */
 export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
@@ -156,6 +167,21 @@ export class Reducers implements ClaimedState {
   /** The rule that an event breaks; undefined: none. @throws PoolError `data_mismatch` for an unknown type */
   violation(event: DomainEvent): string | undefined {
     return this.#of(event).violation(event);
+  }
+
+  /** Finds the first rule that the events of a commit would break if they were replayed in order. Changes nothing. */
+  *check(events: readonly DomainEvent[]): Steps<string | undefined> {
+    const overlays = new Map<Reducer, Overlay | undefined>();
+    for (const event of events) {
+      const reducer = this.#of(event);
+      if (!overlays.has(reducer)) overlays.set(reducer, reducer.overlay?.());
+      const overlay = overlays.get(reducer);
+      const violation = overlay?.violation(event);
+      if (violation !== undefined) return violation;
+      overlay?.apply(event);
+      yield CHECK;
+    }
+    return undefined;
   }
 
   /** Changes the state of the event's family. @throws PoolError `data_mismatch` for an unknown type */

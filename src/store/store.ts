@@ -22,6 +22,8 @@ export interface StoreHealth {
 export interface Store {
   /** What was committed, newest first. Empty before the store is open. */
   readonly history: History;
+  /** Whether other nodes commit to it too, so that the state of this node may be out of date at any time. */
+  readonly isShared?: boolean;
   /** Where the receiver of a delivery may put off applying it. Absent: the store needs the state to follow every delivery at once. */
   readonly backlog?: Backlog;
   /**
@@ -32,7 +34,7 @@ export interface Store {
   /** Does in advance, and in slices, what would delay other commits when this very list of many events is committed. */
   prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
-   * Makes one batch durable, all or nothing. Resolves after its own delivery.
+   * Makes one batch durable, all or nothing. Only the gate calls it ({@link ../service/core/gate.ts}). Resolves after its own delivery.
    * Rejects with `conflict` when another writer was first, and with `storage_full` when there is no room; then nothing of
    * the batch was or ever will be delivered. Rejects with `store_unavailable` when it cannot write. Then nothing was
    * delivered either, unless several nodes share the store and this one lost contact: the batch may still be delivered
@@ -46,3 +48,6 @@ export interface Store {
   /** Finishes the commits that are under way, then releases all resources. Later commits reject with `store_unavailable`. */
   close(): Promise<void>;
 }
+
+/** A store for everything but the gate. */
+export type ReadOnlyStore = Omit<Store, 'commit' | 'prepare'>;

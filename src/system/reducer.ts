@@ -84,7 +84,7 @@ export class SystemReducer {
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

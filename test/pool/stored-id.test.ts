@@ -6,10 +6,11 @@ import { decideAllocate } from '../../src/pool/decide/allocate.ts';
 import { decideRelease } from '../../src/pool/decide/release.ts';
 import { decideUpdate } from '../../src/pool/decide/update.ts';
 import type { IpAllocated, PoolEvent } from '../../src/pool/events.ts';
-import { admit, contradictionOf, violation } from '../../src/pool/rules/invariants.ts';
+import { admit, violation } from '../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { snapshotOf } from '../../src/pool/snapshot.ts';
 import { roundRobin } from '../../src/pool/space/strategy.ts';
+import { contradictionOf } from './two-vms.ts';
 import { sized } from '../support/size.ts';
 
 const origin = { at: 5000, actor: 'test', request_id: 'r' };
@@ -96,7 +97,7 @@ describe('a stored id', () => {
   }
 });
 
-describe('contradictionOf a batch with ids', () => {
+describe('the check of a commit with IDs', () => {
   const five = ids.ofDerived({ vrf: 'default', ip: '10.0.0.5', allocated_at: origin.at });
   const seven = ids.ofDerived({ vrf: 'default', ip: '10.0.0.7', allocated_at: origin.at });
   const release = (id: string): PoolEvent => ({ ...allocated('10.0.0.9', { id }), type: 'ip_released' });

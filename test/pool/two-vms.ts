@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { finish } from '../../src/collections/steps.ts';
+import { PoolReducer } from '../../src/pool/reducer.ts';
+import { Reducers } from '../../src/store/reducers.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { admit } from '../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
@@ -41,6 +44,11 @@ export function poolOfTwo(): AddressSpace {
     assert.equal(admit(pool, event), undefined);
   }
   return pool;
+}
+
+/** The rule that a commit breaks, as the gate finds it. */
+export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
+  return finish(new Reducers([new PoolReducer(pool)]).check(events));
 }
 
 export function without({ gateway: _, ...rest }: typeof added) {

@@ -22,6 +22,7 @@ export class ManualStore implements Store {
   atBarrier: () => void = () => undefined;
   barriers = 0;
   writable = true;
+  isShared = false;
   /** Stays empty. */
   readonly history = new MemoryStore().history;
   readonly backlog = new Backlog();

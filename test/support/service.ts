@@ -19,6 +19,7 @@ export function requestOf(vm_id: string, more: Partial<AllocationRequest> = {}):
 /** The service on a store that delays every commit. By default it has five addresses, 10.0.0.2 to 10.0.0.6. */
 export async function startService(cidr = '10.0.0.0/29', options: Omit<AppOptions, 'cidr' | 'store'> = {}) {
   const store = new ManualStore();
+  store.isShared = options.timeoutMs !== undefined;
   const app = await createTestApp({ ...options, cidr, store });
   const { allocations, networks, listing, pool } = app;
   const network = pool.network('default');

@@ -46,7 +46,7 @@ export class ProviderReducer {
   }
 
   /** Nothing contradicts the state: what is unknown is ignored. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

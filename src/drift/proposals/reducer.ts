@@ -47,7 +47,7 @@ export class ProposalReducer {
   }
 
   /** Nothing contradicts the state: an event of a proposal that is forgotten has no effect. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

@@ -43,7 +43,7 @@ export class DriftReducer {
   }
 
   /** Nothing contradicts the state: a record of what no longer exists has no effect. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

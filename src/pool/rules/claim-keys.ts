@@ -1,10 +1,10 @@
-import { type Claim, type EncodedAddress, INTACT } from '../../claim.ts';
+import type { EncodedAddress, Requirement } from '../../claim.ts';
 import { type Address, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Network } from '../network.ts';
 
-// What the claims of the pool name: aspects of the state, and addresses.
+// The aspects of the state and the addresses that the claims of the pool refer to.
 
 /** What allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain. */
 export const shapeOf = (network: string) => `shape/${network}`;
@@ -20,24 +20,9 @@ export type LimitsOf = (allocated: {
   readonly actor: string;
 }) => readonly string[];
 
-/** A single address is named once. */
-export function claimOf(
-  kind: 'take' | typeof INTACT,
-  network: string,
-  [first, last]: readonly [EncodedAddress, EncodedAddress],
-): Claim {
-  return first === last ? [kind, network, first] : [kind, network, first, last];
-}
-
-/** Some addresses have no allocations but those that are there now. @param span of addresses */
-export function* clearClaims(network: Network, { first, last }: Span): Generator<Claim, void, void> {
-  const { id, origin, cidr } = network;
-  for (const allocation of network.allocations(first - origin)) {
-    if (allocation.offset > last - origin) break;
-    const span = [placeOf(cidr, origin + allocation.offset), placeOf(cidr, origin + allocation.last)] as const;
-    yield claimOf(INTACT, id, span);
-  }
-  yield ['clear', id, placeOf(cidr, first), placeOf(cidr, last)];
+/** Claims that a span of addresses has exactly the allocations that it has now. */
+export function freezeClaim({ id, cidr }: Network, { first, last }: Span): Requirement {
+  return ['freeze', id, placeOf(cidr, first), placeOf(cidr, last)];
 }
 
 export function spanOf({

@@ -1,4 +1,4 @@
-import { type Claim, INTACT, type Requirements } from '../../claim.ts';
+import { type EncodedAddress, INTACT, type Requirement, type Requirements, spanClaim } from '../../claim.ts';
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
@@ -7,16 +7,7 @@ import { ownerKey } from '../allocation.ts';
 import { AllocationIds } from '../allocation-id.ts';
 import { Assignable } from '../space/assignable.ts';
 import type { Span } from '../../collections/span.ts';
-import {
-  claimOf,
-  clearClaims,
-  containerOf,
-  type LimitsOf,
-  networksOf,
-  placeOf,
-  shapeOf,
-  spanOf,
-} from './claim-keys.ts';
+import { containerOf, freezeClaim, type LimitsOf, networksOf, placeOf, shapeOf, spanOf } from './claim-keys.ts';
 import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
@@ -27,10 +18,11 @@ import { declaredPosition } from '../declaration.ts';
 import { foldCapitals } from '../normalize.ts';
 import { foldVm } from '../uuid.ts';
 
-/** What a change of the pool requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
+/** Derives from the events of a commit what it requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
   const [first] = events;
-  if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf); // always alone
+  // The gate refuses a commit that combines this event with others.
+  if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf);
   const draft = new Draft(pool, limitsOf);
   for (const event of events) draft.add(event);
   return { claims: draft.claims, changes: [...draft.changes] };
@@ -40,17 +32,22 @@ function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdop
   return 'meta' in event && 'vm_id' in event && declaredPosition(event) !== undefined;
 }
 
+function addressesOf([first, last]: readonly [EncodedAddress, EncodedAddress]): Span {
+  return { first: BigInt(first), last: BigInt(last) };
+}
+
 class Draft {
-  readonly claims: Claim[] = [];
+  readonly claims: Requirement[] = [];
   readonly changes = new Set<string>();
   readonly #pool: AddressSpace;
   readonly #limitsOf: LimitsOf | undefined;
   readonly #same = new Set<string>();
-  /** Networks that the change itself adds: nobody else knows them. */
+  /** The networks that the commit itself adds. No other commit can know them yet. */
   readonly #added = new Set<string>();
-  /** What the change itself sets free: it is still owned when the claims are tested. */
+  /** The keys that the commit itself frees. They are still owned when the claims are tested. */
   readonly #freed = new Set<string>();
-  readonly #released: IpReleased[] = [];
+  /** The addresses that the commit itself releases. */
+  readonly #released: (Span & { readonly network: string })[] = [];
 
   constructor(pool: AddressSpace, limitsOf?: LimitsOf) {
     this.#pool = pool;
@@ -67,7 +64,7 @@ class Draft {
       this.#added.add(network);
       this.#own(NETWORKS, network);
       this.#change(networksOf(vrf));
-      this.#keep(containerOf(network)); // of any VRF: ids are unique
+      this.#keep(containerOf(network)); // IDs are unique across all VRFs
       this.changes.add(shapeOf(network));
       return;
     }
@@ -95,7 +92,7 @@ class Draft {
         this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event));
         this.#free(IDS, new AllocationIds().ofEvent(event));
-        this.#released.push(event);
+        this.#released.push({ network, ...addressesOf(spanOf(event)) });
         return;
       case 'ip_remembered':
         this.#keep(shapeOf(network));
@@ -104,7 +101,7 @@ class Draft {
       case 'reservation_added': {
         this.#change(shapeOf(network));
         const range = parseRange(event.range);
-        if (range) this.#clear(network, range);
+        if (range) this.#freeze(network, range);
         return;
       }
       case 'reservation_removed':
@@ -145,19 +142,15 @@ class Draft {
     const [first, last] = span;
     const { settings, pools } = this.#pool.find(network) ?? {};
     const { max_addresses, max_prefixes } = settings ?? {};
-    // The number of allocations matters to the next one only if it is limited.
+    // An allocation affects the next one only if their number is limited.
     if ((max_addresses ?? max_prefixes) === undefined) this.#keep(shapeOf(network));
     else this.#change(shapeOf(network));
     const offset = pools && this.#pool.find(network)?.offsetOf(event.ip);
     const pool = offset === undefined ? undefined : pools?.at(offset)?.settings;
     if (pool?.max_addresses !== undefined) this.#change(`pool/${network}/${pool.name}`);
-    const isReleased = this.#released.some((each) => {
-      const [from, to] = spanOf(each);
-      return each.network === network && BigInt(from) <= BigInt(last) && BigInt(to) >= BigInt(first);
-    });
-    // An address that the change itself has released is still allocated when its claims are tested.
-    if (isReleased) this.claims.push(['clear', network, first, last]);
-    else this.claims.push(claimOf('take', network, span));
+    // An address that the commit itself has released is still allocated when its claims are tested.
+    if (this.#releases(network, span)) this.claims.push(['clear', network, first, last]);
+    else this.claims.push(spanClaim('take', network, span));
     this.#own(IDS, event.id);
     const owner = ownerKey(event);
     this.#own(OWNERS + network, owner);
@@ -166,7 +159,13 @@ class Draft {
     this.#ownMac(event);
   }
 
-  /** In a network with unique MACs, no other VM may have this one. Those that shared it before stay. */
+  #releases(network: string, span: readonly [EncodedAddress, EncodedAddress]): boolean {
+    if (this.#released.length === 0) return false;
+    const { first, last } = addressesOf(span);
+    return this.#released.some((each) => each.network === network && each.first <= last && each.last >= first);
+  }
+
+  /** In a network with unique MACs, no other VM may have this MAC. VMs that already share it may keep it. */
   #ownMac(event: IpAllocated | IpUpdated | IpAdopted): void {
     const network = this.#pool.find(event.network);
     if (!network?.settings.unique_mac || event.mac === undefined || event.vm_id === '') return;
@@ -182,7 +181,7 @@ class Draft {
   }
 
   #requireIntact(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
-    this.claims.push(claimOf(INTACT, event.network, spanOf(event)));
+    this.claims.push(spanClaim(INTACT, event.network, spanOf(event)));
   }
 
   #update(event: NetworkUpdated): void {
@@ -196,29 +195,28 @@ class Draft {
     if (isMoved || event.name !== settings.name) this.#change(networksOf(vrf));
     if (isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges)) {
       const value = gateway === undefined ? undefined : parseAddress(gateway)?.value;
-      this.#clearOutside(
+      this.#freezeOutside(
         network,
         new Assignable(cidr, value, { ...event, excluded: [], meta: {} }, [], network.origin),
       );
     }
   }
 
-  /** No allocation may come to be where the network will have no place for it. */
-  #clearOutside(network: Network, assignable: Assignable): void {
+  /** Forbids new allocations at the addresses that the network will no longer assign. */
+  #freezeOutside(network: Network, assignable: Assignable): void {
     const { base } = network.cidr;
     let next = base;
     for (const { first, last } of assignable.spans) {
-      if (network.origin + first > next) this.#clear(network.id, { first: next, last: network.origin + first - 1n });
+      if (network.origin + first > next) this.#freeze(network.id, { first: next, last: network.origin + first - 1n });
       if (network.origin + last >= next) next = network.origin + last + 1n;
     }
     const end = lastAddress(network.cidr);
-    if (next <= end) this.#clear(network.id, { first: next, last: end });
+    if (next <= end) this.#freeze(network.id, { first: next, last: end });
   }
 
-  /** Those that are there now may stay. */
-  #clear(id: string, span: Span): void {
+  #freeze(id: string, span: Span): void {
     const network = this.#pool.find(id);
-    for (const claim of network ? clearClaims(network, span) : []) this.claims.push(claim);
+    if (network) this.claims.push(freezeClaim(network, span));
   }
 
   #keep(aspect: string): void {

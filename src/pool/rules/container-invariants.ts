@@ -1,10 +1,10 @@
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { ContainerEvent } from '../events.ts';
-import type { AddressSpace } from '../address-space.ts';
+import type { PoolView } from './pool-view.ts';
 
 /** The rule that an event of a container breaks; see {@link ./invariants.ts}. */
-export function containerViolation(pool: AddressSpace, event: ContainerEvent): string | undefined {
+export function containerViolation(pool: PoolView, event: ContainerEvent): string | undefined {
   const { network: id, vrf = DEFAULT_VRF } = event;
   const known = pool.tree.find(id);
   if (event.type !== 'container_added') {

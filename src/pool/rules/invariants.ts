@@ -1,24 +1,36 @@
-import { finish, type Steps } from '../../collections/steps.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import { ownerKey, sameOwner } from '../allocation.ts';
-import { AllocationIds, findSameId, isAllocationId } from '../allocation-id.ts';
-import type { IpAdopted, IpAllocated, IpReleased, IpCooling, IpUpdated, PoolEvent } from '../events.ts';
+import { findSameId, isAllocationId } from '../allocation-id.ts';
+import type {
+  IpAdopted,
+  IpAllocated,
+  IpReleased,
+  IpCooling,
+  IpUpdated,
+  NetworksReshaped,
+  PoolEvent,
+} from '../events.ts';
 import { Assignable } from '../space/assignable.ts';
 import { containerViolation } from './container-invariants.ts';
 import { isDeletion } from '../deleted.ts';
-import type { Network } from '../network.ts';
+import type { NetworkView, PoolView } from './pool-view.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeViolation } from './reshape-invariants.ts';
 import { badRanges, badShape } from './shape-invariants.ts';
 import { isContainerEvent } from '../tree/tree.ts';
 
 /**
- * The rule that an event breaks in the current state, as text; undefined when it breaks none. It is checked before each event
- * of a journal is applied, so that ippool never serves from a journal that contradicts itself.
+ * The rule that an event breaks in the current state, as text, or undefined if it breaks none. The gate checks these rules before an
+ * event is written, and a start checks them again before it applies the event.
  */
 export function violation(pool: AddressSpace, event: PoolEvent): string | undefined {
+  return event.type === 'networks_reshaped' ? reshapeViolation(pool, event) : violationIn(pool, event);
+}
+
+/** As {@link violation}, for the events that an overlay can follow. */
+export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksReshaped>): string | undefined {
   if (event.type === 'network_added') {
     if (pool.find(event.network) ?? pool.tree.find(event.network)) return `network ${event.network} is added twice`;
     const { vrf = DEFAULT_VRF } = event;
@@ -28,7 +40,8 @@ export function violation(pool: AddressSpace, event: PoolEvent): string | undefi
   if (event.type === 'time_told') return undefined;
   const network = pool.find(event.network);
   if (!network) {
-    if (isDeletion(event) && !pool.tree.find(event.network)) return undefined; // of a snapshot or an import
+    // A snapshot or an import may record the deletion of a network that never existed here.
+    if (isDeletion(event) && !pool.tree.find(event.network)) return undefined;
     return isContainerEvent(event) ? containerViolation(pool, event) : `network ${event.network} does not exist`;
   }
   const { vrf = DEFAULT_VRF } = event;
@@ -40,8 +53,6 @@ export function violation(pool: AddressSpace, event: PoolEvent): string | undefi
     }
     case 'network_removed':
       return network.count > 0 ? `network ${event.network} is removed while it has allocations` : undefined;
-    case 'networks_reshaped':
-      return reshapeViolation(pool, event);
     case 'reservation_added': {
       if (network.reservations.has(event.reservation)) return `reservation ${event.reservation} is added twice`;
       return badRanges(event.network, network.cidrText, [event.range]);
@@ -61,7 +72,7 @@ export function violation(pool: AddressSpace, event: PoolEvent): string | undefi
   }
 }
 
-/** Applies an event unless it contradicts the state; returns the contradiction. */
+/** Applies an event, or returns the rule that it breaks. */
 export function admit(pool: AddressSpace, event: PoolEvent): string | undefined {
   const contradiction = violation(pool, event);
   if (contradiction === undefined) pool.apply(event);
@@ -69,7 +80,7 @@ export function admit(pool: AddressSpace, event: PoolEvent): string | undefined 
 }
 
 function badPlace(
-  network: Network,
+  network: NetworkView,
   event: IpAllocated | IpUpdated | IpAdopted | IpReleased | IpCooling,
 ): string | undefined {
   const { ip, end_ip, vm_id } = event;
@@ -106,15 +117,15 @@ function badPlace(
   }
 }
 
-function badId(pool: AddressSpace, event: IpAllocated): string | undefined {
+function badId(pool: PoolView, event: IpAllocated): string | undefined {
   const { ip, id } = event;
   if (id !== undefined && !isAllocationId(id)) return `${ip} has an invalid id ${JSON.stringify(id.slice(0, 64))}`;
   const other = findSameId(pool, event);
   return other && `${ip} has the id of ${other.network.ipAt(other.allocation.offset)} in network ${other.network.id}`;
 }
 
-/** An allocation or reservation that would no longer have a valid place. */
-function orphan(network: Network, cidrText: string, gatewayText: string | null | undefined): string | undefined {
+/** Describes an allocation or reservation that would have no valid place after a change of the CIDR or the gateway. */
+function orphan(network: NetworkView, cidrText: string, gatewayText: string | null | undefined): string | undefined {
   const cidr = parseCidr(cidrText);
   if (!cidr || (cidrText === network.cidrText && gatewayText === network.gatewayText)) return undefined;
   if (cidr.family !== network.cidr.family) return `network ${network.id} cannot become ${cidrText}`;
@@ -125,99 +136,14 @@ function orphan(network: Network, cidrText: string, gatewayText: string | null |
     if (reservation.first >= first && reservation.last <= last) continue;
     return `reservation ${reservation.id} would be outside ${cidrText}`;
   }
-  // The allocations at both ends and at the gateway are enough: all others are between them.
+  // It is enough to check the allocations at both ends and at the gateway, because all others lie between them.
   const at = gateway === undefined ? [] : network.allocations(gateway - network.origin);
-  for (const allocations of [network.allocations(), network.allocations(last), at]) {
+  for (const allocations of [network.allocations(), network.allocations(last), network.allocations(last + 1n), at]) {
     for (const { offset, last: end, attributes } of allocations) {
       const isPrefix = attributes.prefix_length !== undefined;
       if (assignable.isForHosts({ first: offset, last: end }, isPrefix)) break;
       return `${network.ipAt(offset)} would be outside ${cidrText}, or be its network, broadcast, or gateway address`;
     }
-  }
-  return undefined;
-}
-
-/** Events that do not depend on others of the same commit. */
-const INDEPENDENT: ReadonlySet<PoolEvent['type']> = new Set([
-  'ip_updated',
-  'ip_adopted',
-  'ip_released',
-  'network_updated',
-  'network_removed',
-  'networks_reshaped',
-  'reservation_added',
-  'reservation_removed',
-]);
-
-/** The cost of checking an event; see {@link Steps}. */
-const CHECK = 8;
-
-/** The rule that a batch would break; checked before the commit, for events that do not build on others of the batch. */
-export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
-  const [only] = events;
-  // The commit of a hook.
-  if (events.length === 1 && only?.type === 'ip_allocated' && only.id === undefined && !pool.hasStoredIds)
-    return undefined;
-  return finish(findContradiction(pool, events));
-}
-
-/** As {@link contradictionOf}, in steps. */
-export function* findContradiction(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
-  const [added, removed] = [new Set<string>(), new Set<string>()];
-  for (const event of events) {
-    if (event.type === 'network_added') added.add(event.network);
-    if (event.type === 'reservation_removed') removed.add(event.reservation);
-    yield 1;
-  }
-  for (const event of events) {
-    yield 1;
-    if (!INDEPENDENT.has(event.type) || ('network' in event && added.has(event.network))) continue;
-    // Events before it make it valid.
-    if (event.type === 'network_removed' && events.length > 1) continue;
-    if (event.type === 'reservation_added' && removed.has(event.reservation)) continue;
-    const contradiction = violation(pool, event);
-    if (contradiction !== undefined) return contradiction;
-    yield CHECK;
-  }
-  const missing = events.length > 1 ? yield* missingNetwork(pool, events) : undefined;
-  if (missing !== undefined) return missing;
-  const hasStoredIds =
-    pool.hasStoredIds || events.some((event) => event.type === 'ip_allocated' && event.id !== undefined);
-  return hasStoredIds ? yield* repeatedId(pool, events) : undefined; // derived ids never repeat
-}
-
-/** An event in a network that the batch has already removed, or a network that it adds twice. */
-function* missingNetwork(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
-  if (!events.some(({ type }) => type === 'network_removed' || type === 'network_added')) return undefined;
-  /** Whether a network exists, as far as the batch has changed that. */
-  const exists = new Map<string, boolean>();
-  for (const event of events) {
-    if (event.type === 'time_told' || isContainerEvent(event)) continue;
-    const { type, network } = event;
-    const isThere = exists.get(network) ?? pool.find(network) !== undefined;
-    if (isDeletion(event) && !isThere) continue; // of an import
-    if (type === 'network_added' && isThere) return `network ${network} is added twice`;
-    if (type !== 'network_added' && !isThere) return `network ${network} does not exist`;
-    if (type === 'network_added' || type === 'network_removed') exists.set(network, type === 'network_added');
-    yield CHECK;
-  }
-  return undefined;
-}
-
-/** An id that two allocations would have after a batch. */
-function* repeatedId(pool: AddressSpace, events: readonly PoolEvent[]): Steps<string | undefined> {
-  const ids = new AllocationIds();
-  /** Whether an allocation has an id, as far as the batch has changed that. */
-  const isTaken = new Map<string, boolean>();
-  for (const event of events) {
-    if (event.type !== 'ip_allocated' && event.type !== 'ip_released') continue;
-    const id = ids.ofEvent(event);
-    const isNew = event.type === 'ip_allocated';
-    if (isNew && !isAllocationId(id)) return `${event.ip} has an invalid id`;
-    if (isNew && (isTaken.get(id) ?? findSameId(pool, event) !== undefined))
-      return `${event.ip} has the id ${id}, which another allocation already has`;
-    isTaken.set(id, isNew);
-    yield CHECK;
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
-import type { Claim, Requirements } from '../../claim.ts';
+import type { Requirement, Requirements } from '../../claim.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { clearClaims, containerOf, type LimitsOf, networksOf, shapeOf } from './claim-keys.ts';
+import { containerOf, freezeClaim, type LimitsOf, networksOf, shapeOf } from './claim-keys.ts';
 import { NETWORKS } from './claimed-pool.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { NetworksReshaped } from '../events.ts';
@@ -9,9 +9,9 @@ import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
 
 /**
- * What networks in the place of others require. Addresses say which of them an allocation belongs to. So one that is new or gone
- * by then does no harm to a split, unless it lies where two parts meet, or at a gateway. Where networks merge, an owner may have
- * an address in each by then, and where one moves to another VRF, late changes name the former one: nothing in them may change.
+ * The claims of a split, merge, or move. An allocation belongs to whichever part has its address, so a late allocation or release
+ * does no harm to a split unless it lies at a gateway or where two parts meet. A merge or move allows no late change at all: an owner
+ * might have an address in each merged network by then, and a late event would name the former VRF.
  */
 export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [], parts, actor } = event;
@@ -20,19 +20,17 @@ export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped,
   const limits = to_vrf === vrf ? [] : (limitsOf?.({ id, vrf: to_vrf, actor }) ?? []);
   const vrfs = [...new Set([vrf, to_vrf])];
   const aspects = [...vrfs.map(networksOf), ...before.map((network) => shapeOf(network.id)), ...limits];
-  const claims: Claim[] = aspects.map((aspect) => ['same', aspect]);
-  const clear = (network: Network, first: bigint, last: bigint) => {
-    for (const claim of clearClaims(network, { first, last })) claims.push(claim); // there may be too many for one call
-  };
+  const claims: Requirement[] = aspects.map((aspect) => ['same', aspect]);
+  const freeze = (network: Network, first: bigint, last: bigint) => claims.push(freezeClaim(network, { first, last }));
   for (const [index, part] of parts.entries()) {
     const [cidr, gateway] = [parseCidr(part.cidr), gatewayOf(part.gateway)];
     if (part.network !== id) claims.push(['own', NETWORKS, part.network], ['same', containerOf(part.network)]);
     if (!isSplit) continue;
     for (const network of before) {
-      if (cidr && index > 0) clear(network, cidr.base - 1n, cidr.base);
-      if (gateway !== undefined) clear(network, gateway, gateway);
+      if (cidr && index > 0) freeze(network, cidr.base - 1n, cidr.base);
+      if (gateway !== undefined) freeze(network, gateway, gateway);
     }
   }
-  if (!isSplit) for (const network of before) clear(network, network.cidr.base, lastAddress(network.cidr));
+  if (!isSplit) for (const network of before) freeze(network, network.cidr.base, lastAddress(network.cidr));
   return { claims, changes: [...new Set([...aspects, ...parts.map(({ network }) => shapeOf(network))])] };
 }

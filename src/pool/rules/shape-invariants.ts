@@ -2,13 +2,13 @@ import { parseAddress } from '../../net/address.ts';
 import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import type { AddressSpace } from '../address-space.ts';
+import type { PoolView } from './pool-view.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { STRATEGY_NAMES } from '../space/strategy.ts';
 
 /** The rule that the CIDR, the gateway, or the settings of a network break. */
 export function badShape(
-  pool: AddressSpace,
+  pool: PoolView,
   id: string,
   vrf: string,
   cidrText: string,

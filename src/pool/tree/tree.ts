@@ -110,10 +110,16 @@ export class Tree {
     }
   }
 
-  /** The first container within a CIDR, of another size. */
-  within({ family, base, prefixLength }: Cidr, vrf: string): Container | undefined {
-    const found = this.#containers.next(vrf, family, base, prefixLength + 1);
-    return found && found.cidr.base <= lastAddress({ family, base, prefixLength }) ? found : undefined;
+  /** The first container that lies within a CIDR and is smaller. */
+  within(cidr: Cidr, vrf: string): Container | undefined {
+    const [first] = this.allWithin(cidr, vrf);
+    return first;
+  }
+
+  /** The containers that lie within a CIDR and are smaller, each before those that it contains. */
+  *allWithin(cidr: Cidr, vrf: string): Generator<Container, void, void> {
+    const after = ({ family, base, prefixLength }: Cidr) => this.#containers.next(vrf, family, base, prefixLength + 1);
+    for (let next = after(cidr); next && next.cidr.base <= lastAddress(cidr); next = after(next.cidr)) yield next;
   }
 
   /** The container with exactly this CIDR. */

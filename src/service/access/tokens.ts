@@ -3,7 +3,7 @@ import { decideRemoveTenant, decideSetTenant, type TenantSpec } from '../../acce
 import type { AccessEvent, Origin, TenantSet } from '../../access/events.ts';
 import type { Token, TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
-import type { Store } from '../../store/store.ts';
+import type { ReadOnlyStore } from '../../store/store.ts';
 import { newId } from '../core/id.ts';
 import { peopleOf, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
@@ -17,7 +17,7 @@ export type TokenRequest = Omit<TokenSpec, 'people'>;
 
 export interface TokensOptions {
   readonly tokens: TokenTable;
-  readonly store: Store;
+  readonly store: ReadOnlyStore;
   readonly transactions: Transactions;
   readonly changes: SerialChanges;
   readonly visibility: Visibility;

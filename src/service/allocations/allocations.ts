@@ -1,3 +1,5 @@
+import { finish, type Steps } from '../../collections/steps.ts';
+import { nextSlice } from '../../time-slicer.ts';
 import { macFor } from '../../pool/decide/allocate.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
@@ -6,7 +8,7 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import { type Affected, affectedBy, type Decision, type DecideStepwise } from '../core/decision.ts';
+import { type Affected, affectedBy, type Decision, type Earmark } from '../core/decision.ts';
 import { type Precondition, required } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -15,7 +17,8 @@ import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
 import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
-import { ownerLockKey } from '../core/inflight.ts';
+import type { Committing } from '../core/dry-run.ts';
+import { ALL, ownerLockKey } from '../core/inflight.ts';
 import {
   allocationAfter,
   type AllocationRequest,
@@ -40,9 +43,7 @@ export interface AllocationsOptions {
   readonly random: () => number;
 }
 
-type Committing = Omit<AllocationsOptions, 'transactions'> & {
-  readonly transactions: Pick<Transactions, 'commit' | 'commitStepwise'>;
-};
+type OwnOptions = Omit<AllocationsOptions, 'transactions'> & { readonly transactions: Committing };
 
 /** The cost of deciding about one address, in the steps of a time slicer. */
 const PART = 80;
@@ -51,12 +52,12 @@ const PART = 80;
 export class Allocations {
   readonly counters = new AllocationCounters();
   readonly #pool: AddressSpace;
-  readonly #transactions: Committing['transactions'];
+  readonly #transactions: Committing;
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, forwarding, random }: Committing) {
+  constructor({ pool, transactions, visibility, forwarding, random }: OwnOptions) {
     this.#pool = pool;
     this.#visibility = visibility;
     this.#transactions = transactions;
@@ -114,27 +115,42 @@ export class Allocations {
       const parts = [...new Set(all)];
       return { networks: [...new Set(parts.map(({ network }) => network))], owners: lockKeysOf(parts), parts, all };
     };
-    const decideOne = this.#decide.bind(this);
-    const decide: DecideStepwise<AllocationResult[], ReturnType<typeof affected>> = function* (
-      originNow,
-      earmark,
-      { parts, all },
-    ) {
-      let mac: string | undefined;
-      const isOneNic = parts.length > 1 && isDual(parts);
-      const events: PoolEvent[] = [];
-      const results = new Map<RequestPart, AllocationResult>();
-      for (const part of parts) {
-        const decision = decideOne(part, mac, originNow(), parts.length);
-        if (requests.length > 1) earmark(decision.events);
-        if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
-        events.push(...decision.events);
-        results.set(part, decision.result);
-        yield PART;
-      }
-      return { events, result: all.flatMap((part) => results.get(part) ?? []) };
-    };
-    return this.#transactions.commitStepwise(scope, affected, decide, requests.length);
+    const transactions = this.#transactions;
+    if (!transactions.isLarge(requests.length))
+      return transactions.commit(scope, affected, (origin, earmark, list) =>
+        finish(this.#decideAll(list, origin, earmark)),
+      );
+    return transactions.commitExclusive(
+      scope,
+      () => ALL,
+      async (origin, earmark) => {
+        const list = affected();
+        await nextSlice(); // Resolving thousands of requests was a long step.
+        const decision = await transactions.inSlices(this.#decideAll(list, origin, earmark));
+        return { ...decision, concerns: list.networks.map(({ id }) => id) };
+      },
+    );
+  }
+
+  /** @param list `all` has a part for each request, and `parts` has each of these once */
+  *#decideAll(
+    { parts, all }: { readonly parts: readonly RequestPart[]; readonly all: readonly RequestPart[] },
+    origin: Origin,
+    earmark: Earmark,
+  ): Steps<Decision<AllocationResult[]>> {
+    let mac: string | undefined;
+    const isOneNic = parts.length > 1 && isDual(parts);
+    const events: PoolEvent[] = [];
+    const results = new Map<RequestPart, AllocationResult>();
+    for (const part of parts) {
+      const decision = this.#decide(part, mac, origin, parts.length);
+      earmark(decision.events);
+      if (isOneNic) mac ??= decision.result.allocation.attributes.mac;
+      events.push(...decision.events);
+      results.set(part, decision.result);
+      yield PART;
+    }
+    return { events, result: all.flatMap((part) => results.get(part) ?? []) };
   }
 
   /**

@@ -66,9 +66,8 @@ export class Listing {
     scope: Scope,
     { network: text, vrf, owner }: NetworkReference & { owner: Owner },
   ): Promise<LocatedAllocation> {
-    const resolve = () => this.#forwarding.resolve(scope, { network: text, vrf, owner }).network;
-    await this.#transactions.latestIn(() => [resolve()]);
-    const network = resolve();
+    await this.#transactions.latest();
+    const { network } = this.#forwarding.resolve(scope, { network: text, vrf, owner });
     const allocation = this.#visibility.ofOwner(scope, network, ownerForHook(network, owner));
     if (!allocation || this.#isOver(allocation)) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
     return { network, allocation };

@@ -11,33 +11,21 @@ const APPLY = 40;
 
 /** The callbacks that are told of each delivery. */
 export interface Receivers {
-  /** Called as soon as it has been applied, perhaps before an earlier one in other networks. */
+  /** Called as soon as the delivery has been applied. */
   readonly applied?: Deliver;
-  /** Called in the order of the store, when it and all earlier ones have been applied. */
+  /** Called after that, once the history contains the delivery too. */
   readonly publish: Deliver;
 }
 
-/**
- * Applies what the store delivers. Nothing else in a running service changes the state.
- *
- * A large commit is applied in slices once it is durable. Allocations in other networks do not wait for that, because the order of
- * the two makes no difference to the state. Other commits, such as that of a token, are applied after it, and all are published in
- * the order of the store:
- *
- *     stored     import  hook A  token  hook B
- *     applied    slice   hook A  slice  hook B  last slice  token
- *     published                                 import      hook A, token, hook B
- */
+/** Applies what the store delivers, in the order of the store. Nothing else in a running service changes the state. */
 export class Applier {
   readonly #reducers: Pick<Reducers, 'apply'>;
   readonly #searchOrigin: SearchOrigin | undefined;
   /** See {@link applyInSlices}. */
-  readonly #large = new WeakMap<readonly DomainEvent[], () => void>();
-  /** How many deliveries are not completely applied. */
-  #deferred = 0;
+  readonly #large = new WeakSet<readonly DomainEvent[]>();
   #isEmpty = true;
 
-  /** @param searchOrigin when other nodes share the store: where this node searches */
+  /** @param searchOrigin where this node searches for free addresses, if other nodes share the store */
   constructor(reducers: Pick<Reducers, 'apply'>, searchOrigin?: SearchOrigin) {
     this.#reducers = reducers;
     this.#searchOrigin = searchOrigin;
@@ -48,22 +36,15 @@ export class Applier {
     return this.#isEmpty;
   }
 
-  /**
-   * Marks a list of events, by its identity, before it is committed. From then until the store's backlog is empty, the caller must keep the mutex,
-   * and keep other changes out of the networks of these events.
-   *
-   * @returns a promise that resolves if the events are applied in the backlog
-   */
-  applyInSlices(events: readonly DomainEvent[]): Promise<void> {
-    return new Promise((resolve) => this.#large.set(events, resolve));
+  /** Marks a list of events before it is committed. The gate lets no other commit pass until the store's backlog is empty again. */
+  applyInSlices(events: readonly DomainEvent[]): void {
+    this.#large.add(events);
   }
 
   /** Returns the callback for opening a store. @param backlog the store's backlog, if it has one */
   deliverTo(receivers: Receivers, backlog: Backlog | undefined): Deliver {
     return (delivered) => {
-      const { events } = delivered;
-      if (backlog && (this.#large.has(events) || (this.#deferred > 0 && !events.every(isPoolEvent)))) {
-        this.#deferred++;
+      if (backlog && this.#large.has(delivered.events)) {
         backlog.add(this.#applyStepwise(delivered, receivers));
         return;
       }
@@ -80,15 +61,13 @@ export class Applier {
   }
 
   *#applyStepwise(delivered: Delivered, { applied, publish }: Receivers): Steps {
-    // Only the events of the pool are sliced: nothing keeps readers from tokens, hosts, or proposals meanwhile.
+    // Only the events of the pool are sliced, because the readers of tokens, hosts, and proposals do not wait for the backlog.
     for (const event of delivered.events) {
       if (isPoolEvent(event)) yield APPLY;
       this.#applyEvent(event, delivered.source);
     }
-    this.#deferred--;
     applied?.(delivered);
     publish(delivered);
-    this.#large.get(delivered.events)?.();
   }
 
   #applyEvent(event: DomainEvent, source: Source): void {
@@ -99,7 +78,7 @@ export class Applier {
   }
 }
 
-/** Networks in which nobody has searched yet. */
+/** The IDs of the networks that an event adds. No node has searched in them yet. */
 function addedBy(event: PoolEvent): readonly string[] {
   if (event.type === 'networks_reshaped') return event.parts.map(({ network }) => network);
   return event.type === 'network_added' ? [event.network] : NONE;

@@ -1,17 +1,23 @@
 import { coolingAt } from '../../pool/space/network-pools.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { inOneStep } from './decision.ts';
 import type { Transactions } from './transactions.ts';
 
-/** Transactions that decide as these do, behind the same changes and with the same errors, and commit nothing. */
-export function withoutCommit(transactions: Transactions): Pick<Transactions, 'commit' | 'commitStepwise'> {
+/** The part of {@link Transactions} that changes allocations. */
+export type Committing = Pick<Transactions, 'commit' | 'commitExclusive' | 'isLarge' | 'inSlices'>;
+
+/** Transactions that wait, decide, and fail as the real ones do, but commit nothing. */
+export function withoutCommit(transactions: Transactions): Committing {
   return {
-    commit: (scope, affected, decide) => transactions.dryRun(scope, affected, decide),
-    commitStepwise: (scope, affected, decide) => transactions.dryRun(scope, affected, inOneStep(decide)),
+    commit: (scope, affected, decide) =>
+      transactions.commit(scope, affected, (...args) => ({ ...decide(...args), isDryRun: true })),
+    commitExclusive: (scope, id, decide) =>
+      transactions.commitExclusive(scope, id, async (...args) => ({ ...(await decide(...args)), isDryRun: true })),
+    isLarge: (count) => transactions.isLarge(count),
+    inSlices: (steps) => transactions.inSlices(steps),
   };
 }
 
-/** For how long the addresses of an allocation would cool after its release; seconds. */
+/** For how long the addresses of an allocation would cool after its release, in seconds. */
 export function cooldownOf({ network, allocation }: LocatedAllocation): number {
   return coolingAt(network, allocation.offset).cooldown_seconds;
 }

@@ -1,42 +1,36 @@
-import { decideRelease } from '../../pool/decide/release.ts';
-import { PoolError } from '../../errors.ts';
-import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import type { Origin } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Affected } from './decision.ts';
-import { allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
+import type { Network } from '../../pool/network.ts';
+import { retryConflicts } from './attempts.ts';
+import type { Gate } from './gate.ts';
+import { type Affected, allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
-/** How often a sweep continues after a conflict. After each of them, another node has made progress. */
-const ATTEMPTS = 16;
-/** Leases that one commit ends, unless the store sets a lower limit. */
-const SWEEP = 1000;
 const SWEEPER: Scope = { actor: 'ippool', requestId: 'expiry' };
 
 export interface ExpiryOptions {
   readonly pool: AddressSpace;
   readonly inFlight: InFlight;
-  readonly commit: (events: readonly PoolEvent[]) => Promise<void>;
+  readonly gate: Gate;
   readonly originOf: (scope: Scope) => Origin;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Leases that one commit ends at most. */
-  readonly atOnce: number | undefined;
+  /** The maximum number of leases that one commit releases. */
+  readonly batch: number;
 }
 
 /** Releases allocations whose lease has ended. */
 export class Expiry {
   readonly #options: ExpiryOptions;
-  readonly #atOnce: number;
   readonly #sweeps = new Map<Network, Promise<void>>();
 
   constructor(options: ExpiryOptions) {
     this.#options = options;
-    this.#atOnce = options.atOnce ?? SWEEP;
   }
 
-  /** Whether a lease of a network has ended and is not released yet. */
+  /** Whether a network has a lease that has ended and is not released yet. */
   hasExpired({ leases }: Network, now = this.#options.now()): boolean {
     return leases.hasExpired(now);
   }
@@ -48,10 +42,11 @@ export class Expiry {
     return pool.timed.at(now());
   }
 
-  /** Expired allocations of these owners: as many as one commit takes. @param now milliseconds since 1970 */
-  expiredOf({ networks, owners }: Affected, now: number): LocatedAllocation[] {
+  /** The expired allocations of some owners, up to the size of one commit. @param now milliseconds since 1970 */
+  expiredOf({ networks, owners }: Affected, now: number): readonly LocatedAllocation[] {
+    if (!networks.some((network) => this.hasExpired(network, now))) return NONE;
     const expired: LocatedAllocation[] = [];
-    // A change may name a network or an owner twice, but a journal that releases an address twice cannot be replayed.
+    // A change may name a network or an owner twice.
     for (const network of new Set(networks)) {
       if (!this.hasExpired(network, now)) continue;
       for (const owner of new Set(owners)) {
@@ -61,56 +56,46 @@ export class Expiry {
         }
       }
     }
-    return expired.slice(0, this.#atOnce);
+    return expired.slice(0, this.#options.batch);
   }
 
-  /** Releases expired allocations in one commit. @throws PoolError `storage_full`, `store_unavailable`, `conflict` */
-  release(expired: readonly LocatedAllocation[], { networks, owners }: Affected): Promise<void> {
-    const { inFlight, commit, originOf } = this.#options;
+  /** Releases expired allocations in one commit, under some locks. @throws PoolError the errors of the gate */
+  release(expired: readonly LocatedAllocation[], locked: Affected): Promise<void> {
+    const { inFlight, gate, originOf } = this.#options;
     const origin = originOf(SWEEPER);
     const events = expired.flatMap(({ network, allocation }) => decideRelease(network, allocation, 'expired', origin));
-    return inFlight.track(networks, owners, commit(events), nothing);
-  }
-
-  /** Releases everything of some owners that has expired by now. No other change of them may run. @throws PoolError as {@link release} */
-  async releaseAllOf(affected: Affected): Promise<void> {
-    const now = this.#options.now();
-    for (let some = this.expiredOf(affected, now); some.length > 0; some = this.expiredOf(affected, now))
-      await this.release(some, affected);
+    return inFlight.track(locked, gate.commit(events));
   }
 
   /** Releases everything in a network that has expired by now. Concurrent calls share one sweep. @throws PoolError as {@link release} */
   sweep(network: Network): Promise<void> {
-    const running = this.#sweeps.get(network) ?? this.#sweep(network).finally(() => this.#sweeps.delete(network));
+    const running =
+      this.#sweeps.get(network) ??
+      this.#sweep(network, (locks) => this.#options.inFlight.before(locks)).finally(() => this.#sweeps.delete(network));
     this.#sweeps.set(network, running);
     return running;
   }
 
-  async #sweep(network: Network): Promise<void> {
-    const { pool, inFlight, now } = this.#options;
-    const until = now(); // later expiries are for the next sweep, so that this one ends
-    for (let attempt = 1; ;) {
-      if (pool.find(network.id) !== network) return;
-      const expired = network.leases.expired(until, this.#atOnce).flatMap((allocation) => {
-        const subject = ownerLockKey(network, allocation, allocation.offset);
-        return subject === undefined ? [] : [{ network, allocation, subject }];
-      });
-      if (expired.length === 0) return;
-      const owners = expired.map(({ subject }) => subject);
-      const earlier = inFlight.before([network], owners);
-      if (earlier) {
-        await earlier.catch(nothing);
-        continue;
-      }
-      try {
-        await this.release(expired, { networks: [network], owners });
-        attempt = 1;
-      } catch (error) {
-        // Another node has released one of them; the others still have to be released.
-        if (!(error instanceof PoolError) || error.code !== 'conflict' || attempt++ >= ATTEMPTS) throw error;
-      }
-    }
+  /** As {@link sweep}, for the exclusive change that has closed the network and therefore has nothing to wait for. */
+  sweepClosed(network: Network): Promise<void> {
+    return this.#sweep(network, () => undefined);
+  }
+
+  async #sweep(network: Network, earlierThan: (locks: Affected) => Promise<void> | undefined): Promise<void> {
+    const { pool, now, batch } = this.#options;
+    // Leases that expire later are left to the next sweep, so that this one ends.
+    const until = now();
+    const releaseSome = async (): Promise<boolean> => {
+      const allocations = pool.find(network.id) === network ? network.leases.expired(until, batch) : [];
+      if (allocations.length === 0) return false;
+      const owners = allocations.flatMap((allocation) => ownerLockKey(network, allocation, allocation.offset) ?? []);
+      const locks = { networks: [network], owners };
+      const expired = allocations.map((allocation) => ({ network, allocation }));
+      await (earlierThan(locks) ?? this.release(expired, locks));
+      return true;
+    };
+    while (await retryConflicts(releaseSome));
   }
 }
 
-const nothing = () => undefined;
+const NONE: readonly LocatedAllocation[] = [];

@@ -1,8 +1,7 @@
-import type { ErrorCode } from '../../errors.ts';
+import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 
-/** Errors that are valid only for the newest state: the decision is repeated after a barrier. */
-export const NEEDS_BARRIER: ReadonlySet<ErrorCode> = new Set([
+const DEPENDS_ON_STATE: ReadonlySet<ErrorCode> = new Set([
   'pool_exhausted',
   'allocation_not_found',
   'network_not_found',
@@ -23,13 +22,18 @@ export const NEEDS_BARRIER: ReadonlySet<ErrorCode> = new Set([
   'quota_exceeded',
 ]);
 
+/** Whether an error may be due to a state that is out of date, so that the decision must be repeated on the newest state. */
+export function isStaleError(error: unknown): boolean {
+  return error instanceof PoolError && DEPENDS_ON_STATE.has(error.code);
+}
+
 const NEEDS_ROOM: ReadonlySet<ErrorCode> = new Set(['pool_exhausted', 'address_taken', 'mac_taken']);
 
 /**
  * The networks whose expired leases may cause an error.
  *
- * @param own those of the change
- * @param due those with expired leases, of which a quota may count some
+ * @param own the networks of the change
+ * @param due all networks with expired leases, since a quota may span several networks
  */
 export function networksToSweep(
   code: ErrorCode,

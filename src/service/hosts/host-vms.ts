@@ -37,10 +37,7 @@ export class HostVms {
   }
 
   async get(scope: Scope, host: string, vmId: string): Promise<LocalVm> {
-    const { transactions, finder } = this.#options;
-    // A large commit ends with its holds, so the VM may have one in any network that the host serves.
-    const networks = () => [...this.#local(scope, host).served.all, ...finder.networksOf(scope, { vmId })];
-    await transactions.latestIn(networks);
+    await this.#options.transactions.latest();
     return this.#local(scope, host).get(vmId);
   }
 
@@ -104,7 +101,7 @@ export class HostVms {
       const all = this.#local(scope, host).allocationsOf(vmId);
       return { ...affectedOf(vmId, all, []), all };
     };
-    await transactions.catchUp();
+    await transactions.latest();
     await transactions.commit(scope, affected, (origin, _earmark, { all }) => {
       return { events: decide(all, origin), assurances, result: undefined };
     });

@@ -45,7 +45,7 @@ export class Workloads {
    */
   async allocate(scope: Scope, request: WorkloadRequest): Promise<AllocationResult[]> {
     const { pool, transactions, forwarding, random } = this.#options;
-    await transactions.catchUp();
+    await transactions.latest();
     const affected = () => {
       const requests = requestsFor(this.#resolve(scope, request), request);
       const parts = partsOf(forwarding, scope, requests, 'requested_ips');
@@ -60,7 +60,7 @@ export class Workloads {
   /** Removes the reference of a workload, if it has one. The last one takes the addresses with it. @throws PoolError `network_not_found` */
   async release(scope: Scope, request: Membership & Reference): Promise<void> {
     const { transactions } = this.#options;
-    await transactions.catchUp();
+    await transactions.latest();
     const affected = () => {
       const networks = this.#resolve(scope, request);
       const found = allocationsOf(networks, request);

@@ -163,7 +163,7 @@ export class RenumberingJob {
 
   /** Commits a step, unless the renumbering has another status by now. One whose source is deleted is removed instead. */
   #commit(
-    { source, target, status, created_at }: Renumbering,
+    { source, status, created_at }: Renumbering,
     decide: (current: Renumbering, origin: Origin, earmark: Earmark) => Step,
   ): Promise<Step> {
     const { pool, renumberings, transactions } = this.#options;
@@ -178,7 +178,7 @@ export class RenumberingJob {
       () => ALL,
       (origin, earmark) => {
         const step = stepOf(origin, earmark);
-        return { ...step, reserved: { networks: [source, target] }, result: step };
+        return { ...step, result: step };
       },
     );
   }

@@ -150,15 +150,12 @@ export class Renumberings {
     await this.#commit(scope, (origin) => {
       const found = this.#resolve(scope, where);
       const networks = [found.source.id, found.renumbering.target];
-      return { ...decide(found, origin), concerns: networks, reserved: { networks } };
+      return { ...decide(found, origin), concerns: networks };
     });
     return progressOf(this.#resolve(scope, where));
   }
 
-  async #commit(
-    scope: Scope,
-    decide: (origin: Origin) => Step & Pick<Decision<void>, 'concerns' | 'reserved'>,
-  ): Promise<void> {
+  async #commit(scope: Scope, decide: (origin: Origin) => Step & Pick<Decision<void>, 'concerns'>): Promise<void> {
     const { transactions } = this.#options;
     await transactions.latest();
     await transactions.commitExclusive(

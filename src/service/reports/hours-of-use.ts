@@ -18,7 +18,7 @@ export interface HoursOfUseOptions {
   readonly history: Pick<History, 'use' | 'after'>;
   /** The position of the last delivery that was applied. */
   readonly position: () => string;
-  readonly transactions: Pick<Transactions, 'readWhole'>;
+  readonly transactions: Pick<Transactions, 'applied'>;
 }
 
 /** The counts of the commits that follow the parts. */
@@ -88,7 +88,8 @@ export class HoursOfUse {
       ? JSON.stringify([within.networks, within.vrfs].map((map) => [[...map.keys()], [...map.values()]]))
       : '';
     let recent = this.#recent.get(key) ?? { use: new UseByHour(), until: after };
-    const [end, state] = await transactions.readWhole(() => [position(), stateOf()] as const);
+    await transactions.applied();
+    const [end, state] = [position(), stateOf()];
     await this.#continue(recent, end, within).catch((error: unknown) => {
       // In memory, only the newest events are kept.
       if (!(error instanceof PoolError) || error.code !== 'position_gone' || recent.until === after) throw error;

@@ -35,14 +35,12 @@ export class Backups {
     }
     const { reducers, history, position, transactions } = this.#options;
     await transactions.latest();
-    return transactions.readWhole(() =>
-      backupLines({
-        application,
-        created: new Date(transactions.now()).toISOString(),
-        position: position(), // in the same turn as the state
-        snapshot: reducers.snapshot(),
-        history: withHistory ? history.after() : undefined,
-      }),
-    );
+    return backupLines({
+      application,
+      created: new Date(transactions.now()).toISOString(),
+      position: position(), // in the same turn as the state
+      snapshot: reducers.snapshot(),
+      history: withHistory ? history.after() : undefined,
+    });
   }
 }

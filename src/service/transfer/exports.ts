@@ -34,11 +34,10 @@ export class Exports {
     for (const each of this.#visibility.expiring(scope, this.#transactions.now(), vrf))
       await this.#transactions.settle(each);
     const isPartial = isLimited(scope) || network !== undefined || vrf !== undefined;
-    return this.#transactions.readWhole(() => {
-      const now = this.#transactions.now();
-      const includes = only === undefined ? this.#visibleNow(scope, now, vrf) : (id: string) => id === only;
-      return exportText(this.#reducers.export({ now, includes, isPartial }));
-    });
+    await this.#transactions.applied();
+    const now = this.#transactions.now();
+    const includes = only === undefined ? this.#visibleNow(scope, now, vrf) : (id: string) => id === only;
+    return exportText(this.#reducers.export({ now, includes, isPartial }));
   }
 
   /** A test for what a scope may see at this moment. It lists whole VRFs by name, because one may have 100,000 networks. */

@@ -16,7 +16,7 @@ import type { Earmark } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import { importContainer } from './import-container.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
-import { ownerLockKey, type LockKey, type Reserved } from '../core/inflight.ts';
+import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import type { Scope } from '../core/scope.ts';
 import { onlyNetwork } from '../core/network-errors.ts';
 import { Visibility } from '../core/visibility.ts';
@@ -64,7 +64,6 @@ export class ImportDraft {
   readonly #freshScope: Scope;
   /** Owners, and addresses without an owner, of the rows so far. */
   readonly #subjects = new Set<LockKey>();
-  readonly reserved: Reserved = { owners: this.#subjects };
   readonly #report = new ImportReport();
 
   constructor(options: ImportDraftOptions) {

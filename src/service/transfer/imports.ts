@@ -4,7 +4,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Decision, Earmark } from '../core/decision.ts';
 import { ImportDraft, type ImportRow } from './import-draft.ts';
 import type { ImportSummary } from './import-report.ts';
-import { ALL, type Exclusive, type Reserved } from '../core/inflight.ts';
+import { ALL } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Destructions } from '../core/destructions.ts';
@@ -38,8 +38,6 @@ interface Draft<R> {
   readonly removed: readonly PoolEvent[];
   readonly events: readonly PoolEvent[];
   readonly summary: ImportSummary;
-  /** What the rows so far have decided about; undefined: no other change may run until they are committed. */
-  readonly reserved: Reserved | undefined;
   add(row: R): void;
 }
 
@@ -104,17 +102,15 @@ export class Imports {
     }
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
-    const { summary, removed } = await this.#commit(run, async (draft, access) => {
+    const { summary, removed } = await this.#commit(run, async (draft) => {
       for (const row of rows) {
         draft.add(row);
-        if (!slicer.isDue(costOf(row))) continue;
-        const { reserved } = draft;
-        await (reserved ? access.share(reserved, () => slicer.pause()) : slicer.pause());
+        if (slicer.isDue(costOf(row))) await slicer.pause();
       }
-      const { summary, removed, reserved } = draft;
+      const { summary, removed } = draft;
       const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
-      if (dryRun) return { events: [], uncommitted: events, result: { summary, removed } };
-      return { events: isWhole ? events : [], reserved, result: { summary, removed } };
+      // A cluster only checks the whole import here, and then commits it part by part.
+      return { events, isDryRun: dryRun || !isWhole, result: { summary, removed } };
     });
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
     for (const event of removed) await this.#commit(run, () => ({ events: [event], result: undefined }));
@@ -137,13 +133,13 @@ export class Imports {
 
   async #commit<R, T>(
     { scope, draftOf, withMac }: Run<R>,
-    decide: (draft: Draft<R>, access: Exclusive) => Decision<T> | Promise<Decision<T>>,
+    decide: (draft: Draft<R>) => Decision<T> | Promise<Decision<T>>,
   ): Promise<T> {
     const all = () => ALL;
     let events: readonly PoolEvent[] = [];
-    const result = await this.#options.transactions.commitExclusive(scope, all, async (origin, earmark, access) => {
-      const decision = await decide(draftOf(origin, earmark), access);
-      events = decision.events;
+    const result = await this.#options.transactions.commitExclusive(scope, all, async (origin, earmark) => {
+      const decision = await decide(draftOf(origin, earmark));
+      events = decision.isDryRun ? [] : decision.events;
       return decision;
     });
     await new TimeSlicer().each(events, (event) => withMac.push(...this.#allocationsWithMac(event)));

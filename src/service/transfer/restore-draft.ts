@@ -9,11 +9,9 @@ import {
 } from '../../pool/decide/restore.ts';
 import { PoolError } from '../../errors.ts';
 import { ownerKey } from '../../pool/allocation.ts';
-import { parseAllocationId } from '../../pool/allocation-id.ts';
 import type { IpAllocated, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Earmark } from '../core/decision.ts';
-import type { Reserved } from '../core/inflight.ts';
 import { ImportReport, type ImportSummary, type Outcome, type Row } from './import-report.ts';
 import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks.ts';
 
@@ -43,8 +41,6 @@ export class RestoreDraft {
   readonly #subjects = new Set<string>();
   /** The latest allocation of each new network: round robin continues behind it. */
   readonly #latest = new Map<Network, { readonly place: number; readonly at: number }>();
-  /** Whether a row has an ID that a new allocation in any network could get. */
-  #hasFutureId = false;
 
   constructor(options: RestoreDraftOptions) {
     this.#options = options;
@@ -57,11 +53,6 @@ export class RestoreDraft {
 
   get size(): number {
     return this.#events.length;
-  }
-
-  /** The existing networks of the rows so far; undefined: all. */
-  get reserved(): Reserved | undefined {
-    return this.#hasFutureId ? undefined : { networks: this.#networks.existing };
   }
 
   /** Removes the unused networks that others replace. */
@@ -117,7 +108,6 @@ export class RestoreDraft {
     const { network, isNew } = this.#networks.find(spec.network);
     const event = restoreAllocation(network, spec, origin);
     if (event) this.#networks.refuseSameId(event);
-    if (event?.id !== undefined) this.#hasFutureId ||= (parseAllocationId(event.id)?.allocated_at ?? 0) >= origin.at;
     if (event && isNew) {
       const latest = this.#latest.get(network);
       if (!latest || latest.at <= spec.allocated_at) {

@@ -68,11 +68,6 @@ export class RestoreNetworks {
     this.#options = options;
   }
 
-  /** The IDs of the networks here that the rows so far keep or replace. */
-  get existing(): string[] {
-    return [...this.#kept, ...this.#removed].map(({ id }) => id);
-  }
-
   /** The network of an id in the export, and whether it is new. @throws PoolError `network_not_found` */
   find(idInExport: string): { readonly network: Network; readonly isNew: boolean } {
     const { ids, pool } = this.#options;

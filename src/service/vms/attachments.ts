@@ -70,7 +70,7 @@ export class Attachments {
   /** @throws PoolError `allocation_not_found` */
   async addresses(scope: Scope, { vmId, key, description }: Attachment): Promise<VmAddress[]> {
     const { finder, transactions } = this.#options;
-    await transactions.latestIn(() => finder.networksOf(scope, { vmId }));
+    await transactions.latest();
     const addresses = addressesOf(finder.assemble(vmId, finder.visible(scope, { vmId })), key);
     if (addresses.length > 0) return addresses;
     throw new PoolError('allocation_not_found', `No address is allocated on ${description}: restart the container`);
@@ -107,7 +107,7 @@ export class Attachments {
       const all = finder.visible(scope, { vmId });
       return { ...affectedOf(vmId, all, []), attached: all.filter((located) => goneOf(located).length > 0) };
     };
-    await transactions.catchUp();
+    await transactions.latest();
     await transactions.commit(scope, affected, (origin, _earmark, { attached }) => {
       const events = attached.flatMap((located) => {
         const { network, allocation } = located;

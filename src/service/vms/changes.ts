@@ -8,6 +8,7 @@ import { foldVm } from '../../pool/uuid.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Assurances, Decide, Decision, Earmark } from '../core/decision.ts';
+import { withoutCommit } from '../core/dry-run.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
@@ -161,8 +162,8 @@ export class VmChanges {
   ): Promise<T> {
     const { transactions } = this.#options;
     // No claim covers an address that a hook has just allocated through another node.
-    await transactions.catchUp();
-    return dryRun ? transactions.dryRun(scope, affected, decide) : transactions.commit(scope, affected, decide);
+    await transactions.latest();
+    return (dryRun ? withoutCommit(transactions) : transactions).commit(scope, affected, decide);
   }
 
   #adding(scope: Scope, declaration: Declaration): Subject {

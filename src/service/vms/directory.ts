@@ -66,7 +66,7 @@ export class VmDirectory {
 
   /** @throws PoolError `allocation_not_found` */
   async get(scope: Scope, reference: VmReference): Promise<Vm> {
-    await this.#transactions.latestIn(() => this.#finder.networksOf(scope, reference));
+    await this.#transactions.latest();
     const allocations = this.#current(scope, reference);
     if (allocations.length === 0) throw vmNotFoundError(reference.vmId);
     return this.#finder.assemble(reference.vmId, allocations);

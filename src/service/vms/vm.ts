@@ -76,11 +76,6 @@ export class VmFinder {
       .sort(byAddress);
   }
 
-  /** The networks in which a VM has an allocation, on any host. */
-  networksOf(scope: Scope, reference: VmReference): Network[] {
-    return this.onAnyHost(scope, reference).map(({ network }) => network);
-  }
-
   /** The address that the same NIC has in the other network of a renumbering, whether or not a scope may see it. */
   twinOf({ network, allocation }: LocatedAllocation): LocatedAllocation | undefined {
     const id = this.#renumberings.partners.get(network.id);

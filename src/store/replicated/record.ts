@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import type { Claim } from '../../claim.ts';
+import { type Claim, storedClaims } from '../../claim.ts';
 import { PoolError } from '../../errors.ts';
-import type { DomainEvent } from '../reducers.ts';
+import type { DomainEvent, Reducers } from '../reducers.ts';
 
 /** A change as a record of the log proposes it: all or nothing. */
 export interface Unit {
@@ -11,6 +11,16 @@ export interface Unit {
   /** The aspects of the state that it changes. */
   readonly changes: readonly string[];
   readonly events: readonly DomainEvent[];
+}
+
+/** The unit of events that were decided on the current state. @param on the position of that state */
+export function unitOf(
+  events: readonly DomainEvent[],
+  state: Pick<Reducers, 'requirementsOf' | 'allocatedIn'>,
+  on: number,
+): Unit {
+  const { claims, changes } = state.requirementsOf(events);
+  return { on, claims: storedClaims(claims, state), changes, events };
 }
 
 /** Units of a record at most. */

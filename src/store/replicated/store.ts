@@ -15,6 +15,7 @@ import { Compactor } from './compactor.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
 import { numbered, numberIn, RECORD, SEGMENT } from './names.ts';
 import type { LogStoreOptions } from './options.ts';
+import { unitOf } from './record.ts';
 import { retryAtStart } from './retry.ts';
 import { Registration } from './registration.ts';
 import { Replica } from './replica.ts';
@@ -47,6 +48,7 @@ export class LogStore implements ReplicatedStore {
   readonly #registration: Registration;
   readonly #consistency: ConsistencyChecker;
   readonly history: History;
+  readonly isShared = true;
   #state: 'closed' | 'open' | 'dead' = 'closed';
   #deliver: Deliver = () => undefined;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -135,8 +137,7 @@ export class LogStore implements ReplicatedStore {
     const early = events.find(({ type }) => (formatOfType?.(type) ?? 1) > this.#replica.format);
     if (early)
       throw unavailable('some nodes run an older version that does not support this kind of change: upgrade them');
-    const { claims, changes } = this.#options.reducers.requirementsOf(events);
-    await this.#writer.commit({ on: this.#replica.position, claims, changes, events });
+    await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));
   }
 
   async barrier(): Promise<void> {

@@ -26,7 +26,7 @@ export class HostReducer {
   }
 
   /** Nothing contradicts the state: an event about an unknown host is ignored. */
-  violation(): string | undefined {
+  violation(): undefined {
     return undefined;
   }
 

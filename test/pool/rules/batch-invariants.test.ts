@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { contradictionOf } from '../../../src/pool/rules/invariants.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { origin, added, of } from '../two-vms.ts';
+import { added, contradictionOf, of, origin } from '../two-vms.ts';
 
-describe('contradictionOf a batch that adds and removes networks', () => {
+describe('the check of a commit that adds and removes networks', () => {
   const removed = { type: 'network_removed', network: 'default', cidr: '10.0.0.0/24', ...origin } as const;
   const allocated = { type: 'ip_allocated', ...of('vm-b', '10.0.0.9') } as const;
   const cases: readonly (readonly [what: string, events: PoolEvent[], isSound: boolean])[] = [

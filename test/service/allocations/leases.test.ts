@@ -200,10 +200,10 @@ describe('many leases', () => {
     let commits = 0;
     for (; network.count > 0; commits++) {
       await settled();
-      assert.ok((store.commits[0]?.events.length ?? 0) <= 1000);
+      assert.ok((store.commits[0]?.events.length ?? 0) <= 500);
       commit().succeed();
     }
     await swept;
-    assert.equal(commits, 3);
+    assert.equal(commits, 5);
   });
 });

@@ -1,35 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TokenTable } from '../../../src/access/token-table.ts';
 import { parseRange } from '../../../src/net/range.ts';
 import { PoolError } from '../../../src/errors.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
-import { Allocations } from '../../../src/service/allocations/allocations.ts';
-import { Forwarding } from '../../../src/service/allocations/forwarding.ts';
-import { RenumberingTable } from '../../../src/plan/renumbering/table.ts';
-import { Quotas } from '../../../src/service/core/quotas.ts';
-import { RenumberingMirror } from '../../../src/service/core/renumbering-mirror.ts';
-import { type NetworkGuard, Transactions } from '../../../src/service/core/transactions.ts';
-import { Clock } from '../../../src/service/core/clock.ts';
-import { Visibility } from '../../../src/service/core/visibility.ts';
 import { NOW } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService, requestOf } from '../../support/service.ts';
-
-/** The limit of expired leases per commit. */
-function changesOf({ pool, store, clock }: Pick<Service, 'pool' | 'store' | 'clock'>, atOnce: number): Transactions {
-  const time = new Clock(
-    () => clock.now,
-    () => clock.elapsed,
-  );
-  const quotas = new Quotas(pool, new TokenTable());
-  const visibility = new Visibility(pool);
-  const mirror = new RenumberingMirror(pool, visibility, new RenumberingTable());
-  const guard: NetworkGuard = { permit: (_scope, decision) => decision };
-  return new Transactions({ pool, visibility, mirror, guard, quotas, store, clock: time, atOnce });
-}
-
-type Service = Awaited<ReturnType<typeof startService>>;
 
 describe('expired leases', () => {
   const conflict = () => new PoolError('conflict', 'another was first');
@@ -93,15 +69,7 @@ describe('expired leases', () => {
   });
 
   it('do not exceed the limit of a commit', async () => {
-    const { askAll, ask, pass, durable, commit, pool, ...rest } = await startService('10.0.0.0/24');
-    const changes = changesOf({ pool, ...rest }, 2);
-    const allocations = new Allocations({
-      pool,
-      transactions: changes,
-      visibility: new Visibility(pool),
-      forwarding: new Forwarding(new RenumberingTable(), new Visibility(pool)),
-      random: () => 0,
-    });
+    const { askAll, ask, pass, durable, commit, allocations } = await startService('10.0.0.0/24', { atOnce: 2 });
     const requests = ['a', 'b', 'c'].map((vm) => requestOf(vm, { ttl: 10 }));
     await durable(askAll(...requests));
     await durable(ask('d', { ttl: 10 }));
@@ -137,11 +105,10 @@ describe('expired leases', () => {
 
 describe('the sweeper', () => {
   it('continues while it makes progress, however often other nodes are first', async () => {
-    const { askAll, pass, durable, network, store, ...rest } = await startService('10.0.0.0/24');
-    const changes = changesOf({ store, ...rest }, 1);
+    const { askAll, pass, durable, network, store, networks } = await startService('10.0.0.0/24', { atOnce: 1 });
     await durable(askAll(...Array.from({ length: 20 }, (_, n) => requestOf(`vm-${n}`, { ttl: 10 }))));
     pass(11_000);
-    const swept = changes.sweep(network);
+    const swept = networks.sweep(SCOPE);
     swept.catch(() => undefined);
     for (let isFirst = true; network.count > 0; isFirst = !isFirst) {
       await settled();

@@ -45,48 +45,24 @@ async function start(t: TestContext) {
 }
 
 describe('while half of a large commit is applied', () => {
-  it('a hook in another network allocates, looks up, and releases', async (t) => {
-    const { api, applyHalf } = await start(t);
-    await applyHalf();
-    await api.get('/api/v1/ip/web').expect(404);
-    const { body } = await api.post('/api/v1/ip/allocate').send({ vm_id: 'web' }).expect(201);
-    await api.post('/api/v1/ip/allocate').send({ vm_id: 'web' }).expect(200);
-    assert.equal((await api.get('/api/v1/ip/web').expect(200)).body.ip, body.ip);
-    await api.delete('/api/v1/ip/release/web?network=*').expect(200);
-    await api.get('/api/v1/ip/web').expect(404);
-  });
-
-  it('a VM in another network is declared, read, and deleted', async (t) => {
-    const { api, applyHalf } = await start(t);
-    await applyHalf();
-    const nics = [{ name: 'eth0', networks: ['default'] }];
-    await api.put('/api/v1/vms/web').send({ nics }).expect(201);
-    await api.get('/api/v1/vms/web').expect(200);
-    assert.ok((await api.delete('/api/v1/vms/web')).ok);
-  });
-
-  it('an agent of another network starts, reads, and releases a VM', async (t) => {
-    const { api, applyHalf } = await start(t);
-    await applyHalf();
-    const path = '/api/v1/hosts/hv1/vms/web';
-    const { body } = await api.put(path).send({ reason: 'start', nics: [{ mac: MAC, networks: ['default'] }] });
-    assert.equal(body.dhcp.length, 1);
-    assert.deepEqual((await api.get(path).expect(200)).body.dhcp, body.dhcp);
-    assert.deepEqual((await api.delete(path).expect(200)).body.dhcp, []);
-  });
-
-  it('CNI adds, checks, and deletes in another network', async (t) => {
-    const { api, applyHalf } = await start(t);
-    await applyHalf();
-    const call = (command: string, more = {}) =>
+  it('hooks, declarations, agents, and CNI wait in any network, and then succeed', async (t) => {
+    const { api, applyHalf, pool } = await start(t);
+    const applyRest = await applyHalf();
+    const responses = Promise.all([
+      api.post('/api/v1/ip/allocate').send({ vm_id: 'hook' }),
+      api.put('/api/v1/vms/declared').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
+      api.put('/api/v1/hosts/hv1/vms/guest').send({ reason: 'start', nics: [{ mac: MAC, networks: ['default'] }] }),
       api
-        .post(`/cni/v1/${command}`)
+        .post('/cni/v1/ADD')
         .set({ 'CNI-Host': 'node', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' })
-        .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'default' }, ...more });
-    const { body } = await call('ADD').expect(200);
-    await call('CHECK', { prevResult: body }).expect(204);
-    await call('STATUS').expect(204);
-    await call('DEL').expect(204);
+        .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'default' } }),
+    ]);
+    // A probe is answered meanwhile, which also gives the other requests the time to arrive.
+    await api.get('/api/v1/health').expect(200);
+    assert.equal(pool.network('default').count, 0);
+    await applyRest();
+    assert.ok((await responses).every(({ ok }) => ok));
+    assert.equal(pool.network('default').count, 4);
   });
 
   it('lookups in its own network wait for the rest, and so does one in a network that is unknown', async (t) => {
@@ -103,10 +79,9 @@ describe('while half of a large commit is applied', () => {
   });
 
   it('the history in memory has no position that the feed would refuse', async (t) => {
-    const { store, feed, allocations, applyHalf } = await start(t);
+    const { store, feed, applyHalf } = await start(t);
     const before = feed.position;
     const applyRest = await applyHalf();
-    await allocations.allocate(SCOPE, requestOf('web'));
     const resumeAfterEach = async () => {
       const sizes: number[] = [];
       for await (const { position, events } of store.history.after(before)) {
@@ -116,6 +91,6 @@ describe('while half of a large commit is applied', () => {
       return sizes;
     };
     const [sizes] = await Promise.all([resumeAfterEach(), settled().then(applyRest)]);
-    assert.deepEqual(sizes, [MANY, 1]);
+    assert.deepEqual(sizes, [MANY]);
   });
 });

@@ -138,23 +138,24 @@ async function run(random: Random): Promise<void> {
     requests.push(ended);
     return ended;
   };
-  let [largeUnderWay, overtaking] = [0, 0];
+  let [largeUnderWay, overlapping] = [0, 0];
   for (let turn = 0; turn < TURNS; turn++) {
     if (largeUnderWay < 2) {
       largeUnderWay++;
       void send(random.pick(large)).then(() => largeUnderWay--);
     }
-    if (random.below(2) === 0) void send(random.pick(small));
+    if (random.below(2) === 0) {
+      void send(random.pick(small));
+      if (store.backlog.pending) overlapping++;
+    }
     if (random.below(20) === 0) service.pass(1000);
-    const before = service.stored.length;
     await service.turn(true);
-    if (store.backlog.pending) overtaking += service.stored.length - before;
   }
   await service.finish(Promise.all(requests));
   while (service.published.at(-1)?.position !== feed.position) await settled();
 
   assert.deepEqual(unexpected, []);
-  assert.ok(overtaking > 20, `only ${overtaking} commits have met a large one`);
+  assert.ok(overlapping > 20, `only ${overlapping} requests have met a large commit`);
   assert.equal(service.published.length, service.stored.length);
   assert.ok(service.published.every(({ events }, index) => events === service.stored[index]));
   const replayed = reducersOf();

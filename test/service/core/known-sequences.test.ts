@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import request from 'supertest';
 import { AllocationIds } from '../../../src/pool/allocation-id.ts';
 import { createTestApp } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ipOf, requestOf, SCOPE, startService } from '../../support/service.ts';
 
-// Each of these sequences once stored a commit that replay refuses. The test application replays every commit as it is stored.
+// Each of these sequences once stored a commit that replay refuses. The gate would now refuse it, so they must not even reach it.
 
 const VIP = '10.0.0.5';
 const floating = (vm_id: string) => requestOf(vm_id, { ip: VIP, attributes: { floating: true } });
 
-async function start() {
+async function start(t: TestContext) {
   const service = await startService('10.0.0.0/24');
+  t.after(() => assert.equal(service.gate.contradictions, 0));
   const bulk = async (...requests) => {
     const outcomes = [];
     for await (const slice of service.bulk.allocate(SCOPE, requests)) outcomes.push(...slice);
@@ -23,15 +24,15 @@ async function start() {
 }
 
 describe('a bulk that takes over a floating address', () => {
-  it('gives it to the last of two VMs', async () => {
-    const { bulk, durable, takeOver, visible } = await start();
+  it('gives it to the last of two VMs', async (t) => {
+    const { bulk, durable, takeOver, visible } = await start(t);
     await durable(takeOver('lb1'));
     assert.deepEqual(await durable(bulk(floating('lb2'), floating('lb3'))), ['lb2', 'lb3']);
     assert.deepEqual(visible(), ['lb3']);
   });
 
-  it('keeps it if the previous VM is deleted at the same time', async () => {
-    const { bulk, durable, takeOver, visible, vmChanges } = await start();
+  it('keeps it if the previous VM is deleted at the same time', async (t) => {
+    const { bulk, durable, takeOver, visible, vmChanges } = await start(t);
     await durable(takeOver('lb1'));
     const taken = bulk(floating('lb2'));
     await settled();
@@ -42,8 +43,8 @@ describe('a bulk that takes over a floating address', () => {
 });
 
 describe('a reconcile beside takeovers of a floating address', () => {
-  it('does not judge the new VM by what it has found out about the previous one', async () => {
-    const { durable, takeOver, reclaim, network, commit } = await start();
+  it('does not judge the new VM by what it has found out about the previous one', async (t) => {
+    const { durable, takeOver, reclaim, network, commit } = await start(t);
     await durable(takeOver('lb1'));
     const second = takeOver('lb2');
     const reconciled = reclaim.run(SCOPE, { live: ['lb3'], graceSeconds: 0, dryRun: true, force: true });
@@ -57,8 +58,8 @@ describe('a reconcile beside takeovers of a floating address', () => {
 });
 
 describe('an expired lease that a change names twice', () => {
-  it('is released once if a renumbering maps an address without an owner onto it', async () => {
-    const { add, ask, durable, renumberings, allocations, pass, pool } = await start();
+  it('is released once if a renumbering maps an address without an owner onto it', async (t) => {
+    const { add, ask, durable, renumberings, allocations, pass, pool } = await start(t);
     await add('10.2.0.0/24', 'new');
     const anonymous = await durable(ask('', { ip: '10.0.0.50' }));
     await durable(renumberings.start(SCOPE, { network: 'default' }, 'new'));
@@ -69,8 +70,8 @@ describe('an expired lease that a change names twice', () => {
     assert.deepEqual([ipOf(adopted), adopted.allocation.vm_id, pool.network('new').count], ['10.0.0.50', 'v', 0]);
   });
 
-  it('is released once if its VM has two NICs in the network', async () => {
-    const { ask, durable, vms, pass, visible } = await start();
+  it('is released once if its VM has two NICs in the network', async (t) => {
+    const { ask, durable, vms, pass, visible } = await start(t);
     await durable(ask('web', { ttl: 1 }));
     await durable(ask('web', { owner: { vm_id: 'web', nic: 'eth1' } }));
     pass(1000);

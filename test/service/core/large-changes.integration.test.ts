@@ -117,18 +117,15 @@ describe('a change with many parts', () => {
   const many = <T>(item: (n: number) => T) => Array.from({ length: MANY }, (_, n) => item(n));
   const vmsOf = ({ commit }: Service) => commit().events.map((event) => ('vm_id' in event ? event.vm_id : ''));
 
-  it('lets other VMs allocate in the same network meanwhile, and gives them other addresses', async () => {
+  it('makes other VMs wait, and then gives them other addresses', async () => {
     const service = await startService('10.0.0.0/20');
-    const { allocate, askAll, commit, durable, network } = service;
+    const { allocate, askAll, durable, network } = service;
     const all = askAll(...many((n) => requestOf(`vm-${n}`)));
     await settled();
     const [other, own] = [allocate('other'), allocate(`vm-${MANY - 1}`)];
-    assert.deepEqual(vmsOf(service), ['other']);
-    commit().succeed();
-    await other;
     await untilCommit(service);
-    assert.deepEqual([vmsOf(service).length, network.count], [MANY, 1]);
-    const [results, repeated] = await durable(Promise.all([all, own]));
+    assert.deepEqual([vmsOf(service).length, network.count], [MANY, 0]);
+    const [results, repeated] = await durable(Promise.all([all, own, other]));
     assert.deepEqual([repeated.created, repeated.allocation], [false, results.at(-1)?.allocation]);
     assert.equal(network.count, MANY + 1);
   });
@@ -143,7 +140,7 @@ describe('a change with many parts', () => {
     await service.durable(Promise.all([all, refused]));
   });
 
-  const restore = ({ imports }: Service, id?: string) => {
+  const restore = ({ imports }: Service, id: string) => {
     const times = { created_at: 1, updated_at: 1 };
     const network = { id: 'new', vrf: 'default', cidr: '10.1.0.0/20', excluded: [], strategy: 'lowest', ...times };
     const rows = many((n) => ({
@@ -158,20 +155,15 @@ describe('a change with many parts', () => {
     return imports.restore(SCOPE, [{ list: 'networks', index: 0, row: network }, ...allocations], false);
   };
 
-  for (const [name, id, commits] of [
-    ['lets other networks allocate during the restore of an export', undefined, 2],
-    ['does not if a row has an ID that a new allocation could get', `0a000002-${(NOW + 1).toString(36)}`, 1],
-  ] as const) {
-    it(name, async () => {
-      const service = await startService();
-      const restored = restore(service, id);
-      await untilCommit(service);
-      const other = service.allocate('other');
-      assert.equal(service.store.commits.length, commits);
-      await service.durable(Promise.all([restored, other]));
-      assert.equal(service.pool.network('new').count, MANY);
-    });
-  }
+  it('restores an export with an ID that a new allocation could get', async () => {
+    const service = await startService();
+    const restored = restore(service, `0a000002-${NOW.toString(36)}`);
+    await untilCommit(service);
+    const other = service.allocate('other');
+    assert.equal(service.store.commits.length, 1);
+    const [, { allocation }] = await service.durable(Promise.all([restored, other]));
+    assert.deepEqual([service.pool.network('new').count, allocation.allocated_at], [MANY, NOW + 1]);
+  });
 
   it('carves in slices, which readers of the free space do not notice, and gives no block twice', async () => {
     const { carving, pool, store, durable } = await startService();

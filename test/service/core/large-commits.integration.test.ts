@@ -85,26 +85,19 @@ async function assertStored({ store, place, pool }: Service): Promise<void> {
 }
 
 describe('while a large commit is being applied', () => {
-  it('other networks allocate and release, and the feed and the history keep the order of the journal', async (t) => {
+  it('other networks wait, and the feed and the history keep the order of the journal', async (t) => {
     const service = await start(t);
     const { allocations, allocate, feed, store } = service;
     const published: number[] = [];
     feed.subscribe({ name: 'test', receive: ({ events }) => published.push(events.length) });
     const before = feed.position;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
-    await allocate('hook');
-    await allocate('hook');
-    await allocations.release(SCOPE, { network: 'default', owner: { vm_id: 'hook', nic: '' } });
-    const history = all(store.history.after(before, { network: 'default' }));
-    await settled();
+    const hook = allocate('hook');
+    assert.equal(await isPending(hook), true);
     assert.deepEqual([published, feed.position], [[], before]);
-    await resume();
-    await until(() => published.length === 3);
-    assert.deepEqual(published, [MANY, 1, 1]);
-    assert.deepEqual(
-      (await history).slice(-2).map(({ events }) => events[0]?.type),
-      ['ip_allocated', 'ip_released'],
-    );
+    await Promise.all([resume(), hook]);
+    await until(() => published.length === 2);
+    assert.deepEqual(published, [MANY, 1]);
     assert.equal((await all(store.history.search({ network: 'large', types: ['ip_allocated'] }))).length, MANY);
     await assertStored(service);
   });
@@ -151,9 +144,9 @@ describe('while a large commit is being applied', () => {
     const service = await start(t, { compactBytes: 4096, compactRatio: 0 });
     const { allocations, allocate, logs } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
-    await allocate('first');
-    await allocate('second');
-    await resume();
+    const hooks = [allocate('first'), allocate('second')];
+    for (let turn = 0; turn < 100; turn++) await settled();
+    await Promise.all([resume(), ...hooks]);
     await until(() => logs.includes('journal compacted'));
     await assertStored(service);
   });
@@ -163,9 +156,10 @@ describe('while a large commit is being applied', () => {
     const { allocations, allocate, store, pool } = service;
     const resume = await service.stopped(() => allocations.allocateAll(SCOPE, requests()));
     const count = store.close().then(() => pool.network('large').count);
-    await rejects(allocate('late'), 'store_unavailable');
+    const late = rejects(allocate('late'), 'store_unavailable');
     for (let turn = 0; turn < 100; turn++) await settled();
     await resume();
+    await late;
     assert.equal(await count, MANY);
     await assertStored(service);
   });
@@ -202,17 +196,19 @@ describe('a large commit in a store that the test controls', () => {
     return service;
   }
 
-  it('is applied before a later commit of other state, which resolves only then', async () => {
+  it('is applied before a later commit of other state is written', async () => {
     const { askAll, commit, store, tokens, pool } = await start();
     const allocated = askAll(...requests());
     await until(() => store.commits.length === 1);
     const counted = tokens
       .setTenant(SCOPE, { name: 'acme', vrfs: ['blue'], networks: [] })
       .then(() => pool.network('large').count);
-    await until(() => store.commits.length === 2);
+    await settled();
+    assert.equal(store.commits.length, 1);
     commit().succeed();
+    await until(() => store.commits.length === 1);
+    assert.equal(pool.network('large').count, MANY);
     commit().succeed();
-    assert.deepEqual(await tokens.tenants(), []);
     assert.equal(await counted, MANY);
     await allocated;
   });
@@ -225,26 +221,20 @@ describe('a large commit in a store that the test controls', () => {
     commit().fail();
     await settled();
     const [inside, outside] = [ask('inside', { network: 'large', ip }), ask('outside')];
-    assert.deepEqual(
-      store.commits.map(({ events }) => events[0]?.network),
-      ['default'],
-    );
     await durable(Promise.all([failed, outside]));
     assert.equal(ipOf(await durable(inside)), ip);
     assert.deepEqual([pool.network('large').count, pool.network('large').free.count], [1, 4093n]);
   });
 
-  it('lets other networks allocate while a dry run frees its addresses', async () => {
-    const { imports, pool, allocate, store, durable } = await start();
+  it('frees the addresses of a dry run in slices, and counts them as available meanwhile', async () => {
+    const { imports, pool } = await start();
     const { free } = pool.network('large');
     const [total, dryRun] = [free.count, imports.import(SCOPE, importRows(), true)];
     let least = total;
     await until(() => free.count > (least = free.count < least ? free.count : least));
     assert.notEqual(free.count, total);
     assert.equal(pool.network('large').available, total);
-    const hook = allocate('hook');
-    assert.equal(store.commits.length, 1);
-    await durable(Promise.all([dryRun, hook]));
+    await dryRun;
     assert.equal(free.count, total);
   });
 });

@@ -23,14 +23,14 @@ async function finished<T>({ store }: Service, change: Promise<T>): Promise<T> {
 }
 
 describe('a list of allocations that is decided in slices', () => {
-  it('takes a floating address from a VM that got it meanwhile, before that VM can release it', async () => {
+  it('takes a floating address from a VM that got it just before, and which then cannot release it', async () => {
     const service = await startService('10.0.0.0/20');
     const { allocations, askAll, commit, store } = service;
     const floating = (vm_id: string) =>
       requestOf(vm_id, { ip: '10.0.15.9', owner: { vm_id, nic: 'vip' }, attributes: { floating: true } });
+    const first = allocations.allocate(SCOPE, floating('first'));
     const all = askAll(...many((n) => requestOf(`vm-${n}`)), floating('second'));
     await settled();
-    const first = allocations.allocate(SCOPE, floating('first'));
     commit().succeed();
     await first;
     await untilCommit(service);
@@ -40,7 +40,7 @@ describe('a list of allocations that is decided in slices', () => {
     await finished(service, Promise.all([all, refused]));
   });
 
-  it('holds its address if a renumbering leads all of its requests to one allocation', async () => {
+  it('earmarks its address if a renumbering leads all of its requests to one allocation', async () => {
     const service = await startService('10.0.0.0/20');
     const { add, ask, askAll, durable, renumberings } = service;
     await add('10.1.0.0/20', 'new');

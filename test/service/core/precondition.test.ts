@@ -46,6 +46,7 @@ describe('a change with a precondition', () => {
 
   it('succeeds on a node that does not know the expected state yet', async () => {
     const { networks, store, commit, network } = await startService();
+    store.isShared = true;
     store.atBarrier = () => store.deliver(CHANGE);
     const change = networks.update(SCOPE, 'default', { description: 'ours' }, undefined, described('theirs'));
     await settled();

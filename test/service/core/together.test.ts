@@ -136,9 +136,9 @@ describe('allocations.allocateAll', () => {
     const ended = { yet: false };
     void refused.then(() => (ended.yet = true));
     for (let i = 0; i < 100 && !ended.yet; i++) {
-      others.push(ask('x', { attributes: { hostname: `h${i}` } }));
+      others.push(ask('x', { ip: '10.0.0.5', attributes: { hostname: `h${i}` } }));
       await settled();
-      others.push(ask('y', { attributes: { hostname: `h${i}` } }));
+      others.push(ask('y', { ip: '10.0.0.6', attributes: { hostname: `h${i}` } }));
       await settled();
       while (store.commits.length > 0) commit().succeed();
     }

@@ -216,6 +216,7 @@ describe('a change of a network', () => {
   it('reports "in use" and "overlaps" only after a barrier, which may change the result', async () => {
     const { hold, networks, store, commit } = await startService();
     await hold('a');
+    store.isShared = true;
     store.barriers = 0;
     await rejects(networks.remove(SCOPE, 'default', false), 'network_in_use');
     await rejects(networks.add(SCOPE, { cidr: cidr('10.0.0.0/8') }, 'one'), 'network_overlap');

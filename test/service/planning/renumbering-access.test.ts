@@ -4,7 +4,7 @@ import { settled } from '../../support/manual-store.ts';
 import { SCOPE, startService } from '../../support/service.ts';
 
 describe('while a step of a renumbering is committed', () => {
-  it('only its two networks wait', async () => {
+  it('allocations wait for it', async () => {
     const { add, hold, ask, durable, store, renumberings, renumberingJob } = await startService();
     await add('10.1.0.0/24', 'new');
     await add('10.2.0.0/24', 'other');
@@ -17,11 +17,7 @@ describe('while a step of a renumbering is committed', () => {
       while (store.commits.length === 0) await settled();
       const hooks = ['default', 'new', 'other'].map((network) => ask(`${name}-${network}`, { network }));
       await settled();
-      assert.deepEqual(
-        store.commits.slice(1).map(({ events }) => events[0]?.network),
-        ['other'],
-        name,
-      );
+      assert.equal(store.commits.length, 1, name);
       await durable(Promise.all([ended, ...hooks]));
     }
   });

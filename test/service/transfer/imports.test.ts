@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import type { AllocationRow, NetworkRow } from '../../../src/service/transfer/imports.ts';
 import { settled } from '../../support/manual-store.ts';
-import { ipIn, ipOf, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
+import { ipOf, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
 
 async function start() {
   const service = await startService('10.0.0.0/29');
@@ -83,7 +83,7 @@ describe('imports.import', () => {
     await rejects(durable(requested), 'address_taken');
   });
 
-  it('lets other VMs get addresses between many rows, but not those that the rows name', async () => {
+  it('makes other requests wait while it decides about many rows, and then answers them from its result', async () => {
     const service = await startService('10.0.0.0/16', { strategy: 'lowest' });
     const { imports, ask, store, commit, network } = service;
     const rows = Array.from({ length: 1000 }, (_, index) => {
@@ -94,22 +94,12 @@ describe('imports.import', () => {
     const [known, taken] = [ask('vm-0'), ask('late', { ip: '10.0.0.2' })];
     const other = ask('other', { ip: '10.0.200.1' });
     while (store.commits.length === 0) await settled();
-    assert.deepEqual(
-      commit().events.map((event) => ipIn(event)),
-      ['10.0.200.1'],
-      'before the import is committed',
-    );
-    commit().succeed();
-    assert.equal((await other).created, true);
-    while (store.commits.length === 0) await settled();
-    assert.equal(commit().events.length, 1000);
+    assert.deepEqual([store.commits.length, commit().events.length], [1, 1000]);
     assert.deepEqual([await isPending(known), await isPending(taken)], [true, true]);
-    const meanwhile = ask('meanwhile', { ip: '10.0.200.2' });
-    await settled();
-    assert.equal(store.commits.length, 1, 'its network waits once the import is being written');
+    taken.catch(() => undefined); // It fails before the test awaits it.
     commit().succeed();
     assert.equal((await imported).allocations, 1000);
-    assert.equal((await service.durable(meanwhile)).created, true);
+    assert.equal((await service.durable(other)).created, true);
     assert.deepEqual([ipOf(await known), (await known).created], ['10.0.0.2', false]);
     await rejects(taken, 'address_taken');
   });

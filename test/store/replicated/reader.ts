@@ -8,7 +8,7 @@ import { Reducers, type DomainEvent } from '../../../src/store/reducers.ts';
 import type { Document } from '../../../src/store/replicated/engine.ts';
 import { FORMAT } from '../../../src/store/replicated/format.ts';
 import { numberIn, RECORD, SEGMENT } from '../../../src/store/replicated/names.ts';
-import { recordPosition, type Unit } from '../../../src/store/replicated/record.ts';
+import { recordPosition, type Unit, unitOf } from '../../../src/store/replicated/record.ts';
 import type { Ending } from '../../../src/store/replicated/registration.ts';
 import { Replica } from '../../../src/store/replicated/replica.ts';
 
@@ -59,7 +59,7 @@ export class Reader {
 
   /** What a change on the current state would propose. */
   unit(events: readonly DomainEvent[]): Unit {
-    return { on: this.replica.position, events, ...this.reducers.requirementsOf(events) };
+    return unitOf(events, this.reducers, this.replica.position);
   }
 
   /** The places of a record's units that took effect. */

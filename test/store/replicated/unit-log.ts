@@ -3,7 +3,8 @@ import { ownerKey } from '../../../src/pool/allocation.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { AddressSpace } from '../../../src/pool/address-space.ts';
-import type { Unit } from '../../../src/store/replicated/record.ts';
+import { Reducers } from '../../../src/store/reducers.ts';
+import { type Unit, unitOf } from '../../../src/store/replicated/record.ts';
 import { Changes, isAdmissible } from '../../../src/store/replicated/rule.ts';
 
 /** A state that admits units one after the other, as a replica does. */
@@ -15,7 +16,7 @@ export class UnitLog {
 
   /** A change that was decided now. */
   unit(events: readonly PoolEvent[]): Unit {
-    return { on: this.position, events, ...this.reducer.requirementsOf(events) };
+    return unitOf(events, new Reducers([this.reducer]), this.position);
   }
 
   /** Applies a unit if its claims hold, and then checks that it agrees with the state. */

@@ -12,7 +12,7 @@ import type { Network } from '../../../pool/network.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Decision } from '../../core/decision.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
-import type { NetworkGuard } from '../../core/transactions.ts';
+import type { NetworkGuard } from '../../core/checks.ts';
 
 interface GuardOptions {
   readonly pool: AddressSpace;

@@ -216,7 +216,7 @@ export class Realizations {
     id: () => string,
     decide: (batch: Batch, origin: Origin) => Decision<T>,
   ): Promise<Realized<T>> {
-    const { changes, transactions, pool, guard } = this.#options;
+    const { changes, transactions, pool } = this.#options;
     return changes.exclusively(() =>
       transactions.commitExclusive(scope, id, (origin) => {
         const batch = new Batch(this.#options, providers, cause);
@@ -228,8 +228,7 @@ export class Realizations {
           event.type === 'network_updated' ? networkAdded(pool.network(event.network)) : [],
         );
         const networks = new Map([...stateOf([...before, ...changed]).networks].map((each) => [each.id, each]));
-        const decision = { events, also: [...own, ...also], result: { result, isDryRun, networks, proposing } };
-        return isDryRun ? { events: [], uncommitted: events, result: guard.permit(scope, decision).result } : decision;
+        return { events, also: [...own, ...also], isDryRun, result: { result, isDryRun, networks, proposing } };
       }),
     );
   }

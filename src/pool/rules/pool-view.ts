@@ -1,0 +1,35 @@
+import type { Cidr } from '../../net/cidr.ts';
+import type { IdLookup } from '../allocation-id.ts';
+import type { Network } from '../network.ts';
+import type { Assignable } from '../space/assignable.ts';
+import type { Tree } from '../tree/tree.ts';
+
+// Everything that the invariants may read. The stored state provides it during replay, and an overlay provides it while the gate
+// checks a commit. A rule that needs more does not compile until both can answer.
+
+export interface NetworkView extends Pick<
+  Network,
+  | 'id'
+  | 'vrf'
+  | 'origin'
+  | 'cidr'
+  | 'cidrText'
+  | 'gatewayText'
+  | 'count'
+  | 'reservations'
+  | 'offsetOf'
+  | 'ipAt'
+  | 'within'
+  | 'byOffset'
+  | 'byOwner'
+  | 'allocations'
+> {
+  readonly assignable: Pick<Assignable, 'space' | 'isForHosts'>;
+}
+
+export interface PoolView extends IdLookup<NetworkView> {
+  readonly tree: Pick<Tree, 'find' | 'at' | 'within'>;
+  find(id: string): NetworkView | undefined;
+  /** A network of a VRF that has an address in common with a CIDR. */
+  overlapping(cidr: Cidr, vrf: string, except?: NetworkView): NetworkView | undefined;
+}

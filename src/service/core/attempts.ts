@@ -1,0 +1,33 @@
+import { PoolError } from '../../errors.ts';
+
+/** The maximum number of decisions for one change while other nodes keep overtaking it. */
+const MAX_ATTEMPTS = 16;
+
+/** The gate has refused a commit because it touches what another commit of this process was changing. That one has ended by now. */
+export class LocalConflict extends PoolError {
+  constructor() {
+    super('conflict', 'Another request has just changed the same data: repeat this request');
+  }
+}
+
+/** Decides whether a change that has failed is decided again. */
+export class Attempts {
+  #count = 1;
+
+  /** A local conflict does not count as an attempt, because the change has only waited for its turn. */
+  mayRetry(error: unknown): boolean {
+    if (error instanceof LocalConflict) return true;
+    return error instanceof PoolError && error.code === 'conflict' && this.#count++ < MAX_ATTEMPTS;
+  }
+}
+
+/** Runs a change again after each conflict. It must make a new decision each time. */
+export async function retryConflicts<T>(change: () => Promise<T>): Promise<T> {
+  for (const attempts = new Attempts(); ;) {
+    try {
+      return await change();
+    } catch (error) {
+      if (!attempts.mayRetry(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { AgentGuard } from './agent-guard.ts';
+import { type Affected, type Decision, hasEvents } from './decision.ts';
+import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
+import type { Quotas } from './quotas.ts';
+import type { RenumberingMirror } from './renumbering-mirror.ts';
+import type { Scope } from './scope.ts';
+import type { Visibility } from './visibility.ts';
+
+/** Checks the changes of networks that have a subnet at a provider. */
+export interface NetworkGuard {
+  /** Returns the decision, with any events that the change implies. @throws PoolError if the change is not allowed */
+  permit<T>(scope: Scope, decision: Decision<T>): Decision<T>;
+}
+
+export interface DecisionChecksOptions {
+  readonly pool: AddressSpace;
+  readonly visibility: Visibility;
+  readonly quotas: Quotas;
+  readonly mirror: RenumberingMirror;
+  readonly guard: NetworkGuard;
+  readonly agents: AgentGuard;
+  /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
+  readonly heapShare?: (() => number) | undefined;
+}
+
+/** The policies that apply to every decision about the pool, whichever use case has made it, and also to a dry run. */
+export class DecisionChecks {
+  readonly #options: DecisionChecksOptions;
+
+  constructor(options: DecisionChecksOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the locks that the policies need: the same owners in the other network of a renumbering, and each quota. */
+  widen(scope: Scope, own: Affected): Affected {
+    const affected = this.#options.mirror.withPartners(own);
+    const quotas = this.#options.quotas.lockKeysOf(scope, affected.networks);
+    return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
+  }
+
+  /** Returns the decision as it is committed, with the events that the policies add. @throws PoolError if a policy refuses it */
+  run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
+    if (!hasEvents(decided)) return decided;
+    const { pool, guard, mirror, agents, visibility, quotas, heapShare } = this.#options;
+    const decision = guard.permit(scope, decided);
+    let events = mirror.withMirroredEvents(scope, decision.events, origin);
+    events = agents.protect(events, origin, decision.assurances);
+    events = visibility.requireAccounts(scope, events);
+    events = quotas.charge(scope, events);
+    if (heapShare) {
+      refuseGrowth(events, heapShare);
+      refuseFirstUse(pool, events, heapShare);
+    }
+    if (decision.isDryRun) return { events: [], result: decision.result };
+    return events === decision.events ? decision : { ...decision, events };
+  }
+}

@@ -1,0 +1,105 @@
+import { type EncodedAddress, INTACT, type Requirement, type Requirements } from '../../claim.ts';
+import { shapeOf } from '../../pool/rules/claim-keys.ts';
+import { IDS } from '../../pool/rules/claimed-pool.ts';
+
+/** A commit in flight, with what it touches. */
+export interface PendingCommit extends Requirements {
+  /** Settles with the outcome of the commit. */
+  readonly ended: Promise<void>;
+}
+
+type SpanClaim = Extract<Requirement, readonly ['take' | typeof INTACT | 'clear' | 'freeze', ...unknown[]]>;
+
+/**
+ * The claims of the commits in flight. A new commit conflicts with one of them if its own claims might fail once that commit has been
+ * applied, which is also what a cluster tests. A commit without a conflict is valid whether those in flight succeed or fail.
+ */
+export class PendingClaims {
+  readonly #commits = new Set<PendingCommit>();
+  /** The commit that changes each aspect. */
+  readonly #aspects = new Map<string, PendingCommit>();
+  /** The commit that takes each key or single address. The outer key is a space or a network. */
+  readonly #keys = new Map<string, Map<string | number, PendingCommit>>();
+  /** The claims on more than one address. They are rare, so they need no index. */
+  readonly #ranges = new Map<SpanClaim, PendingCommit>();
+
+  /** Any commit in flight. */
+  get any(): PendingCommit | undefined {
+    return this.#commits.values().next().value;
+  }
+
+  /** A commit in flight that a new one conflicts with. */
+  conflictWith({ claims, changes }: Requirements): PendingCommit | undefined {
+    if (this.#commits.size === 0) return undefined;
+    let other: PendingCommit | undefined;
+    for (const aspect of changes) other ??= this.#aspects.get(aspect);
+    for (const claim of claims) other ??= this.#conflictOf(claim);
+    return other;
+  }
+
+  /** Adds a commit that has no conflict. */
+  add(commit: PendingCommit): void {
+    this.#commits.add(commit);
+    for (const aspect of commit.changes) this.#aspects.set(aspect, commit);
+    for (const claim of commit.claims) {
+      if (isRange(claim)) this.#ranges.set(claim, commit);
+      else if (claim[0] !== 'same' && claim[0] !== 'count') {
+        const keys = this.#keys.get(claim[1]);
+        if (keys) keys.set(claim[2], commit);
+        else this.#keys.set(claim[1], new Map<EncodedAddress, PendingCommit>().set(claim[2], commit));
+      }
+    }
+  }
+
+  delete(commit: PendingCommit): void {
+    this.#commits.delete(commit);
+    for (const aspect of commit.changes) this.#aspects.delete(aspect);
+    for (const claim of commit.claims) {
+      if (isRange(claim)) this.#ranges.delete(claim);
+      else if (claim[0] !== 'same' && claim[0] !== 'count') {
+        const keys = this.#keys.get(claim[1]);
+        if (keys?.delete(claim[2]) && keys.size === 0) this.#keys.delete(claim[1]);
+      }
+    }
+  }
+
+  #conflictOf(claim: Requirement): PendingCommit | undefined {
+    switch (claim[0]) {
+      case 'same':
+        return this.#aspects.get(claim[1]);
+      case 'own':
+        // No claim names the derived ID of a new allocation, and a stored ID might equal it.
+        return claim[1] === IDS ? this.#anyAllocating() : this.#keys.get(claim[1])?.get(claim[2]);
+      case 'count':
+        return undefined;
+      default:
+        return (
+          // A cluster finds out from its state that a split has moved an address to another network.
+          (this.#aspects.size > 0 ? this.#aspects.get(shapeOf(claim[1])) : undefined) ??
+          this.#overlapping(claim) ??
+          this.#keys.get(IDS)?.values().next().value
+        );
+    }
+  }
+
+  #overlapping(claim: SpanClaim): PendingCommit | undefined {
+    for (const [range, commit] of this.#ranges) if (overlap(claim, range)) return commit;
+    const addresses = this.#keys.get(claim[1]);
+    if (!isRange(claim)) return addresses?.get(claim[2]);
+    for (const [address, commit] of addresses ?? []) if (overlap(claim, ['take', claim[1], address])) return commit;
+    return undefined;
+  }
+
+  #anyAllocating(): PendingCommit | undefined {
+    for (const commit of this.#commits) if (commit.claims.some(([kind]) => kind !== 'same')) return commit;
+    return undefined;
+  }
+}
+
+function isRange(claim: Requirement): claim is SpanClaim & { readonly 3: EncodedAddress } {
+  return claim.length === 4;
+}
+
+function overlap([, network, first, last = first]: SpanClaim, [, other, from, to = from]: SpanClaim): boolean {
+  return network === other && BigInt(first) <= BigInt(to) && BigInt(from) <= BigInt(last);
+}
