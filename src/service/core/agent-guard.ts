@@ -37,6 +37,9 @@ export class AgentGuard {
    */
   protect(events: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
     if (this.#hosts.all.size === 0) return events;
+    // A large network is emptied in several commits, so the first of them must already be refused.
+    const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');
+    if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
     const held = new Map<Network, HeldAddress[]>();
     const holds = events.flatMap((event) => {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
