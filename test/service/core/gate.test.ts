@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { readdirSync, readFileSync } from 'node:fs';
+import request from 'supertest';
+import { createTestApp } from '../../support/app.ts';
+import { settled } from '../../support/manual-store.ts';
+import { ELSEWHERE, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
+
+const at = (ip: string, vm_id: string) => ({ ...ELSEWHERE, ip, vm_id });
+const allocated = (ip: string, vm_id: string, more = {}) => ({ type: 'ip_allocated', ...at(ip, vm_id), ...more });
+const released = (ip: string, vm_id: string) => ({ type: 'ip_released', ...at(ip, vm_id) });
+const token = { type: 'token_added', token: 't1', name: 'ci', role: 'admin', digest: 'd1', ...ELSEWHERE };
+
+describe('the gate', () => {
+  for (const [name, events] of Object.entries({
+    'an address that is taken': [allocated('10.0.0.2', 'b')],
+    'one address twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.3', 'c')],
+    'one owner twice': [allocated('10.0.0.3', 'b'), allocated('10.0.0.4', 'b')],
+    'two releases of one address': [released('10.0.0.2', 'a'), released('10.0.0.2', 'a')],
+    'one token twice': [token, token],
+  })) {
+    for (const method of ['commit', 'commitLarge'] as const) {
+      it(`${method} refuses ${name}, writes nothing, and logs and counts it`, async () => {
+        const { gate, hold, store, log } = await startService();
+        await hold('a');
+        await rejects(gate[method](events), 'internal');
+        assert.deepEqual([store.commits, gate.contradictions], [[], 1]);
+        assert.deepEqual(
+          log.map(({ level, facts }) => [level, facts.request_id, typeof facts.rule]),
+          [['error', ELSEWHERE.request_id, 'string']],
+        );
+      });
+    }
+  }
+
+  it('accepts events that build on each other', async () => {
+    const { gate, hold, durable, visible } = await startService();
+    await hold('a');
+    await durable(gate.commit([released('10.0.0.2', 'a'), allocated('10.0.0.2', 'b'), allocated('10.0.0.3', 'a')]));
+    assert.deepEqual(visible(), ['b', 'a']);
+  });
+
+  it('lets independent commits share a sync', async () => {
+    const { gate, store, durable } = await startService();
+    const both = [gate.commit([allocated('10.0.0.2', 'a')]), gate.commit([allocated('10.0.0.3', 'b')])];
+    assert.equal(store.commits.length, 2);
+    await durable(Promise.all(both));
+  });
+
+  for (const outcome of ['succeed', 'fail'] as const) {
+    it(`reports a conflict only when the commit in flight has ended (${outcome})`, async () => {
+      const { gate, store, commit } = await startService();
+      gate.commit([allocated('10.0.0.2', 'a')]).catch(() => undefined);
+      const second = rejects(gate.commit([allocated('10.0.0.2', 'b')]), 'conflict');
+      assert.deepEqual([await isPending(second), store.commits.length], [true, 1]);
+      commit()[outcome]();
+      await second;
+      assert.equal(gate.contradictions, 0);
+    });
+  }
+
+  it('checks a large commit after those in flight, and lets none pass until it is applied', async () => {
+    const { gate, store, commit, durable, visible } = await startService();
+    void gate.commit([allocated('10.0.0.2', 'a')]);
+    const overtaken = rejects(gate.commitLarge([allocated('10.0.0.2', 'b')]), 'conflict');
+    commit().succeed();
+    await overtaken;
+    const large = gate.commitLarge([allocated('10.0.0.3', 'b')]);
+    const later = rejects(gate.commit([token]), 'conflict').then(visible);
+    await settled();
+    assert.equal(store.commits.length, 1);
+    assert.deepEqual(await durable(Promise.all([large, later])), [undefined, ['a', 'b']]);
+  });
+
+  it('is the only code that commits to a store', () => {
+    const src = new URL('../../../src/', import.meta.url);
+    const files = readdirSync(src, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+    const callers = files.filter((name) => /store\.commit\(/i.test(readFileSync(new URL(name, src), 'utf8')));
+    assert.deepEqual(callers, ['service/core/gate.ts']);
+  });
+});
+
+describe('a use case that forgets its locks', () => {
+  it('is decided again as often as it takes, and loses nothing', async (t) => {
+    const { ask, durable, visible, gate } = await startService();
+    const { InFlight } = await import('../../../src/service/core/inflight.ts');
+    t.mock.method(InFlight.prototype, 'before', () => undefined);
+    const takeOver = (n: number) => ask(`lb${n}`, { ip: '10.0.0.5', attributes: { floating: true } });
+    await durable(takeOver(0));
+    await durable(Promise.all(Array.from({ length: 40 }, (_, n) => takeOver(n + 1))));
+    assert.deepEqual([visible(), gate.contradictions], [['lb40'], 0]);
+  });
+});
+
+describe("a hook's request with a wrong decision", () => {
+  it('gets 500 without the details, and changes nothing', async (t) => {
+    const { handler, allocations, pool, gate } = await createTestApp({ strategy: 'lowest' });
+    await allocations.allocate(SCOPE, { network: 'default', owner: { vm_id: 'secret', nic: '' }, attributes: {} });
+    const network = pool.network('default');
+    t.mock.method(network, 'ipAt', () => '172.16.0.2');
+    const { body } = await request(handler).post('/api/v1/ip/allocate').send({ vm_id: 'web' }).expect(500);
+    assert.doesNotMatch(JSON.stringify(body), /secret/);
+    assert.deepEqual([body.code, network.count, gate.contradictions], ['internal', 1, 1]);
+  });
+});
