@@ -70,6 +70,13 @@ groups:
           summary: '{{ $labels.instance }} needs {{ $value | humanizeDuration }} to store a change'
           runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolslowsync
 
+      - alert: IppoolContradiction
+        expr: increase(ippool_store_contradictions_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} refused a change that would have damaged the data, which is a bug in ippool'
+          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcontradiction
+
       - alert: IppoolOverloaded
         expr: increase(ippool_http_requests_refused_total{reason="overloaded"}[5m]) > 0
         for: 5m

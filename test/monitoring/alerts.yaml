@@ -61,6 +61,7 @@ tests:
       - { series: 'ippool_cluster_database_quota_bytes{member="1"}', values: '100x600' }
       - { series: 'ippool_certificate_expiry_timestamp_seconds{certificate="api"}', values: '1000000x600' }
       - { series: 'ippool_proposals_unattended', values: '1x600' }
+      - { series: 'ippool_store_contradictions_total', values: '0+1x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '0x600' }
       - { series: 'ippool_host_in_step{host="hv2"}', values: '0x600' }
       - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '300x600' }
@@ -76,6 +77,7 @@ tests:
           - { labels: '{alertname="IppoolDiskFull"}', value: 1 }
           - { labels: '{alertname="IppoolDiskNearlyFull"}', value: 1 }
           - { labels: '{alertname="IppoolSlowSync"}', value: 1 }
+          - { labels: '{alertname="IppoolContradiction"}', value: 1 }
           - { labels: '{alertname="IppoolOverloaded"}', value: 1 }
           - { labels: '{alertname="IppoolLeakSuspects"}', value: 1 }
           - { labels: '{alertname="IppoolNoQuorum"}', value: 1 }
