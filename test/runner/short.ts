@@ -41,6 +41,8 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/api/dry-run.integration.test.ts',
     'test/cli/plan-again.integration.test.ts',
     'test/compatibility/data/stores.integration.test.ts',
+    'test/compatibility/contradictions/folders.integration.test.ts',
+    'test/cli/journal-repair.integration.test.ts',
     'test/provider/proxy.integration.test.ts',
     'test/webhooks/restore.integration.test.ts',
     'test/provider/aws/provider.integration.test.ts',
