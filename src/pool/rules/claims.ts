@@ -55,7 +55,7 @@ class Draft {
   }
 
   add(event: PoolEvent): void {
-    if (event.type === 'time_told' || event.type === 'cursor_moved') return;
+    if (event.type === 'time_told') return;
     const { network, vrf = DEFAULT_VRF } = event;
     if (event.type === 'ip_allocated' && this.#limitsOf) {
       for (const limit of this.#limitsOf({ id: network, vrf, actor: event.actor })) this.#change(limit);
@@ -93,6 +93,9 @@ class Draft {
         this.#free(OWNERS + network, ownerKey(event));
         this.#free(IDS, new AllocationIds().ofEvent(event));
         this.#released.push({ network, ...addressesOf(spanOf(event)) });
+        return;
+      case 'cursor_moved':
+        this.#keep(shapeOf(network));
         return;
       case 'ip_remembered':
         this.#keep(shapeOf(network));

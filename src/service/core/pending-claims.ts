@@ -69,7 +69,7 @@ export class PendingClaims {
         return this.#aspects.get(claim[1]);
       case 'own':
         // No claim names the derived ID of a new allocation, and a stored ID might equal it.
-        return claim[1] === IDS ? this.#anyAllocating() : this.#keys.get(claim[1])?.get(claim[2]);
+        return claim[1] === IDS ? this.#anyInPool() : this.#keys.get(claim[1])?.get(claim[2]);
       case 'count':
         return undefined;
       default:
@@ -90,7 +90,7 @@ export class PendingClaims {
     return undefined;
   }
 
-  #anyAllocating(): PendingCommit | undefined {
+  #anyInPool(): PendingCommit | undefined {
     for (const commit of this.#commits) if (commit.claims.some(([kind]) => kind !== 'same')) return commit;
     return undefined;
   }

@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import type { DomainEvent } from '../../store/reducers.ts';
-import { retryConflicts } from './attempts.ts';
+import { LocalConflict, retryConflicts } from './attempts.ts';
 import type { Gate } from './gate.ts';
 import { refuseGrowth } from './heap-limit.ts';
 import type { Scope } from './scope.ts';
@@ -45,6 +45,11 @@ export class SerialChanges {
       await this.#gate.commit(events);
       return events;
     };
-    return this.#mutex.runExclusive(() => retryConflicts(attempt));
+    // A stream of allocations could keep overtaking a change that conflicts with them, such as that of a tenant's quota.
+    const retryAlone = (error: unknown) => {
+      if (!(error instanceof LocalConflict)) throw error;
+      return this.#transactions.alone(attempt);
+    };
+    return this.#mutex.runExclusive(() => retryConflicts(() => attempt().catch(retryAlone)));
   }
 }

@@ -5,7 +5,7 @@ import type { NetworksReshaped, Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { ReadOnlyStore } from '../../store/store.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { Attempts } from './attempts.ts';
+import { Attempts, LocalConflict } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
 import type { Clock } from './clock.ts';
 import { unavailable, withTimeout } from './deadline.ts';
@@ -44,6 +44,8 @@ interface Run {
   readonly isLate: () => boolean;
   /** Whether the state is known to be the newest, so that an error or a decision without events is final. */
   isFinal: boolean;
+  /** Whether the gate has made an attempt wait for another commit. */
+  hasConflicted: boolean;
 }
 
 /**
@@ -158,6 +160,14 @@ export class Transactions {
     return this.#inFlight.exclusively(async () => this.inSlices(steps));
   }
 
+  /** Runs a change outside the pool while no change of the pool is in flight, so that none can overtake it. */
+  alone<T>(change: () => Promise<T>): Promise<T> {
+    return this.#inFlight.exclusively(async (access) => {
+      await access.close([ALL]);
+      return change();
+    });
+  }
+
   /** Releases everything in a network that has expired. @throws PoolError if that cannot be committed */
   sweep(network: Network): Promise<void> {
     return this.#expiry.sweep(network);
@@ -177,13 +187,14 @@ export class Transactions {
   #run<T>(scope: Scope, isFinal: boolean, attempt: (run: Run) => Promise<Decision<T> | undefined>): Promise<T> {
     const { store, visibility, timeoutMs } = this.#options;
     return withTimeout(timeoutMs, async (isLate) => {
-      const run = { scope, isLate, isFinal };
+      const run = { scope, isLate, isFinal, hasConflicted: false };
       for (const attempts = new Attempts(); !isLate();) {
         try {
           const decision = await attempt(run);
           if (!decision) continue;
           if (run.isFinal || hasEvents(decision)) return decision.result;
         } catch (error) {
+          run.hasConflicted ||= error instanceof LocalConflict;
           if (attempts.mayRetry(error)) continue;
           if (run.isFinal || !isStaleError(error)) throw visibility.conceal(scope, error);
         }
@@ -216,6 +227,7 @@ export class Transactions {
     for (const network of all.networks) network.advance(origin.at);
     const earmarks = new Earmarks(pool);
     let decision: Decision<T>;
+    let committed: Promise<void> | undefined;
     try {
       decision = checks.run(
         run.scope,
@@ -223,12 +235,13 @@ export class Transactions {
         origin,
       );
       if (earmarks.size === 0) earmarks.add(decision.events);
+      if (hasEvents(decision)) committed = gate.commit(allEventsOf(decision));
     } catch (error) {
       earmarks.clear();
       await this.#prepareRetry(run, all.networks, error);
       throw error;
     }
-    if (hasEvents(decision)) await this.#inFlight.track(all, gate.commit(allEventsOf(decision)), earmarks);
+    if (committed) await this.#inFlight.track(all, committed, earmarks);
     else earmarks.clear();
     onCommit?.(
       run.scope,
@@ -246,7 +259,7 @@ export class Transactions {
   }
 
   async #attemptExclusive<T>(
-    { scope, isLate }: Run,
+    { scope, isLate, hasConflicted }: Run,
     access: Exclusive,
     id: () => string,
     decide: DecideExclusive<T>,
@@ -254,9 +267,12 @@ export class Transactions {
   ): Promise<Decision<T> | undefined> {
     const { pool, checks, onCommit } = this.#options;
     const network = id();
-    await access.close([network]);
-    for (const each of network === ALL ? this.#expiry.dueNetworks() : [pool.find(network)])
-      if (each && this.#expiry.hasExpired(each)) await this.#expiry.sweepClosed(each);
+    // Allocations in other networks could keep overtaking a change that conflicts with them, for example over a quota.
+    const closed = hasConflicted ? ALL : network;
+    // Most expired leases are released while hooks still run, and the rest once the networks are closed.
+    for (const each of this.#expiredIn(network)) await this.#expiry.sweep(each);
+    await access.close([closed]);
+    for (const each of this.#expiredIn(network)) await this.#expiry.sweepClosed(each);
     const earmarks = new Earmarks(pool);
     let leftovers: Steps | undefined;
     try {
@@ -264,14 +280,14 @@ export class Transactions {
       if (reshaped) {
         await access.close([reshaped.network, ...(reshaped.merged ?? [])]);
         leftovers = await new TimeSlicer().run(pool.prepare(reshaped));
-        await access.close([network]);
+        await access.close([closed]);
       }
       // In a cluster, the name in the request may belong to another network by now.
       if (isLate() || id() !== network) return undefined;
       const origin = this.#origin(scope);
       pool.advance(origin.at);
       const decision = checks.run(scope, await decide(origin, (events) => earmarks.add(events)), origin);
-      const changed = hasEvents(decision) ? await this.#write(decision, network) : [];
+      const changed = hasEvents(decision) ? await this.#write(decision, closed) : [];
       onCommit?.(scope, [...changed, ...(decision.concerns ?? [])]);
       return decision;
     } finally {
@@ -279,6 +295,12 @@ export class Transactions {
       else earmarks.clear();
       if (leftovers) void new TimeSlicer().run(leftovers); // No request depends on this work.
     }
+  }
+
+  /** The networks with expired leases. @param id that of the only network to consider, or {@link ALL} */
+  *#expiredIn(id: string): Generator<Network, void, void> {
+    for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#options.pool.find(id)])
+      if (each && this.#expiry.hasExpired(each)) yield each;
   }
 
   /** Commits an exclusive decision, and returns the IDs of the networks that it has changed. */

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readdirSync, readFileSync } from 'node:fs';
 import request from 'supertest';
+import { InFlight } from '../../../src/service/core/inflight.ts';
+import { Transactions } from '../../../src/service/core/transactions.ts';
 import { createTestApp } from '../../support/app.ts';
 import { settled } from '../../support/manual-store.ts';
 import { ELSEWHERE, isPending, rejects, SCOPE, startService } from '../../support/service.ts';
@@ -83,13 +85,41 @@ describe('the gate', () => {
 describe('a use case that forgets its locks', () => {
   it('is decided again as often as it takes, and loses nothing', async (t) => {
     const { ask, durable, visible, gate } = await startService();
-    const { InFlight } = await import('../../../src/service/core/inflight.ts');
     t.mock.method(InFlight.prototype, 'before', () => undefined);
     const takeOver = (n: number) => ask(`lb${n}`, { ip: '10.0.0.5', attributes: { floating: true } });
     await durable(takeOver(0));
     await durable(Promise.all(Array.from({ length: 40 }, (_, n) => takeOver(n + 1))));
     assert.deepEqual([visible(), gate.contradictions], [['lb40'], 0]);
   });
+});
+
+describe('a change that conflicts with a stream of allocations', () => {
+  const changes = {
+    'of a tenant': ({ tokens }) =>
+      tokens.setTenant(SCOPE, { name: 'acme', vrfs: [], networks: ['default', 'other'], addresses: 99 }),
+    'of a network': ({ transactions }) =>
+      transactions.commitExclusive(
+        SCOPE,
+        () => 'other',
+        () => ({
+          events: [allocated('10.1.0.9', 'a', { network: 'other', id: 'stored' })],
+        }),
+      ),
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    it(`is not overtaken forever: ${name}`, async (t) => {
+      const commit = t.mock.method(Transactions.prototype, 'commit');
+      const { add, ask, durable, store, tokens } = await startService('10.0.0.0/24');
+      await add('10.1.0.0/24', 'other');
+      await durable(tokens.setTenant(SCOPE, { name: 'acme', vrfs: [], networks: ['default'], addresses: 200 }));
+      const hooks = Array.from({ length: 20 }, (_, n) => ask(`vm-${n}`));
+      const changed = change({ tokens, transactions: commit.mock.calls[0].this });
+      let syncs = 0;
+      for (; await isPending(changed); syncs++) store.commits[0]?.succeed();
+      await durable(Promise.all([changed, ...hooks]));
+      assert.ok(syncs <= 4, `${syncs} syncs`);
+    });
+  }
 });
 
 describe("a hook's request with a wrong decision", () => {
