@@ -30,7 +30,7 @@ export class Client {
     const draw = this.#draw;
     for (let left = count; left > 0; left--) {
       for (let turns = draw.below(3); turns > 0; turns--) await nextTurn();
-      await this.#perform(mix.draw(draw));
+      await this.perform(mix.draw(draw));
       if (draw.chance(0.01)) await this.learnNetworks();
     }
   }
@@ -43,7 +43,7 @@ export class Client {
     if (networks.length > 0) this.#draw.world.networks = networks;
   }
 
-  async #perform({ route, request: make }: Operation): Promise<void> {
+  async perform({ route, request: make }: Operation): Promise<void> {
     const request = await make(this.#draw);
     if (!request || request.path?.includes(undefined)) return;
     const exchange = await this.#history.send(this.#node, callOf(route, request), route, request);

@@ -119,6 +119,12 @@ export class Draw extends Random {
     return formatAddress(family, base + BigInt(offset));
   }
 
+  /** The last address but one, which is seldom taken, so that it can float. */
+  lastIp(network: KnownNetwork): string {
+    const bits = (network.cidr.includes(':') ? 128 : 32) - prefixLengthOf(network);
+    return this.ip(network, Math.max(0, 2 ** bits - 2));
+  }
+
   offset(): number {
     return 2 + this.below(this.world.profile.addresses);
   }

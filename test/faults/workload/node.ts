@@ -69,7 +69,9 @@ async function send(handle: DispatchFunc, { method, url, headers, body }: Call):
     headers: { authorization: `Bearer ${secretOf('admin')}`, ...headers },
     ...(body && { payload: body }),
     validate: false,
-  });
+  }).catch((error: Error) => error);
+  // An error in the middle of a streamed body closes the connection.
+  if (response instanceof Error) return { status: 500, body: `The response broke off: ${response.message}` };
   response.raw.res.destroy();
   const isJson = /[/+]json/.test(String(response.headers['content-type'])) && response.payload !== '';
   return { status: response.statusCode, body: isJson ? response.json() : response.payload };

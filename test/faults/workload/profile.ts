@@ -1,7 +1,7 @@
 import { THRESHOLDS, type Thresholds } from '../../../src/service/core/thresholds.ts';
 import { Random } from '../random.ts';
 
-const UUID = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
+export const UUID = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
 const VMS = ['web', UUID, UUID.toUpperCase(), 'db', 'lb1', 'lb2', 'lb3', 'cache'];
 
 /**
@@ -9,6 +9,8 @@ const VMS = ['web', UUID, UUID.toUpperCase(), 'db', 'lb1', 'lb2', 'lb3', 'cache'
  * exaggerates some features and leaves out others ("swarm testing", Groce et al., 2012).
  */
 export interface Profile {
+  /** How many operations each client draws. */
+  readonly operations: number;
   readonly thresholds: Thresholds;
   readonly compactBytes: number;
   /** The probability that long work pauses at a point where it may. */
@@ -22,17 +24,48 @@ export interface Profile {
   readonly addresses: number;
   /** Whether users sign in with OpenID Connect. */
   readonly hasUsers: boolean;
-  /** Whether a renumbering is already running when the clients start. */
+  /** Whether a renumbering of the first network into the second begins early in the run. */
   readonly isRenumbering: boolean;
   /** The probability that a request has each feature. */
   readonly odds: Readonly<Record<Feature, number>>;
+  /** Routes that are drawn much more often than usual. */
+  readonly favorites?: RegExp;
 }
 
 export type Feature = 'ip' | 'floating' | 'lease' | 'ownerless' | 'nic' | 'mac' | 'host' | 'range' | 'token' | 'detail';
 
+type Theme = Partial<Omit<Profile, 'odds'>> & { readonly odds?: Partial<Profile['odds']> };
+
+/** Features that interact, but would seldom be common in the same seed by chance. Half of the seeds have one of these themes. */
+const THEMES: readonly Theme[] = [
+  // Floating addresses change hands while others look at their owners.
+  {
+    odds: { ip: 0.9, floating: 0.9, ownerless: 0, token: 0 },
+    favorites: /allocations(?:\/bulk)?$|reconcile|DELETE .*vms/,
+  },
+  // Leases expire and addresses are adopted during a renumbering.
+  {
+    isRenumbering: true,
+    vms: VMS.slice(0, 3),
+    addresses: 3,
+    turnMs: 150,
+    odds: { ip: 0.95, floating: 0, lease: 0.9, ownerless: 0.4, nic: 0, token: 0 },
+    favorites: /v1\/allocations(?:\/\{id\})?$/,
+  },
+  // Imports meet changes of their networks.
+  { favorites: /import|split|merge|move|restore|DELETE .*\{network\}$/ },
+];
+
 export function profileOf(seed: number): Profile {
   const random = new Random(seed);
+  const usual = usualProfile(seed, random);
+  const theme = random.next() < 0.5 ? random.pick(THEMES) : {};
+  return { ...usual, ...theme, odds: { ...usual.odds, ...theme.odds } };
+}
+
+function usualProfile(seed: number, random: Random): Profile {
   return {
+    operations: random.pick([10, 15, 25]),
     thresholds: seed % 2 === 0 ? { largeCommit: 2, batch: 2 } : THRESHOLDS,
     compactBytes: random.pick([2 ** 24, 2 ** 24, 40_000, 8000]),
     pauses: random.pick([0, 0, 0.05, 0.3]),
@@ -41,7 +74,7 @@ export function profileOf(seed: number): Profile {
     vms: VMS.slice(0, random.pick([3, 5, 8])),
     addresses: random.pick([2, 3, 6]),
     hasUsers: seed % 10 === 3,
-    isRenumbering: random.next() < 0.35,
+    isRenumbering: random.next() < 0.2,
     odds: {
       ip: random.pick([0.2, 0.6, 0.9]),
       floating: random.pick([0, 0.3, 0.9]),

@@ -12,6 +12,7 @@ import type { Failure } from './failure.ts';
 import { type Exchange, History } from './history.ts';
 import { type Json, type Node, startNode } from './node.ts';
 import { Mix } from './operations/mix.ts';
+import { START_RENUMBERING } from './operations/planning.ts';
 import { Patches } from './patches.ts';
 import { type Profile, profileOf } from './profile.ts';
 import { setUp } from './setup.ts';
@@ -20,8 +21,6 @@ import { REAL_TIME, type Time, VirtualTime } from './time.ts';
 import { type Users, usersOf } from './users.ts';
 
 const CLIENTS = 12;
-/** Operations of each client. */
-const OPERATIONS = 30;
 /** A run that takes longer has a request that is never answered. On the journal, these milliseconds are virtual. */
 const LIMIT_MS = 600_000;
 
@@ -113,10 +112,13 @@ class Run {
       { length: CLIENTS },
       (_, index) => new Client(random.below(2 ** 32), nodes[index % nodes.length]!, world, this.#history),
     );
-    await setUp(nodes[0]!, this.#history, profile, random);
+    await setUp(nodes[0]!, this.#history, random);
     await clients[0]!.learnNetworks();
-    const mix = new Mix(random, site.store);
-    await Promise.all(clients.map((client) => client.run(mix, OPERATIONS)));
+    const mix = new Mix(random, site.store, profile.favorites);
+    const run = (count: number) => Promise.all(clients.map((client) => client.run(mix, count).catch(this.#crashed)));
+    await run(1); // gives a renumbering something to move
+    if (profile.isRenumbering) await clients[0]!.perform(START_RENUMBERING);
+    await run(profile.operations - 1);
   }
 
   async #check(when: string): Promise<void> {

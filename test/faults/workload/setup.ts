@@ -4,10 +4,9 @@ import { type History, isSuccess } from './history.ts';
 import { type Node, secretOf } from './node.ts';
 import { LAB } from './operations/cloud.ts';
 import { CLUSTERS } from './operations/integrations.ts';
-import type { Profile } from './profile.ts';
 
 /** Creates the networks, tokens, and provider that the clients start with. */
-export async function setUp(node: Node, history: History, profile: Profile, random: Random): Promise<void> {
+export async function setUp(node: Node, history: History, random: Random): Promise<void> {
   const post = async (path: string, body: object) => {
     const answer = await history.send(node, { method: 'POST', url: `/api/v1${path}`, body });
     if (!isSuccess(answer)) throw new Error(`POST ${path} failed in the setup: ${JSON.stringify(answer.body)}`);
@@ -27,7 +26,6 @@ export async function setUp(node: Node, history: History, profile: Profile, rand
   }
   await post('/networks', { cidr: CONTAINER, kind: 'container' });
   await post('/tenants', { name: 'acme', networks: ids.slice(0, 2), addresses: random.pick([5, 20, 50]) });
-  if (profile.isRenumbering) await post(`/networks/${ids[0]}/renumbering`, { to: ids[1] });
   await Promise.all([
     token('limited', { role: 'operator', addresses: 3 }),
     token('of-tenant', { role: 'operator', tenant: 'acme' }),

@@ -16,7 +16,8 @@ export interface Time {
 export const REAL_TIME: Time = { standStill: (work) => work(), stop: () => undefined };
 
 const START = Date.UTC(2030, 0, 1);
-const FILE_REQUESTS = /^(?:FSReq|CloseReq|FileHandleCloseReq)/;
+/** What Node lists while it works on a file, or while the thread of tsx resolves an import. */
+const READING = /^(?:FSReq|CloseReq|MessagePort)/;
 const realImmediate = setImmediate;
 const nap = new Int32Array(new SharedArrayBuffer(4));
 
@@ -53,7 +54,7 @@ export class VirtualTime implements Time {
   #isStill = false;
   #isStopped = false;
   #isScheduled = false;
-  /** Calls that are waiting for a socket or another thread. */
+  /** Calls that are waiting for a socket or a module. */
   #outside = 0;
 
   constructor(patches: Patches, { turnMs, diskTurns }: Profile, random: Random) {
@@ -101,6 +102,7 @@ export class VirtualTime implements Time {
     patches.add(globalThis, 'setImmediate', () => (run: Callback, ...values: unknown[]) => {
       this.#after(1, () => run(...values));
     });
+    patches.add(timers, 'setTimeout', () => (ms: number) => new Promise((resolve) => setTimeout(resolve, ms)));
     patches.add(timers, 'setImmediate', () => () => new Promise<void>((resolve) => this.#after(1, resolve)));
   }
 
@@ -112,16 +114,22 @@ export class VirtualTime implements Time {
     patches.add(fs, 'write', () => write);
   }
 
-  /** Lets no turn begin during a call of a method. */
+  /** Makes each call of a method take exactly one turn, however long it really takes. */
   #waitFor<T extends object>(patches: Patches, object: T, name: keyof T): void {
-    const count = (change: number) => (this.#outside += change);
+    const inOneTurn = async (call: Promise<unknown>) => {
+      const turn = new Promise<void>((resolve) => this.#after(1, resolve));
+      this.#outside++;
+      await Promise.allSettled([call]);
+      this.#outside--;
+      await turn;
+      return call;
+    };
     patches.add(
       object,
       name,
       (original) =>
         function (this: T, ...values: unknown[]) {
-          count(1);
-          return (original as (...values: unknown[]) => Promise<unknown>).apply(this, values).finally(() => count(-1));
+          return inOneTurn((original as (...values: unknown[]) => Promise<unknown>).apply(this, values));
         },
     );
   }
@@ -143,8 +151,8 @@ export class VirtualTime implements Time {
 
   #turn(): void {
     if (this.#isStopped || (this.#isStill && this.#immediates.length === 0)) return;
-    if (this.#outside > 0 || process.getActiveResourcesInfo().some((name) => FILE_REQUESTS.test(name))) {
-      Atomics.wait(nap, 0, 0, 0.01); // leaves the processor to the thread that does the work
+    if (this.#outside > 0 || process.getActiveResourcesInfo().some((name) => READING.test(name))) {
+      Atomics.wait(nap, 0, 0, 0.05); // leaves the processor to the thread that does the work
     } else {
       if (!this.#isStill) this.#advance();
       // Each gets an immediate of its own, so that promises settle between two of them, as they usually do.

@@ -35,7 +35,8 @@ export function checkReplay({ state, log }: Stored, whose: string): Failure[] {
   const [replayed, live] = [allReducers(), allReducers()];
   const refusal = admitAll(replayed, log, 'log') ?? admitAll(live, state, `snapshot of ${whose}`);
   if (refusal) return [refusal];
-  const [expected, found] = [linesOf(replayed), linesOf(live)];
+  const now = Date.now();
+  const [expected, found] = [linesOf(replayed, now), linesOf(live, now)];
   const differences = [
     ...[...expected].filter((line) => !found.has(line)).map((line) => `lacks ${line}`),
     ...[...found].filter((line) => !expected.has(line)).map((line) => `has ${line}`),
@@ -62,12 +63,12 @@ function admitAll(reducers: Reducers, events: readonly Json[], source: string): 
 }
 
 /** A snapshot leaves out cool-downs that have ended, so they are compared through the export, which knows the time. */
-function linesOf(reducers: Reducers): Set<string> {
+function linesOf(reducers: Reducers, now: number): Set<string> {
   const events = [...reducers.snapshot().events].map((event) => {
     const portable = reducers.afterMove(event);
     return portable && reducers.afterReplay(portable);
   });
-  const sections = reducers.export({ now: Date.now(), includes: () => true });
+  const sections = reducers.export({ now, includes: () => true });
   const records = sections.flatMap(([, items]) => [...items]);
   return new Set([...events, ...records].filter(Boolean).map((each) => JSON.stringify(each)));
 }

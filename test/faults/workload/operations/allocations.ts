@@ -1,5 +1,6 @@
 import { type Draw, prefixLengthOf } from '../draw.ts';
 import type { Json } from '../node.ts';
+import { UUID } from '../profile.ts';
 import { api, type Operation, type Told } from './operation.ts';
 
 /** A token with a quota, or of a tenant that has one. */
@@ -14,7 +15,7 @@ function allocation(draw: Draw, network = draw.network()) {
   return {
     network: draw.name(network),
     vm_id,
-    ip,
+    ip: floating && draw.chance(0.8) ? draw.lastIp(network) : ip,
     nic: floating ? draw.pick(['vip', 'vip', 'vip2']) : vm_id && draw.maybe('nic', 'eth1'),
     floating,
     ttl: vm_id || draw.chance(0.2) ? draw.ttl() : undefined,
@@ -115,6 +116,17 @@ export const ALLOCATIONS: readonly Operation[] = [
       body: { networks: added && [{ cidr: added.cidr }], allocations: rows },
       granted: ({ refused, left_out }) => (refused.length + left_out.length === 0 ? named : []),
     };
+  }),
+  // Rows for one NIC, which name it and its network in different ways.
+  api('POST /import', 1.5, (draw) => {
+    const [network, nic] = [draw.network(), draw.maybe(0.6, draw.pick(['eth2', 'eth3']))];
+    const allocations = draw.some(5, () => ({
+      vm_id: draw.pick([UUID, UUID.toUpperCase()]),
+      nic,
+      network: draw.maybe(0.5, network.id),
+      ip: draw.ip(network, 2 + draw.below(28)),
+    }));
+    return { body: { allocations } };
   }),
   // Restores an export, which other clients have made out of date by then.
   api('POST /import', 1, async (draw) => {

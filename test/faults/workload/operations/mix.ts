@@ -40,11 +40,12 @@ export class Mix {
   readonly #bounds: (readonly [number, Operation])[] = [];
   #total = 0;
 
-  constructor(random: Random, store: StoreName) {
+  constructor(random: Random, store: StoreName, favorites?: RegExp) {
     for (const [operations, shares] of groupsOn(store)) {
       const share = random.pick(shares) / operations.reduce((sum, { weight }) => sum + weight, 0);
       for (const operation of operations) {
-        this.#total += share * operation.weight * random.pick([0.2, 1, 1, 3]);
+        const emphasis = favorites?.test(operation.route) ? random.pick([6, 15]) : random.pick([0.2, 1, 1, 3]);
+        this.#total += share * operation.weight * emphasis;
         this.#bounds.push([this.#total, operation]);
       }
     }

@@ -4,8 +4,14 @@ import { api, type Operation } from './operation.ts';
 const renumbered = (draw: Draw) => [draw.chance(0.7) ? draw.world.networks[0]!.id : draw.network().id];
 const plan = async (draw: Draw) => ({ path: [(await draw.listed('/api/v1/plans'))?.id] });
 
+export const START_RENUMBERING = api('POST /networks/{network}/renumbering', 2, ({ world: { networks } }) => ({
+  path: [networks[0]!.id],
+  body: { to: networks[1]?.id },
+}));
+
 export const RENUMBERINGS: readonly Operation[] = [
-  api('POST /networks/{network}/renumbering', 4, (draw) => {
+  START_RENUMBERING,
+  api('POST /networks/{network}/renumbering', 2, (draw) => {
     const [from] = renumbered(draw);
     const to = draw.world.networks.find(({ id }) => id !== from)?.id;
     return { path: [from], body: { to, release_at: draw.maybe(0.3, draw.soon()) } };
