@@ -10,4 +10,6 @@ export interface Failure {
   readonly requests?: readonly string[];
   /** The address that it is about. */
   readonly ip?: string;
+  /** The time of the event that it is about; milliseconds since 1970. */
+  readonly at?: number;
 }

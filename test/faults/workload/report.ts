@@ -19,9 +19,9 @@ export function describeFailures(store: StoreName, outcome: Outcome): string {
   ].join('\n');
 }
 
-function traceOf({ requests = [], ip }: Failure, { exchanges, log }: Outcome): string[] {
+function traceOf({ requests = [], ip, at = Infinity }: Failure, { exchanges, log }: Outcome): string[] {
   const ofAddress = log.filter((event) => ip !== undefined && event.ip === ip);
-  const end = ofAddress.findLastIndex((event) => requests.includes(event.request_id)) + 2;
+  const end = ofAddress.findLastIndex((event) => requests.includes(event.request_id) && event.at <= at) + 2;
   const events = ofAddress.slice(Math.max(0, end - TRACE), end);
   const ids = new Set([...requests, ...events.slice(-3).map((event) => event.request_id)]);
   const lines = [...exchanges.filter(({ id }) => ids.has(id)).map(describeExchange), ...events.map(describeEvent)];

@@ -3,7 +3,7 @@ import { PoolError } from '../../../src/errors.ts';
 import { within } from '../../../src/retry.ts';
 import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { Random } from '../random.ts';
-import { checkAnswers, checkVerify } from './checks/answers.ts';
+import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { checkPromises } from './checks/promises.ts';
 import { checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
@@ -127,7 +127,7 @@ class Run {
       const stored = await readStored(node);
       if (this.#stored) this.#failures.push(...checkContinues(this.#stored, stored, whose));
       this.#stored = stored;
-      this.#failures.push(...checkReplay(stored, whose), ...(await checkVerify(node)));
+      this.#failures.push(...checkReplay(stored, whose), ...(await checkVerify(node)), ...(await checkGate(node)));
     }
   }
 

@@ -4,6 +4,7 @@ import Router from '@koa/router';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
 import { startNode } from './node.ts';
 import { operationsOn } from './operations/mix.ts';
+import { runSeeds } from './suite.ts';
 
 const READS = ['GET', 'HEAD', 'OPTIONS'];
 
@@ -22,4 +23,6 @@ describe('the workload', () => {
     const drawn = operationsOn('etcd').map(({ route }) => route);
     assert.deepEqual(new Set(drawn), new Set(routes), 'add each missing route to test/faults/workload/operations');
   });
+
+  it('passes one seed on the journal', () => runSeeds('journal', 1));
 });

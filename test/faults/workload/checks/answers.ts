@@ -29,3 +29,11 @@ export async function checkVerify(node: Node): Promise<Failure[]> {
     .filter((conflict: Json) => !isDrained(conflict))
     .map(({ kind, problem }: Json) => ({ kind: 'verify', problem: `${kind}: ${problem}` }));
 }
+
+/** The gate has refused no commit. No client sees that if the commit came from a background job, or if a bulk tried again. */
+export async function checkGate(node: Node): Promise<Failure[]> {
+  const { body } = await node.send({ method: 'GET', url: '/metrics' });
+  const count = /^ippool_store_contradictions_total (\d+)$/m.exec(body)?.[1];
+  if (count === undefined) throw new Error('/metrics does not count contradictions');
+  return count === '0' ? [] : [{ kind: '500', problem: `the gate refused ${count} commits; --trace shows its log` }];
+}

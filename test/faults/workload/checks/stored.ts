@@ -57,7 +57,7 @@ function admitAll(reducers: Reducers, events: readonly Json[], source: string): 
     const violation = reducers.admit(event as DomainEvent);
     if (violation === undefined) continue;
     const problem = `${event.type} in the ${source} is refused: ${violation}`;
-    return { kind: 'unreadable log', problem, requests: [event.request_id], ip: event.ip };
+    return { kind: 'unreadable log', problem, requests: [event.request_id], ip: event.ip, at: event.at };
   }
   return undefined;
 }
