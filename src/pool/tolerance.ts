@@ -4,14 +4,19 @@ import { BrokenPromises } from './broken-promises.ts';
 import { placeOf } from './decide/release.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from './events.ts';
 import type { Network } from './network.ts';
+import { RecentLosses } from './recent-losses.ts';
 import { violation } from './rules/invariants.ts';
 import { isUuid } from './uuid.ts';
+
+/** How long after the time of a snapshot a change that was in flight with its last commit may have been decided. */
+const IN_FLIGHT_MS = 10_000;
 
 /**
  * The contradictions that earlier releases wrote, and their corrections. This is the complete list:
  *
  * 1. A stale change: an update, takeover, or release that was decided while another change of the same allocation was in flight.
- *    When it was applied, the allocation had another owner or had ended. See {@link BrokenPromises} for its correction.
+ *    When it was applied, the allocation had another owner or had ended. A recent record must have taken the address from the owner
+ *    that it names, unless a snapshot may hide that record. See {@link BrokenPromises} for its correction.
  * 2. A second address for one NIC of a VM whose ID is a UUID, from an import that spelled the UUID in both cases. The VM keeps both
  *    addresses, one of them under another NIC name.
  */
@@ -20,6 +25,9 @@ export class PoolTolerance {
   readonly #promises: BrokenPromises;
   /** The VMs with a second address. */
   readonly #doubled = new Set<string>();
+  readonly #losses = new RecentLosses();
+  /** The time of the pool in the snapshot with which the replay began, if any. */
+  #snapshotTime: number | undefined;
 
   constructor(pool: AddressSpace) {
     this.#pool = pool;
@@ -35,11 +43,17 @@ export class PoolTolerance {
     if (event.type !== 'ip_updated' && event.type !== 'ip_adopted' && event.type !== 'ip_released') return false;
     const network = this.#pool.find(event.network);
     if (!network || !isStale(network, event)) return false;
+    const current = network.byOffset(network.offsetOf(event.ip) ?? 0n);
+    if (!this.#losses.explains(event) && !this.#maySpanSnapshot(event, current)) return false;
+    // A stale release or takeover takes the address from whoever has it now.
+    if (current && event.type !== 'ip_updated') this.#losses.add({ ...event, from: ownerOf(current) });
     this.#promises.addStale(network, event);
     return true;
   }
 
   follow(event: PoolEvent): void {
+    if (event.type === 'ip_released' || event.type === 'ip_adopted') this.#losses.add(event);
+    else if (event.type === 'time_told') this.#snapshotTime = event.at; // the last event of the pool in a snapshot
     this.#promises.follow(event);
   }
 
@@ -47,6 +61,13 @@ export class PoolTolerance {
     const origin: Origin = { at: this.#pool.time, actor: 'ippool', request_id: 'correction' };
     for (const vm_id of this.#doubled) yield* this.#renameSecondAddresses(vm_id, origin);
     yield* this.#promises.corrections(origin);
+  }
+
+  /** Whether a snapshot may lie between a stale change and the commit that it collided with. */
+  #maySpanSnapshot(event: IpUpdated | IpAdopted | IpReleased, current: Allocation | undefined): boolean {
+    const time = this.#snapshotTime;
+    if (time === undefined || Math.max(event.at, this.#pool.time) > time + IN_FLIGHT_MS) return false;
+    return (event.allocated_at ?? current?.allocated_at ?? time) <= time;
   }
 
   /** The lowest address of a NIC keeps its name, so the result does not depend on whether a snapshot was read. */
