@@ -1,4 +1,4 @@
-import { type EncodedAddress, INTACT, type Requirement, type Requirements } from '../../claim.ts';
+import type { EncodedAddress, INTACT, Requirement, Requirements } from '../../claim.ts';
 import { shapeOf } from '../../pool/rules/claim-keys.ts';
 import { IDS } from '../../pool/rules/claimed-pool.ts';
 

@@ -5,7 +5,6 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from './realms.ts';
