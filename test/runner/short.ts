@@ -52,6 +52,7 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
   faults: [
     'test/faults/cluster/etcd-short.faults.test.ts',
     'test/faults/cluster/postgres-short.faults.test.ts',
+    'test/faults/workload/workload-short.faults.test.ts',
     'test/faults/powercut.faults.test.ts',
     'test/faults/io-error.faults.test.ts',
     'test/faults/kill.faults.test.ts',
