@@ -69,7 +69,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
-      ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'retry.ts', 'time-slicer.ts'],
+      ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
     ],
     packages: ['async-mutex'],
   },
