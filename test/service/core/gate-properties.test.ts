@@ -25,7 +25,9 @@ const isReplayable = (history: readonly PoolEvent[], events: readonly PoolEvent[
 };
 
 /** Visits the states of random histories. `decide` makes a random change of a state, or none. */
-function forEachState(visit: (history: PoolEvent[], decide: (pool: AddressSpace) => PoolEvent[], random: Random) => void) {
+function forEachState(
+  visit: (history: PoolEvent[], decide: (pool: AddressSpace) => PoolEvent[], random: Random) => void,
+) {
   for (let round = 0; round < sized(3, 100); round++) {
     const random = new Random(SEED + round);
     let step = 0;
