@@ -134,14 +134,22 @@ export class Networks {
     precondition?: Precondition<Network>,
     keepMs = this.#keepMs,
   ): Promise<void> {
-    for (let released = 0; ;) {
-      const events = await this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
-        const network = this.#visibility.resolveNetwork(scope, text, vrf);
+    // Later commits name the network by its ID, because its name or CIDR may belong to a new network by then.
+    for (let [name, released] = [text, 0]; ;) {
+      const removing = this.#transactions.commitExclusive(scope, this.#idOf(scope, name, vrf), (origin) => {
+        const network = this.#visibility.resolveNetwork(scope, name, vrf);
         const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs, released);
         const events = decideIf(precondition?.(network), decide);
         return { events, result: events };
       });
-      if (events.at(-1)?.type !== 'ip_released') return;
+      const events = await removing.catch((error: unknown) => {
+        // Another request has finished what this one began.
+        if (released > 0 && error instanceof PoolError && error.code === 'network_not_found') return [];
+        throw error;
+      });
+      const last = events.at(-1);
+      if (last?.type !== 'ip_released') return;
+      name = last.network;
       released += events.length;
     }
   }

@@ -8,6 +8,32 @@ import { ELSEWHERE, ipOf, isPending, rejects, SCOPE, startService, requestOf } f
 const cidr = (text: string) => parseCidr(text) ?? assert.fail(text);
 const range = (text: string) => parseRange(text) ?? assert.fail(text);
 
+describe('a forced deletion in several commits', () => {
+  async function start() {
+    const service = await startService('10.0.0.0/28', { atOnce: 2, unique_mac: true });
+    for (const vm of ['a', 'b', 'c']) await service.hold(vm);
+    const drain = () => service.durable(service.networks.update(SCOPE, 'default', { drain: true }));
+    return { ...service, drain, remove: () => service.networks.remove(SCOPE, 'default', true) };
+  }
+
+  it('succeeds if another request has finished it', async () => {
+    const { drain, remove, durable, pool } = await start();
+    await drain();
+    await durable(Promise.all([remove(), remove()]));
+    assert.equal(pool.find('default'), undefined);
+  });
+
+  it('releases nothing if an agent serves one of the addresses', async () => {
+    const { drain, remove, durable, hosts, hostVms, network } = await start();
+    await durable(hosts.report(SCOPE, 'hv1', { bindings: [{ networks: ['default'] }], problems: [], confirmed: [] }));
+    const nics = [{ mac: '52:54:00:00:00:01', networks: ['default'] }];
+    await durable(hostVms.declare(SCOPE, 'hv1', { vmId: 'served', nics, reason: 'start', force: false }));
+    await drain();
+    await rejects(durable(remove()), 'network_in_use');
+    assert.equal(network.count, 4);
+  });
+});
+
 describe('a network that another node has just added', () => {
   async function elsewhere() {
     const service = await startService();
