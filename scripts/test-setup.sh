@@ -38,6 +38,8 @@ short_form() {
   cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \
     python3-charset-normalizer python3-chardet python3-six
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
+  cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
+  cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   cached nodejs-org-24 unpack_node 24
 }
 
@@ -47,8 +49,6 @@ full_form() {
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2
   cached chroot-openstack make_chroot python3-neutron neutron-common python3-keystone keystone
-  cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
-  cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   has helm || cached helm from_conda_forge kubernetes-helm=4.1.3
   # The supported versions besides 15, which Debian has.
   for version in 13.23 14.23 16.14 17.10 18.6; do
