@@ -5,7 +5,8 @@ import { flagsOf } from '../../../src/cli/command.ts';
 import { COMMANDS } from '../../../src/cli/commands.ts';
 import { RULE_NAMES, RULE_SEVERITIES } from '../../../src/plan/check/finding.ts';
 import { RuleSwitches } from '../../../src/plan/check/switches.ts';
-import { type AppOptions } from '../../support/app.ts';
+import { disputeFor } from '../../../src/pool/disputes.ts';
+import { type AppOptions, NOW } from '../../support/app.ts';
 import { startSite } from '../../support/site.ts';
 
 const DAY_MS = 86_400_000;
@@ -20,6 +21,13 @@ async function check(site: Site, query = ''): Promise<CheckReport> {
 
 /** What a site without problems needs for each rule to find something: the VRF or network that shows it is named after the rule. */
 const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promise<unknown>>> = {
+  // No request causes a dispute: only the correction of an earlier release's journal does.
+  disputed_address: async ({ give, gate }) => {
+    await give({ network: 'default', vm_id: 'winner', ip: '172.16.0.200' });
+    const dispute = disputeFor({ ip: '172.16.0.200', vm_id: 'loser', nic: '', allocated_at: NOW });
+    const origin = { at: NOW, actor: 'ippool', request_id: 'correction' };
+    await gate.commit([{ type: 'reservation_added', network: 'default', ...dispute, ...origin }]);
+  },
   duplicate_mac: async ({ give }) => {
     for (const vm_id of ['mac-1', 'mac-2']) await give({ network: 'default', vm_id, mac: '52:54:00:00:00:01' });
   },
