@@ -45,7 +45,7 @@ export class PoolTolerance {
     if (!network || !isStale(network, event)) return false;
     const current = network.byOffset(network.offsetOf(event.ip) ?? 0n);
     if (!this.#losses.explains(event) && !this.#maySpanSnapshot(event, current)) return false;
-    // A stale release or takeover takes the address from whoever has it now.
+    // A stale release or takeover takes the address from its current owner.
     if (current && event.type !== 'ip_updated') this.#losses.add({ ...event, from: ownerOf(current) });
     this.#promises.addStale(network, event);
     return true;

@@ -86,7 +86,7 @@ export class Transactions {
     return this.#options.pool;
   }
 
-  /** As {@link local}, once no commit is partly applied. Until the caller's next `await`, the state is that of the feed's position. */
+  /** As {@link local}, but waits until a large commit is fully applied. The state then matches the feed until the next `await`. */
   async applied(): Promise<AddressSpace> {
     const { backlog } = this.#options.store;
     while (backlog?.pending) await backlog.pending;
