@@ -12,12 +12,36 @@ import type { Transport } from './transport.ts';
 /** The service sends a line at least every 15 s. Milliseconds. */
 const SILENCE_MS = 45_000;
 
+/** What an agent tells the service about itself with each request. */
+export interface AgentIdentity {
+  readonly version: string;
+  /** Marks of the hardware, each `KIND:HASH`. It is empty if the machine has none. */
+  readonly machine: readonly string[];
+}
+
+/** Orders a change of a VM among its starts and moves. */
+interface Ordered {
+  /** The epoch that the caller has seen last. The service refuses the change if the VM has started or moved since. */
+  readonly epoch?: number | undefined;
+}
+
 /** Hypervisors that run `ippool agent`. The methods after {@link remove} are those of the agent. */
 export class HostsClient {
   readonly #transport: Transport;
+  readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, identity?: AgentIdentity) {
     this.#transport = transport;
+    // These are headers because the first services refuse unknown fields in a body.
+    this.#headers = {
+      ...(identity && { 'X-Agent-Version': identity.version }),
+      ...(identity?.machine.length ? { 'X-Machine': identity.machine.join(' ') } : {}),
+    };
+  }
+
+  /** A client whose requests identify an agent. */
+  as(identity: AgentIdentity): HostsClient {
+    return new HostsClient(this.#transport, identity);
   }
 
   list(): Promise<Host[]> {
@@ -39,7 +63,7 @@ export class HostsClient {
   }
 
   report(host: string, report: HostReport): Promise<RegisteredHost> {
-    return this.#transport.json('PUT', pathOf(host), { body: report });
+    return this.#transport.json('PUT', pathOf(host), { body: report, headers: this.#headers });
   }
 
   /** Yields the host's VMs and the names of its networks, and then their changes. When it ends, report and open it again. */
@@ -49,20 +73,24 @@ export class HostsClient {
   }
 
   getVm(host: string, vmId: string): Promise<HostVm> {
-    return this.#transport.json('GET', vmPathOf(host, vmId));
+    return this.#transport.json('GET', vmPathOf(host, vmId), { headers: this.#headers });
   }
 
-  declareVm(host: string, vmId: string, request: HostVmRequest): Promise<HostVm> {
-    return this.#transport.json('PUT', vmPathOf(host, vmId), { body: request });
+  declareVm(host: string, vmId: string, request: HostVmRequest, order?: Ordered): Promise<HostVm> {
+    return this.#transport.json('PUT', vmPathOf(host, vmId), { body: request, headers: this.#headersOf(order) });
   }
 
-  updateVm(host: string, vmId: string, change: HostVmChange): Promise<HostVm> {
-    return this.#transport.json('PATCH', vmPathOf(host, vmId), { body: change });
+  updateVm(host: string, vmId: string, change: HostVmChange, order?: Ordered): Promise<HostVm> {
+    return this.#transport.json('PATCH', vmPathOf(host, vmId), { body: change, headers: this.#headersOf(order) });
   }
 
   /** Call it only when the host has stopped serving the addresses. @param mac only those of this NIC */
-  releaseVm(host: string, vmId: string, mac?: string): Promise<HostVm> {
-    return this.#transport.json('DELETE', vmPathOf(host, vmId), { query: { mac } });
+  releaseVm(host: string, vmId: string, mac?: string, order?: Ordered): Promise<HostVm> {
+    return this.#transport.json('DELETE', vmPathOf(host, vmId), { query: { mac }, headers: this.#headersOf(order) });
+  }
+
+  #headersOf({ epoch }: Ordered = {}): Record<string, string> {
+    return { ...this.#headers, ...(epoch !== undefined && { 'X-Epoch': String(epoch) }) };
   }
 }
 

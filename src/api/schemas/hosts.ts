@@ -10,6 +10,40 @@ import { NicRequest, Vm } from './vms.ts';
 const OptionalText = Type.Union([Type.String(), Type.Null()]);
 const { name: NicName, networks: NetworkList } = NicRequest.properties;
 
+const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
+const RequestedPlace = Type.Object(
+  { vrf: Vrf, ip: Type.String({ maxLength: 64, description: 'an IP address' }) },
+  { description: 'a JSON object such as {"vrf":"default","ip":"10.0.0.5"}' },
+);
+
+/** The limit of each list in a report that describes what the host keeps. */
+export const MAX_KEPT = 1000;
+
+const KeptBy = Type.Enum(['running', 'migration', 'saved', 'snapshot', 'unchecked'], {
+  description: 'one of running, migration, saved, snapshot, unchecked',
+});
+/** What may still use a held address. `unchecked`: the agent has not been able to ask its hypervisor yet. */
+export type KeptBy = Static<typeof KeptBy>;
+
+const KeptHold = Type.Object(
+  {
+    id: Type.String({ maxLength: 64, description: 'the ID of a hold' }),
+    by: KeptBy,
+    name: Type.Optional(Type.String({ maxLength: 255, description: 'the name of the snapshot' })),
+  },
+  { description: 'a JSON object such as {"id":"res_1","by":"saved"}' },
+);
+export type KeptHold = Static<typeof KeptHold>;
+
+const MissingVm = Type.Object(
+  {
+    vm_id: Type.String({ maxLength: 255, description: 'the ID of a VM' }),
+    remedy: Type.String({ maxLength: 1000, description: 'what will happen to it, and the command that releases it' }),
+  },
+  { description: 'a JSON object with vm_id and remedy' },
+);
+export type MissingVm = Static<typeof MissingVm>;
+
 export const Host = Type.Object({
   name: Type.String(),
   status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
@@ -46,6 +80,18 @@ export const HostReport = Type.Object(
       Type.Array(Type.String({ maxLength: 64 }), {
         maxItems: 100,
         description: 'a list of at most 100 IDs of holds whose addresses the host has stopped serving',
+      }),
+    ),
+    kept: Type.Optional(
+      Type.Array(KeptHold, {
+        maxItems: MAX_KEPT,
+        description: `a list of at most ${MAX_KEPT} holds that the host still needs, each with the reason`,
+      }),
+    ),
+    missing: Type.Optional(
+      Type.Array(MissingVm, {
+        maxItems: MAX_KEPT,
+        description: `a list of at most ${MAX_KEPT} VMs that the hypervisor lacks although nobody was seen deleting them`,
       }),
     ),
     recovered_from: Type.Optional(
@@ -106,12 +152,16 @@ export const HostVmChange = Type.Object(
     renew: Type.Optional(
       Type.Boolean({ description: 'true or false; true renews the leases whose renew_at has passed' }),
     ),
+    hold: Type.Optional(
+      Type.Array(RequestedPlace, {
+        maxItems: 256,
+        description: 'a list of at most 256 addresses that a guest may still use, and whose holds a restore has lost',
+      }),
+    ),
   },
   { description: 'a JSON object such as {"migration":"completed"}' },
 );
 export type HostVmChange = Static<typeof HostVmChange>;
-
-const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
 
 const DhcpEntry = Type.Object({
   ...PLACE,
@@ -119,7 +169,10 @@ const DhcpEntry = Type.Object({
   nic: Type.String(),
   mac: Type.String(),
   name: OptionalText,
-  temporary: Type.Boolean({ description: 'whether a VM needs the service to start with this address' }),
+  temporary: Type.Boolean({ description: 'whether the address floats, expires, or names no host' }),
+  guarded: Type.Optional(
+    Type.Boolean({ description: 'whether the address is held for this host when it is released or expires' }),
+  ),
   expires_at: Type.Union([Time, Type.Null()]),
   renew_at: Type.Optional(
     Type.String({
@@ -136,6 +189,14 @@ export const HostVm = Type.Object({
   held: Type.Array(Type.Object({ id: Type.String(), ...PLACE }), {
     description: 'addresses that were taken from this host; its agent confirms each ID in a report',
   }),
+  epoch: Type.Optional(
+    Type.Integer({ description: 'rises with each start and move of the VM; 0 if it has never started' }),
+  ),
+  awaited: Type.Optional(
+    Type.Enum(['this_host', 'other_hosts'], {
+      description: "after a restore, which agents of this host's networks have yet to register their VMs",
+    }),
+  ),
 });
 export type HostVm = Static<typeof HostVm>;
 
