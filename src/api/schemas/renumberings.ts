@@ -39,7 +39,9 @@ export const Renumbering = Type.Object({
   status: Type.Union([...STEERED, Type.Literal('aborting'), Type.Literal('aborted'), Type.Literal('completed')]),
   waiting: Type.Integer({ description: 'old addresses whose VM has no new address yet' }),
   both: Type.Integer({ description: 'old addresses whose VM also has a new address' }),
-  manual: Type.Integer({ description: 'old addresses that are floating or have no VM; an operator must release them' }),
+  manual: Type.Integer({
+    description: 'old addresses that cannot be moved, such as floating ones; an operator must release them',
+  }),
   moved: Type.Integer({ description: 'old addresses that were released after a confirmation or at release_at' }),
   problem: nullable(Type.String(), 'why a VM is still waiting'),
   release_at: nullable(Time, 'when old addresses are released without a confirmation; null: never'),

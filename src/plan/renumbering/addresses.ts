@@ -7,8 +7,9 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import { spellingsOf, storedOwner } from '../../pool/normalize.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
+import { isInBothCases } from '../../pool/uuid.ts';
 
 /** Of an old address: its VM is `waiting` for a new one, or holds `both`; a `manual` one is left to the operator. */
 export type Stage = 'waiting' | 'both' | 'manual';
@@ -21,18 +22,32 @@ function isMovable({ vm_id, attributes }: Allocation): boolean {
   return vm_id !== '' && !attributes.floating;
 }
 
-/** The allocation that the same NIC has in the other network of a renumbering. */
-export function findTwin(other: Network | undefined, allocation: Allocation): Allocation | undefined {
-  const twin = isMovable(allocation) ? other?.byOwner(storedOwner(other, ownerOf(allocation))) : undefined;
-  return twin && isMovable(twin) ? twin : undefined;
+/** The allocations of a NIC in a network. There are several only if an import or an earlier release stored its UUID in several spellings. */
+function allocationsOfNic(network: Network | undefined, { vm_id, nic }: Allocation): Allocation[] {
+  return spellingsOf(vm_id).flatMap((spelling) => network?.byOwner({ vm_id: spelling, nic }) ?? []);
+}
+
+/**
+ * The allocation that the same NIC has in the other network of a renumbering. Each of the two must lead to the other and to nothing
+ * else, or two addresses would be released in exchange for one.
+ */
+export function findTwin(
+  other: Network | undefined,
+  { network, allocation }: LocatedAllocation,
+): Allocation | undefined {
+  if (!isMovable(allocation)) return undefined;
+  const [twin, another] = allocationsOfNic(other, allocation);
+  if (!twin || another || !isMovable(twin)) return undefined;
+  const own = allocationsOfNic(network, twin);
+  return own.length === 1 && own[0]?.vm_id === allocation.vm_id ? twin : undefined;
 }
 
 /** How far an old address has got. @param target undefined: it was deleted */
-export function stageOf(target: Network | undefined, old: Allocation): Stage {
-  if (!isMovable(old)) return 'manual';
-  const other = target?.byOwner(storedOwner(target, ownerOf(old)));
-  if (!other) return 'waiting';
-  return isMovable(other) ? 'both' : 'manual';
+export function stageOf(target: Network | undefined, old: LocatedAllocation): Stage {
+  if (findTwin(target, old)) return 'both';
+  const { network, allocation } = old;
+  if (!isMovable(allocation) || allocationsOfNic(network, allocation).length > 1) return 'manual';
+  return allocationsOfNic(target, allocation).length === 0 ? 'waiting' : 'manual';
 }
 
 /**
@@ -49,8 +64,10 @@ export function decideNewAddress(
 ): PoolEvent[] {
   const { attributes, offset, size } = old.allocation;
   const name = old.network.pools?.at(offset)?.settings.name;
+  const owner = ownerOf(old.allocation);
   const spec = {
-    owner: storedOwner(target, ownerOf(old.allocation)),
+    // No other spelling leads back to a UUID in mixed case.
+    owner: isInBothCases(owner.vm_id) ? owner : storedOwner(target, owner),
     // Nobody renews a permanent address, so the default lease of a pool would end while the VM runs.
     attributes: { expires_at: null, ttl: null, ...attributes },
     pool: name !== undefined && target.pools?.named(name) ? name : undefined,
@@ -66,7 +83,7 @@ export function decideReleaseTwin(
   other: Network,
   origin: Origin,
 ): PoolEvent[] {
-  const twin = findTwin(other, allocation);
+  const twin = findTwin(other, { network, allocation });
   if (!twin) return [];
   return [
     ...decideRelease(network, allocation, 'renumbered', origin),
@@ -77,7 +94,7 @@ export function decideReleaseTwin(
 /** Repeats a renewal or a migration for the VM's other address, which would otherwise expire or stay with the previous host. */
 export function decideMirror(network: Network, event: IpUpdated, other: Network, origin: Origin): PoolEvent[] {
   const before = network.byOwner(event);
-  const twin = before && findTwin(other, before);
+  const twin = before && findTwin(other, { network, allocation: before });
   if (!twin) return [];
   const changed = SHARED.filter((name) => event[name] !== before.attributes[name]);
   const spec = Object.fromEntries(changed.map((name) => [name, event[name] ?? null]));

@@ -94,7 +94,7 @@ export function decideUndo(
 ): Step {
   const [source, network] = [pool.network(renumbering.source), pool.find(renumbering.target)];
   if (!network) return NO_STEP;
-  const twins = old.flatMap((allocation) => findTwin(network, allocation) ?? []);
+  const twins = old.flatMap((allocation) => findTwin(network, { network: source, allocation }) ?? []);
   const events = twins.flatMap((allocation) => decideReleaseTwin({ network, allocation }, source, origin));
   return decideChange(renumbering, {}, origin, events);
 }
@@ -143,7 +143,7 @@ export function refusePast(release_at: number | undefined, { at }: Origin): void
 function refuseTwins(source: Network, target: Network): void {
   const [smaller, larger] = source.count < target.count ? [source, target] : [target, source];
   for (const allocation of smaller.allocations()) {
-    if (!findTwin(larger, allocation)) continue;
+    if (!findTwin(larger, { network: smaller, allocation })) continue;
     throw conflict(source.id, `${allocation.vm_id} already has addresses in both networks: release one of them first`);
   }
 }

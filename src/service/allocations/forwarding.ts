@@ -61,7 +61,7 @@ export class Forwarding {
   decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
     const renumbering = this.#renumberings.all.get(old.network.id);
     const network = renumbering && isUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;
-    const allocation = network && this.#visibility.visible(scope, findTwin(network, old.allocation));
+    const allocation = network && this.#visibility.visible(scope, findTwin(network, old));
     return network && allocation ? decideRelease(network, allocation, 'released', origin) : [];
   }
 

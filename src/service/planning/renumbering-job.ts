@@ -81,12 +81,12 @@ export class RenumberingJob {
     const source = pool.find(renumbering.source);
     if (!source) await this.#commit(renumbering, () => NO_STEP);
     else if (renumbering.status === 'aborting') {
-      await this.#inBatches(renumbering, this.#inStage(renumbering, 'both'), (current, old, origin) =>
+      await this.#inBatches(renumbering, this.#inStage(renumbering, source, 'both'), (current, old, origin) =>
         decideUndo(pool, current, old, origin),
       );
       await this.#commit(renumbering, (current, origin) => decideAborted(pool, current, origin));
     } else if (renumbering.status === 'running') {
-      await this.#allocate(renumbering);
+      await this.#allocate(renumbering, source);
       await this.#releaseOnDate(renumbering, source);
       if (source.count === 0)
         await this.#commit(renumbering, (current, origin) => decideMoved(pool, current, [], origin));
@@ -94,28 +94,32 @@ export class RenumberingJob {
   }
 
   /** Gives waiting VMs their new addresses, and records why one of them gets none. */
-  async #allocate(renumbering: Renumbering): Promise<void> {
+  async #allocate(renumbering: Renumbering, source: Network): Promise<void> {
     const { pool, quotas, random } = this.#options;
     // Everybody who sees the two networks reads the problem, so it must not count the addresses of others.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
     let problem: string | undefined;
-    await this.#inBatches(renumbering, this.#inStage(renumbering, 'waiting'), (current, old, origin, earmark) => {
-      const network = pool.network(current.source);
-      const events: PoolEvent[] = [];
-      for (const allocation of old) {
-        try {
-          const target = requireTarget(this.#options, network, pool.find(current.target));
-          const more = decideNewAddress(pool, { network, allocation }, target, random, origin);
-          quotas.charge(reader, [...events, ...more]);
-          earmark(more);
-          events.push(...more);
-        } catch (error) {
-          if (!(error instanceof PoolError)) throw error;
-          problem ??= `${allocation.vm_id} gets no new address: ${error.message}`;
+    await this.#inBatches(
+      renumbering,
+      this.#inStage(renumbering, source, 'waiting'),
+      (current, old, origin, earmark) => {
+        const network = pool.network(current.source);
+        const events: PoolEvent[] = [];
+        for (const allocation of old) {
+          try {
+            const target = requireTarget(this.#options, network, pool.find(current.target));
+            const more = decideNewAddress(pool, { network, allocation }, target, random, origin);
+            quotas.charge(reader, [...events, ...more]);
+            earmark(more);
+            events.push(...more);
+          } catch (error) {
+            if (!(error instanceof PoolError)) throw error;
+            problem ??= `${allocation.vm_id} gets no new address: ${error.message}`;
+          }
         }
-      }
-      return decideChange(current, {}, origin, events);
-    });
+        return decideChange(current, {}, origin, events);
+      },
+    );
     if (problem !== renumbering.problem)
       await this.#commit(renumbering, (current, origin) => decideChange(current, { problem }, origin));
   }
@@ -125,8 +129,10 @@ export class RenumberingJob {
     const isTime = ({ release_at = Infinity }: Renumbering) => release_at <= transactions.now();
     if (!isTime(renumbering)) return;
     // A VM that got its new address after the date has had no time to use it.
-    const isDue = (old: Allocation) =>
-      (findTwin(pool.find(renumbering.target), old)?.allocated_at ?? Infinity) < (renumbering.release_at ?? 0);
+    const isDue = (allocation: Allocation) => {
+      const twin = findTwin(pool.find(renumbering.target), { network: source, allocation });
+      return (twin?.allocated_at ?? Infinity) < (renumbering.release_at ?? 0);
+    };
     const isServed = (old: Allocation) =>
       findUnreadyHost(hosts, source, pool.network(renumbering.target), old) === undefined;
     const isReleased = (old: Allocation) => isDue(old) && isServed(old);
@@ -135,8 +141,8 @@ export class RenumberingJob {
     );
   }
 
-  #inStage({ target }: Renumbering, stage: Stage): (old: Allocation) => boolean {
-    return (old) => stageOf(this.#options.pool.find(target), old) === stage;
+  #inStage({ target }: Renumbering, source: Network, stage: Stage): (old: Allocation) => boolean {
+    return (allocation) => stageOf(this.#options.pool.find(target), { network: source, allocation }) === stage;
   }
 
   /** Decides about some of the old addresses, until nothing can be done for a whole batch of them. */

@@ -188,7 +188,7 @@ function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
   const ofVm = (network: Network | undefined) => spellingsOf(vm_id).flatMap((each) => network?.ofVm(each) ?? []);
   const [old, hasNew] = [ofVm(source), ofVm(target).length > 0];
   if (old.length === 0 && !hasNew) throw notFoundError({ network: source.id, vm_id });
-  if (hasNew && !old.some((each) => stageOf(target, each) === 'waiting')) return old;
+  if (hasNew && !old.some((allocation) => stageOf(target, { network: source, allocation }) === 'waiting')) return old;
   const text = `Nothing was released: ${vm_id} has no new address yet (ippool renumber addresses ${source.id})`;
   throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id });
 }
@@ -196,17 +196,18 @@ function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
 async function progressOf(found: Found): Promise<Progress> {
   const stages = { waiting: 0, both: 0, manual: 0 };
   for await (const slice of isUnderWay(found.renumbering) ? slicesOf(found.source) : [])
-    for (const old of slice) stages[stageOf(found.target, old)]++;
+    for (const allocation of slice) stages[stageOf(found.target, { network: found.source, allocation })]++;
   return { ...found, stages };
 }
 
 async function* pairsOf({ renumbering, source, target }: Found): AsyncGenerator<AddressPair[]> {
   for await (const slice of isUnderWay(renumbering) ? slicesOf(source) : []) {
     yield slice.map((old) => {
-      const twin = findTwin(target, old);
+      const located = { network: source, allocation: old };
+      const twin = findTwin(target, located);
       return {
         old,
-        stage: stageOf(target, old),
+        stage: stageOf(target, located),
         oldIp: source.ipAt(old.offset),
         newIp: twin && target?.ipAt(twin.offset),
       };

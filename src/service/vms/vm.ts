@@ -79,7 +79,7 @@ export class VmFinder {
   twinOf({ network, allocation }: LocatedAllocation): LocatedAllocation | undefined {
     const id = this.#renumberings.partners.get(network.id);
     const partner = id === undefined ? undefined : this.#pool.find(id);
-    const twin = findTwin(partner, allocation);
+    const twin = findTwin(partner, { network, allocation });
     return partner && twin && { network: partner, allocation: twin };
   }
 
