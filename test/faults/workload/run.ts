@@ -40,10 +40,10 @@ export interface Outcome {
  */
 export async function runSeed(site: Site, seed: number, settings: Partial<Config> = {}): Promise<Outcome> {
   const profile = profileOf(seed);
-  const users = profile.hasUsers ? usersOf(await site.identityProvider()) : undefined;
   const random = new Random(~seed);
   const fork = () => new Random(random.below(2 ** 32));
   const patches = new Patches();
+  const users = profile.hasUsers ? usersOf(await site.identityProvider(), patches) : undefined;
   const [chance, pauses] = [fork(), fork()];
   patches.add(Math, 'random', () => () => chance.next());
   if (profile.pauses > 0) patches.add(TimeSlicer.prototype, 'isDue', () => () => pauses.next() < profile.pauses);

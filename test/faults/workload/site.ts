@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Config } from '../../../src/config/config.ts';
-import type { OidcSite } from '../../support/oidc.ts';
+import { type IdentityProvider, startIdentityProvider } from './users.ts';
 
 export const STORES = ['journal', 'postgres', 'etcd'] as const;
 export type StoreName = (typeof STORES)[number];
@@ -20,7 +20,7 @@ export interface Site {
   /** Returns the settings of each node of a new, empty service. */
   newNodes(): Partial<Config>[];
   /** Starts the identity provider at the first call. */
-  identityProvider(): Promise<OidcSite>;
+  identityProvider(): Promise<IdentityProvider>;
   close(): Promise<void>;
 }
 
@@ -29,13 +29,13 @@ export async function openSite(store: StoreName): Promise<Site> {
   const receiver = createServer((request, response) => request.resume().on('end', () => response.end()));
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
-  let provider: OidcSite | undefined;
+  let provider: IdentityProvider | undefined;
   let runs = 0;
   return {
     store,
     receiver: url,
     newNodes: () => nodesOf(`run${++runs}`),
-    identityProvider: async () => (provider ??= await (await import('../../support/oidc.ts')).startProvider(url)),
+    identityProvider: async () => (provider ??= await startIdentityProvider(url)),
     close: async () => {
       provider?.stop();
       receiver.closeAllConnections();
