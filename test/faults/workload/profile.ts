@@ -56,10 +56,14 @@ const THEMES: readonly Theme[] = [
   { favorites: /import|split|merge|move|restore|DELETE .*\{network\}$/ },
 ];
 
+/** The theme of the seeds in which users sign in, because only they can approve a proposal. */
+const REVIEWS: Theme = { operations: 25, turnMs: 60, favorites: /v1\/proposals|decommission/ };
+
 export function profileOf(seed: number): Profile {
   const random = new Random(seed);
   const usual = usualProfile(seed, random);
-  const theme = random.next() < 0.5 ? random.pick(THEMES) : {};
+  const drawn = random.next() < 0.5 ? random.pick(THEMES) : {};
+  const theme = usual.hasUsers ? REVIEWS : drawn;
   return { ...usual, ...theme, odds: { ...usual.odds, ...theme.odds } };
 }
 

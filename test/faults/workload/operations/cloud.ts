@@ -76,12 +76,12 @@ export const PROPOSALS: readonly Operation[] = [
       (each: Json) => each.provider === 'lab',
     );
     const action = draw.pick([{ kind: 'delete_subnet' }, { kind: 'tag_subnet', tags: { team: draw.vm() } }]);
-    return subnet && { body: { observation: subnet.key, ...action } };
+    return subnet && { body: { observation: subnet.key, ...action, dry_run: false } };
   }),
   api('POST /networks', 4, (draw) => ({
-    body: { cidr: realized(draw), realize: true, provider: 'lab', provider_network: 'net-1-1' },
+    body: { cidr: realized(draw), realize: true, provider: 'lab', provider_network: 'net-1-1', dry_run: false },
   })),
-  api('POST /networks/{network}/decommission', 2, (draw) => ({ path: [realized(draw)], body: {} })),
+  api('POST /networks/{network}/decommission', 2, (draw) => ({ path: [realized(draw)], body: { dry_run: false } })),
   api('POST /drift/proposals', 1, (draw) => ({
     body: { action: draw.pick(['create_subnet', 'delete_subnet', 'tag_subnet']), dry_run: false },
   })),
@@ -96,7 +96,8 @@ export const PROPOSALS: readonly Operation[] = [
     body: { text: draw.vm() },
   })),
   api('POST /proposals/{proposal}/retry', 2, async (draw) => ({
-    path: await proposal(draw, 'failed,expired,rejected'),
+    path: await proposal(draw, 'failed,half_done'),
+    body: { dry_run: false },
   })),
   api('POST /policies', 2, (draw) => ({
     body: draw.pick([

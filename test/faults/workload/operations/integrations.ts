@@ -60,8 +60,12 @@ const update = async (draw: Draw) => ({
 });
 
 export const NETBOX: readonly Operation[] = [
-  other(`POST ${IPAM}/prefixes`, 1, (draw) => ({ body: { prefix: draw.pick(CIDRS) } })),
-  other(`DELETE ${IPAM}/prefixes/{id}`, 0.5, async (draw) => ({ path: await anyOf(draw, 'prefixes') })),
+  other(`POST ${IPAM}/prefixes`, 2, (draw) => ({ body: { prefix: draw.pick(CIDRS), description: 'netbox' } })),
+  other(`DELETE ${IPAM}/prefixes/{id}`, 2, async (draw) => {
+    // Only prefixes that were added through this API can be deleted through it.
+    const isWanted = ({ description }: Json) => description === 'netbox' || draw.chance(0.1);
+    return { path: [(await draw.listed(`${IPAM}/prefixes/`, isWanted))?.id] };
+  }),
   other(`POST ${IPAM}/prefixes/{id}/available-ips`, 3, available('prefixes')),
   other(`POST ${IPAM}/ip-ranges`, 1, (draw) => {
     const network = draw.anyNetwork();

@@ -9,7 +9,7 @@ import type { Operation } from './operation.ts';
 import { PLANS, RENUMBERINGS } from './planning.ts';
 import { HOSTS, VMS } from './vms.ts';
 
-/** Each group of operations, with the shares of the requests from which a seed picks one. */
+/** Each group of operations, with the shares of the requests from which a seed picks one. A group with a favorite gets the largest. */
 const GROUPS: readonly (readonly [readonly Operation[], shares: readonly number[]])[] = [
   [ALLOCATIONS, [100]],
   [VMS, [0, 8, 25]],
@@ -42,7 +42,10 @@ export class Mix {
 
   constructor(random: Random, store: StoreName, favorites?: RegExp) {
     for (const [operations, shares] of groupsOn(store)) {
-      const share = random.pick(shares) / operations.reduce((sum, { weight }) => sum + weight, 0);
+      const hasFavorite = operations.some(({ route }) => favorites?.test(route));
+      const share =
+        (hasFavorite ? Math.max(...shares) : random.pick(shares)) /
+        operations.reduce((sum, { weight }) => sum + weight, 0);
       for (const operation of operations) {
         const emphasis = favorites?.test(operation.route) ? random.pick([6, 15]) : random.pick([0.2, 1, 1, 3]);
         this.#total += share * operation.weight * emphasis;
