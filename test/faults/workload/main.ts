@@ -1,7 +1,6 @@
 import { parseArgs } from 'node:util';
-import { describeEvent, describeExchange, describeFailures, Summary } from './report.ts';
-import { runSeed } from './run.ts';
-import { openSite, STORES } from './site.ts';
+import { STORES } from './site.ts';
+import { runRange } from './suite.ts';
 
 const USAGE = `Usage: node --import tsx test/faults/workload/main.ts ${STORES.join('|')} [--seeds A-B] [--routes] [--trace]
 
@@ -10,19 +9,8 @@ const USAGE = `Usage: node --import tsx test/faults/workload/main.ts ${STORES.jo
   --trace   print the errors that the service logs, every request, and every stored event`;
 
 const { store, first, last, routes, trace } = parseCommandLine();
-const site = await openSite(store);
-const summary = new Summary(store);
 const began = performance.now();
-try {
-  for (let seed = first; seed <= last; seed++) {
-    const outcome = await runSeed(site, seed, trace ? { logLevel: 'error' } : {});
-    summary.add(outcome);
-    if (trace) console.log([...outcome.exchanges.map(describeExchange), ...outcome.log.map(describeEvent)].join('\n'));
-    if (outcome.failures.length > 0) console.log(describeFailures(store, outcome));
-  }
-} finally {
-  await site.close();
-}
+const summary = await runRange(store, { first, last, trace });
 if (routes) console.log(summary.describeRoutes());
 console.log(`${store}, ${Math.round((performance.now() - began) / 1000)} s: ${summary.describe()}`);
 process.exitCode = summary.hasFailures ? 1 : 0;

@@ -76,11 +76,15 @@ export class Summary {
     return [...this.#routes].map(([route, { sent, succeeded }]) => line(sent, succeeded, route)).join('\n');
   }
 
-  describe(): string {
+  describeTotals(): string {
     const { seeds, failed, requests, events } = this.#totals;
+    return `${seeds} seeds, ${failed} failed; ${requests} requests, ${events} events`;
+  }
+
+  describe(): string {
     const routes = this.#routes.size;
     return [
-      `${seeds} seeds, ${failed} failed; ${requests} requests, ${events} events`,
+      this.describeTotals(),
       `${routes - this.neverSucceeded.length} of ${routes} routes succeeded at least once`,
       ...[...this.#seedsByKind].map(
         ([kind, all]) => `${kind}: ${all.size} seeds (${[...all].slice(0, 20).join(', ')})`,
