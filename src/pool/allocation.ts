@@ -12,6 +12,7 @@ const NAMES = [
   'missing_since',
   'host',
   'migrating_to',
+  'epoch',
   'allocated_by',
   'floating',
   'meta',
@@ -67,7 +68,7 @@ export class Allocation implements Owner {
 /** Only the attributes of an object, without undefined ones. */
 export function attributesOf(source: Attributes): Attributes {
   const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
-  const rare = missing_since ?? host ?? source.allocated_by ?? source.floating ?? source.meta;
+  const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
   const others = mac ?? description ?? tags ?? expires_at ?? ttl ?? prefix_length ?? rare;
   if (others === undefined) return hostname === undefined ? NONE : { hostname }; // the common case
   const picked: Record<string, unknown> = {};

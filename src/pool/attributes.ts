@@ -19,6 +19,8 @@ export interface Attributes {
   readonly host?: string;
   /** The hypervisor that takes the VM over, during a live migration. */
   readonly migrating_to?: string;
+  /** Rises with each start and move of the VM, so that a late request of an agent can be recognized. Users never see or set it. */
+  readonly epoch?: number;
   /** The name of the token that allocated it, if that has a quota. */
   readonly allocated_by?: string;
   /** Other VMs may take it over for the same NIC. */

@@ -138,7 +138,8 @@ function reservationRecord(event: ReservationAdded): object {
 
 function allocationRecord(event: IpAllocated, id: string): object {
   const { ip, end_ip, at } = event;
-  const { expires_at, missing_since, allocated_by: _, meta, ...attributes } = attributesOf(event); // an export has no tokens
+  // An export contains neither tokens nor hosts, so it omits what refers to them.
+  const { expires_at, missing_since, allocated_by: _, epoch: __, meta, ...attributes } = attributesOf(event);
   return defined({
     id,
     ...placeOf(event),

@@ -194,7 +194,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const guard = new RealizationGuard({ pool, table, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const { hosts = new HostTable() } = options;
-  const agents = new AgentGuard(pool, hosts);
+  const agents = new AgentGuard({ pool, hosts, store });
   const { heapShare, onCommit, applier, log } = options;
   const gate = new Gate({ store: options.store, reducers, applier, log });
   const transactions = new Transactions({
@@ -257,6 +257,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   const { finder, ...vms } = vmUseCases({ ...renumbering, listing, counters });
+  const hosting = { ...renumbering, ...vms, finder, changes, feed, agents, isShared: store.isShared === true };
   return {
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
@@ -265,7 +266,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility }),
     ...vms,
-    ...hostUseCases({ ...renumbering, ...vms, finder, changes, feed, isShared: store.isShared === true }),
+    ...hostUseCases(hosting),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,

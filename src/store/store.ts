@@ -24,6 +24,8 @@ export interface Store {
   readonly history: History;
   /** Whether other nodes commit to it too, so that the state of this node may be out of date at any time. */
   readonly isShared?: boolean;
+  /** The format that all nodes of a cluster understand; see {@link ./replicated/format.ts}. Absent: there are no other nodes. */
+  readonly sharedFormat?: number;
   /** Where the receiver of a delivery may put off applying it. Absent: the store needs the state to follow every delivery at once. */
   readonly backlog?: Backlog;
   /**

@@ -19,7 +19,7 @@ import {
 import { Tally } from './tally.ts';
 import type { VmIndex } from './vm-index.ts';
 
-const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missing_since'] satisfies Fact[];
+const NUMBERS: readonly string[] = ['expires_at', 'ttl', 'prefix_length', 'missing_since', 'epoch'] satisfies Fact[];
 const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
 
 /**

@@ -20,6 +20,7 @@ export const FACTS = [
   'allocated_by',
   'floating',
   'meta',
+  'epoch',
 ] as const;
 export type Fact = (typeof FACTS)[number];
 

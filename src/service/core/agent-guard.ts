@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import type { Allocation } from '../../pool/allocation.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type {
   Attributes,
@@ -13,9 +14,19 @@ import type {
 import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
+import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Assurances } from './decision.ts';
 import { decideHold, type HeldAddress, heldIn, holdOf, reservationAt } from './held-addresses.ts';
+
+/** The first format of a cluster's log that has epochs. */
+const EPOCH_FORMAT = 7;
+
+export interface AgentGuardOptions {
+  readonly pool: AddressSpace;
+  readonly hosts: HostTable;
+  readonly store: Pick<Store, 'sharedFormat'>;
+}
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
@@ -24,10 +35,23 @@ import { decideHold, type HeldAddress, heldIn, holdOf, reservationAt } from './h
 export class AgentGuard {
   readonly #pool: AddressSpace;
   readonly #hosts: HostTable;
+  readonly #store: AgentGuardOptions['store'];
 
-  constructor(pool: AddressSpace, hosts: HostTable) {
+  constructor({ pool, hosts, store }: AgentGuardOptions) {
     this.#pool = pool;
     this.#hosts = hosts;
+    this.#store = store;
+  }
+
+  /** Whether the store can keep epochs. It cannot while a cluster has a node of an earlier release, which would drop them. */
+  get hasEpochs(): boolean {
+    return (this.#store.sharedFormat ?? Infinity) >= EPOCH_FORMAT;
+  }
+
+  /** Whether the address would be held if it were released or if it expired. */
+  protects(network: Network, { size, vm_id, attributes }: Allocation): boolean {
+    if (size > 1n || vm_id === '' || attributes.expires_at !== undefined) return false;
+    return this.#serving(network, attributes).length > 0;
   }
 
   /**

@@ -11,8 +11,9 @@ import type { Document } from './engine.ts';
  *   4  the same; events of providers and of what they report, and of drift
  *   5  the same; events of proposals, their policies, and their calls
  *   6  the same; events of hosts
+ *   7  the same; allocations may have `epoch`, and a hold may lie inside the reservation of a user
  */
-export const FORMAT = 6;
+export const FORMAT = 7;
 
 /** The value of the document that begins a segment. @param word of the process that put it */
 export function segmentText(word: string, format: number): string {

@@ -99,6 +99,10 @@ export class LogStore implements ReplicatedStore {
     return this.#follower.position;
   }
 
+  get sharedFormat(): number {
+    return this.#replica.format;
+  }
+
   get replicas(): ReplicatedStore['replicas'] {
     return this.#consistency.replicas;
   }
