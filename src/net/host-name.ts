@@ -22,6 +22,11 @@ export function dnsName(text = ''): string | undefined {
   return isHostName(name) ? name : undefined;
 }
 
+/** Whether a name is a domain, or lies below it. Both must be in the form of {@link dnsName}. */
+export function isInDomain(name: string, domain: string): boolean {
+  return `.${name}`.endsWith(`.${domain}`);
+}
+
 /**
  * The name that DNS serves for a host name, if any. A name stays in the domain of its network, and out of the other domains inside
  * that one. Without a domain it must be a single label, or it could replace any name on the internet.

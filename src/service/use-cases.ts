@@ -200,7 +200,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const transactions = new Transactions({
     pool,
     visibility,
-    checks: new DecisionChecks({ pool, visibility, quotas, mirror, guard, agents, heapShare }),
+    checks: new DecisionChecks({ pool, visibility, tenants: tokens.tenants, quotas, mirror, guard, agents, heapShare }),
     gate,
     store,
     clock,

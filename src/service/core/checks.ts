@@ -1,3 +1,4 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { AgentGuard } from './agent-guard.ts';
@@ -6,7 +7,9 @@ import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
 import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
+import { refuseForeignDomains } from './tenant-domains.ts';
 import type { Visibility } from './visibility.ts';
+import { refuseForeignVms } from './vm-ownership.ts';
 
 /** Checks the changes of networks that have a subnet at a provider. */
 export interface NetworkGuard {
@@ -17,6 +20,7 @@ export interface NetworkGuard {
 export interface DecisionChecksOptions {
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
+  readonly tenants: TenantTable;
   readonly quotas: Quotas;
   readonly mirror: RenumberingMirror;
   readonly guard: NetworkGuard;
@@ -44,6 +48,8 @@ export class DecisionChecks {
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;
     const { pool, guard, mirror, agents, visibility, quotas, heapShare } = this.#options;
+    refuseForeignVms(this.#options, scope, decided);
+    refuseForeignDomains(this.#options, scope, decided.events);
     const decision = guard.permit(scope, decided);
     let events = mirror.withMirroredEvents(scope, decision.events, origin);
     events = agents.protect(events, origin, decision.assurances);

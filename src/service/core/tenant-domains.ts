@@ -1,0 +1,51 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { PoolError } from '../../errors.ts';
+import { dnsName, isInDomain } from '../../net/host-name.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+import { isLimited, type Scope } from './scope.ts';
+
+export interface TenantDomainsOptions {
+  readonly pool: AddressSpace;
+  readonly tenants: TenantTable;
+}
+
+/**
+ * Keeps a limited caller from choosing a domain that overlaps one of another tenant. One DNS server serves one VRF, so only the
+ * networks of that VRF matter. Those without a tenant count as one tenant.
+ *
+ * @throws PoolError `forbidden`
+ */
+export function refuseForeignDomains(options: TenantDomainsOptions, scope: Scope, events: readonly PoolEvent[]): void {
+  if (!isLimited(scope)) return;
+  for (const event of events) {
+    if (event.type === 'network_added' || event.type === 'network_updated')
+      refuseOverlap(options, event.network, event.vrf, event.meta?.domain);
+    if (event.type === 'networks_reshaped')
+      for (const { meta } of event.parts)
+        refuseOverlap(options, event.network, event.to_vrf ?? event.vrf, meta?.domain);
+  }
+}
+
+function refuseOverlap({ pool, tenants }: TenantDomainsOptions, id: string, vrf = DEFAULT_VRF, text?: string): void {
+  const domain = dnsName(text);
+  if (domain === undefined || tenants.ownerOf(vrf) !== undefined) return;
+  const tenant = tenants.nameOf({ id, vrf });
+  const own = new Set<string>();
+  const foreign = new Set<string>();
+  // eslint-disable-next-line ippool/no-unfiltered-vrf -- a domain must not overlap those of hidden networks either
+  for (const network of pool.inVrf(vrf)) {
+    const each = dnsName(network.settings.meta?.domain);
+    if (each !== undefined) (tenants.nameOf(network) === tenant ? own : foreign).add(each);
+  }
+  // A domain that the tenant already has changes nobody's names, even if it overlaps.
+  if (own.has(domain)) return;
+  // Nor does a subdomain of its own part of another tenant's domain.
+  const isInOwnPartOf = (other: string) =>
+    [...own].some((each) => each !== other && isInDomain(each, other) && isInDomain(domain, each));
+  const overlaps = (other: string) => isInDomain(other, domain) || (isInDomain(domain, other) && !isInOwnPartOf(other));
+  if (![...foreign].some(overlaps)) return;
+  const message = `The domain ${domain} is equal to, inside, or above a domain of another tenant in the VRF ${vrf}: choose another, or ask an admin to set it`;
+  throw new PoolError('forbidden', message, { field: 'domain' });
+}

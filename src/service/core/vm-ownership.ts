@@ -1,0 +1,51 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Decision } from './decision.ts';
+import type { Scope } from './scope.ts';
+import type { Visibility } from './visibility.ts';
+
+export interface VmOwnershipOptions {
+  readonly pool: AddressSpace;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+}
+
+/**
+ * A host counts as having a VM once it has one of the VM's addresses. Its token may therefore give an address only to a new VM, or
+ * to one that is already on that host.
+ *
+ * @throws PoolError `host_mismatch`
+ */
+export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, decision: Decision<unknown>): void {
+  const { host } = scope;
+  // Only the routes of agents give assurances. They have their own test, which lets a host take over a VM whose MAC it knows.
+  if (host === undefined || decision.assurances) return;
+  for (const event of decision.events) {
+    if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
+    const existing = allocationsOf(options, scope, event);
+    if (existing.length === 0 || existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
+    const text =
+      `This VM has addresses, but none on the host ${host}: its current host must hand it over first, ` +
+      'or a token that is not limited to a host must assign it';
+    throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+  }
+}
+
+/** The allocations that the VM of an event already has. Networks that the scope cannot see are left out, so that it learns nothing of them. */
+function allocationsOf(
+  { pool, visibility, tenants }: VmOwnershipOptions,
+  scope: Scope,
+  event: IpAllocated | IpAdopted,
+) {
+  const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
+  const tenant = tenants.nameOf({ id, vrf });
+  return pool.ofVm(vm_id).filter(({ network, allocation }) => {
+    // The same ID in another VRF, or in a network of another tenant, may be another VM.
+    if (network.vrf !== vrf || tenants.nameOf(network) !== tenant) return false;
+    return visibility.canSee(scope, network) && (allocation.attributes.expires_at ?? Infinity) > at;
+  });
+}
