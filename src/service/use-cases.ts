@@ -264,7 +264,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     listing,
     addressList: new AddressList({ transactions }),
     search: new SearchService({ pool, transactions, visibility }),
-    vms: new VmAddresses({ pool, transactions, visibility }),
+    vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
     ...vms,
     ...hostUseCases(hosting),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),

@@ -1,5 +1,6 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
-import { decideHostRelease } from '../../pool/decide/host.ts';
+import { decideHostRelease, isOnHost } from '../../pool/decide/host.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { notFoundError } from './allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
@@ -12,6 +13,16 @@ interface VmAddressesOptions {
   readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+}
+
+interface VmRelease {
+  readonly vmId: string;
+  readonly vrf?: string | undefined;
+  /** Release nothing if this is no longer an address of the VM. */
+  readonly ip?: string | undefined;
+  /** Release nothing if the VM runs on another host. */
+  readonly host?: string | undefined;
 }
 
 /** The use cases for all addresses of a VM, in every network and for every NIC. */
@@ -19,8 +30,10 @@ export class VmAddresses {
   readonly #pool: AddressSpace;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #tenants: TenantTable;
 
-  constructor({ pool, transactions, visibility }: VmAddressesOptions) {
+  constructor({ pool, transactions, visibility, tenants }: VmAddressesOptions) {
+    this.#tenants = tenants;
     this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;
@@ -38,28 +51,18 @@ export class VmAddresses {
   /**
    * Releases all allocations of a VM, or none.
    *
-   * @param ip releases nothing if this is no address of the VM any more
-   * @param host releases nothing if the VM runs on another host
-   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `storage_full`, `store_unavailable`
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
    */
-  async release(
-    scope: Scope,
-    {
-      vmId,
-      vrf,
-      ip,
-      host = scope.host,
-    }: { vmId: string; vrf?: string | undefined; ip?: string | undefined; host?: string | undefined },
-  ): Promise<LocatedAllocation[]> {
+  async release(scope: Scope, { vmId, vrf, ip, host = scope.host }: VmRelease): Promise<LocatedAllocation[]> {
     const affected = () => {
-      const found = this.of(scope, vmId, vrf);
+      const found = this.#ofOneVm(this.of(scope, vmId, vrf), { vmId, ip, host });
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };
     const { found, refusal } = await this.#transactions.commit(scope, affected, (origin, _earmark, { found }) => {
       if (found.length === 0) throw notFoundError({ vm_id: vmId });
       const has = found.map(({ network, allocation }) => network.ipAt(allocation.offset));
-      if (ip !== undefined && !found.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset)) {
+      if (ip !== undefined && !hasAddress(found, ip)) {
         const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip}`;
         throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
       }
@@ -71,4 +74,42 @@ export class VmAddresses {
     if (refusal) throw refusal;
     return found;
   }
+
+  /**
+   * Tenants choose IDs independently, so the allocations of one ID may belong to several VMs. The address and the host of a release
+   * say which one it means.
+   *
+   * @throws PoolError `ambiguous_vrf` if they do not
+   */
+  #ofOneVm(all: LocatedAllocation[], { vmId, ip, host }: VmRelease): LocatedAllocation[] {
+    const tenantOf = ({ network }: LocatedAllocation) => this.#tenants.nameOf(network);
+    const tenants = [...new Set(all.map(tenantOf))];
+    // An outdated address makes the release fail, whichever VM it means.
+    if (tenants.length < 2 || (ip !== undefined && !hasAddress(all, ip))) return all;
+    const of = (tenant: string | undefined) => all.filter((located) => tenantOf(located) === tenant);
+    const addressed = tenants.filter((tenant) => ip === undefined || hasAddress(of(tenant), ip));
+    const local = tenants.filter((tenant) =>
+      of(tenant).some(({ allocation }) => host !== undefined && isOnHost(allocation.attributes, host)),
+    );
+    const matching = addressed.filter((tenant) => local.includes(tenant));
+    // A tenant's VM may also have a NIC in a network that belongs to no tenant.
+    if (matching.length > 0 && local.length === 2 && local.includes(undefined)) return local.flatMap(of);
+    const candidates = matching.length > 0 ? matching : addressed;
+    const found = candidates.flatMap(of);
+    // If no candidate is on the host and one is on another, the release fails, too.
+    const isElsewhere =
+      host !== undefined &&
+      matching.length === 0 &&
+      found.some(({ allocation }) => allocation.attributes.host !== undefined);
+    if (candidates.length === 1 || isElsewhere) return found;
+    const networks = [...new Set(found.map(({ network }) => network.cidrText))];
+    const text =
+      `Nothing was released: ${vmId} may be several VMs, because the networks ${networks.join(', ')} do not belong to the same tenant. ` +
+      'Set ip to an address of the VM, name one network, or use a token that is limited to its tenant';
+    throw new PoolError('ambiguous_vrf', text, { field: 'vm_id', vm_id: vmId, networks });
+  }
+}
+
+function hasAddress(all: readonly LocatedAllocation[], ip: string): boolean {
+  return all.some(({ network, allocation }) => network.offsetOf(ip) === allocation.offset);
 }
