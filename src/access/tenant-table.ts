@@ -10,6 +10,11 @@ export interface InNetwork {
   readonly at?: number | undefined;
 }
 
+/** Whether an event may change which tenant has a network. */
+export function isTenantEvent({ type }: { readonly type: string }): boolean {
+  return type === 'tenant_set' || type === 'tenant_removed';
+}
+
 /**
  * All tenants. A tenant has whole VRFs, and in VRFs without an owner the networks that are delegated to it. Nothing follows from
  * where a network lies.

@@ -193,7 +193,13 @@ async function build(
   const reach = providerAccess(config, observed, spans, time);
   const dnsmasq =
     config.dnsmasq &&
-    (await (await import('./dnsmasq-sync.ts')).openDnsmasqSync(config.dnsmasq, pool, states.plans.renumberings, log));
+    (await (
+      await import('./dnsmasq-sync.ts')
+    ).openDnsmasqSync(
+      config.dnsmasq,
+      { pool, renumberings: states.plans.renumberings, tenants: states.tokens.tenants },
+      log,
+    ));
   const cases = useCases({
     pool,
     ...states,

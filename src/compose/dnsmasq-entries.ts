@@ -1,3 +1,4 @@
+import { isTenantEvent, type TenantTable } from '../access/tenant-table.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
@@ -17,6 +18,7 @@ const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated
 export interface DnsmasqEntriesOptions {
   readonly pool: AddressSpace;
   readonly renumberings: RenumberingTable;
+  readonly tenants: TenantTable;
   readonly vrf: string;
 }
 
@@ -59,7 +61,7 @@ export class DnsmasqEntries {
     for (const event of events) {
       if (this.#needsRebuild) break;
       if (ADDRESS_EVENTS.has(event.type)) this.#pending.push(event as AddressEvent);
-      else this.#needsRebuild = networkIdsOf(event).length > 0;
+      else this.#needsRebuild = networkIdsOf(event).length > 0 || isTenantEvent(event);
     }
     return this.#needsRebuild || this.#pending.length > 0;
   }
@@ -78,12 +80,12 @@ export class DnsmasqEntries {
   }
 
   #rebuild(): void {
-    const { pool, vrf, renumberings } = this.#options;
+    const { pool, vrf, renumberings, tenants } = this.#options;
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf).filter((network) => this.#isToServe(network));
     this.#sharedMacs.clear();
     this.#served = new ServedNetworks(networks, renumberings);
-    this.#subnets = new Map(networks.map((network) => [network, subnetOf(network)]));
+    this.#subnets = new Map(networks.map((network) => [network, subnetOf(network, tenants.nameOf(network))]));
     const entries = networks.flatMap((network) =>
       [...network.allocations()].flatMap((allocation) => this.#entryOf(network, allocation) ?? []),
     );
@@ -133,7 +135,7 @@ export class DnsmasqEntries {
   }
 }
 
-function subnetOf({ cidr, gatewayText, settings }: Network): Subnet {
+function subnetOf({ cidr, gatewayText, settings }: Network, realm: string | undefined): Subnet {
   const { dns_servers, domain, mtu, routes } = settings.meta ?? {};
-  return { cidr, gateway: gatewayText, dnsServers: dns_servers, domain, mtu, routes };
+  return { cidr, gateway: gatewayText, dnsServers: dns_servers, domain, realm, mtu, routes };
 }

@@ -1,8 +1,6 @@
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
-import type { RenumberingTable } from '../plan/renumbering/table.ts';
-import type { AddressSpace } from '../pool/address-space.ts';
 import { isLimited, type Scope } from '../service/core/scope.ts';
 import type { Delivered } from '../store/delivered.ts';
 import { DnsmasqEntries, type DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
@@ -22,11 +20,10 @@ type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'sync' | 'repair' | 'close'>
 /** @throws PoolError as {@link Dnsmasq.open} */
 export async function openDnsmasqSync(
   { dir, vrf }: DnsmasqSettings,
-  pool: AddressSpace,
-  renumberings: RenumberingTable,
+  state: Omit<DnsmasqEntriesOptions, 'vrf'>,
   log: Log,
 ): Promise<DnsmasqSync> {
-  return new DnsmasqSync(await Dnsmasq.open(dir), { pool, renumberings, vrf }, log);
+  return new DnsmasqSync(await Dnsmasq.open(dir), { ...state, vrf }, log);
 }
 
 /** Keeps dnsmasq in step with the pool, for `serve --dnsmasq`. */

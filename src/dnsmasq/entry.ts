@@ -1,4 +1,5 @@
 import type { Cidr } from '../net/cidr.ts';
+import type { NameSpace } from '../net/host-name.ts';
 
 /** Where a dnsmasq that another program configures, such as libvirt, has its own files. Undefined: in our folder. */
 export interface OwnFiles {
@@ -7,12 +8,11 @@ export interface OwnFiles {
 }
 
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */
-export interface Subnet {
+export interface Subnet extends NameSpace {
   readonly cidr: Cidr;
   readonly gateway?: string | undefined;
   /** None: dnsmasq announces itself. */
   readonly dnsServers?: readonly string[] | undefined;
-  readonly domain?: string | undefined;
   readonly mtu?: number | undefined;
   readonly routes?: readonly { readonly to: string; readonly via: string }[] | undefined;
 }

@@ -3,10 +3,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unwritableText } from '../host/folder.ts';
 import { parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
+import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
-import { configText, dhcpLine, domainsOf, hostsLine, macIn, optionLines } from './format.ts';
+import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+import { type NameClaim, NameClaims } from './name-claims.ts';
 
 /** A change of the files that dnsmasq must follow. */
 export interface Change {
@@ -41,7 +43,9 @@ export class Files {
   readonly #hosts: Folder;
   readonly #options: Folder;
   #subnets: readonly Subnet[] = [];
-  #domains = new Set<string>();
+  #domains = new Domains();
+  #hasSeveralRealms = false;
+  readonly #claims = new NameClaims();
   #entries = new Map<string, Entry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
@@ -76,7 +80,8 @@ export class Files {
   /** Replaces everything. @param subnets must not overlap */
   replace(subnets: readonly Subnet[], entries: readonly Entry[]): void {
     this.#subnets = subnets;
-    this.#domains = domainsOf(subnets);
+    this.#domains = new Domains(subnets);
+    this.#hasSeveralRealms = new Set(subnets.map(({ realm }) => realm)).size > 1;
     this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
     this.#isAllDirty = true;
   }
@@ -123,14 +128,19 @@ export class Files {
       this.#writeSubnets(onChange);
       for (const block of this.#hosts.keys) blocks.set(block, []);
     }
-    for (const [index, ip] of [...this.#dirty].entries()) {
-      this.#dirty.delete(ip);
-      edits.push(...this.#dhcpEdit(ip, onChange));
+    const addToBlock = (ip: string) => {
       const block = blockOf(ip);
       if (blocks.has(block)) blocks.get(block)?.push(ip);
       else blocks.set(block, [ip]);
+    };
+    for (const [index, ip] of [...this.#dirty].entries()) {
+      this.#dirty.delete(ip);
+      edits.push(...this.#dhcpEdit(ip, onChange));
+      this.#claims.set(ip, this.#claimOf(ip));
+      addToBlock(ip);
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
+    this.#claims.settle((ip, name) => this.#hostsLines(blockOf(ip)).includes(`${ip} ${name}\n`)).forEach(addToBlock);
     for (const [index, [block, ips]] of [...blocks].entries()) {
       edits.push(...this.#hostsEdit(block, ips, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
@@ -156,7 +166,7 @@ export class Files {
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
       if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
-    for (const ip of [...this.#dhcp.keys, ...this.#entries.keys()]) this.#dirty.add(ip);
+    for (const ip of [...this.#dhcp.keys, ...this.#claims.addresses, ...this.#entries.keys()]) this.#dirty.add(ip);
     this.#isAllDirty = false;
   }
 
@@ -168,14 +178,26 @@ export class Files {
     return [{ folder: this.#dhcp, key: ip, text }];
   }
 
+  /** Undefined with a single tenant, which cannot lose a name, so that its names cost no memory. */
+  #claimOf(ip: string): NameClaim | undefined {
+    const entry = this.#hasSeveralRealms ? this.#entries.get(ip) : undefined;
+    const name = entry && this.#domains.qualify(entry.name, entry.subnet);
+    return name === undefined ? undefined : { name, realm: entry?.subnet.realm };
+  }
+
+  #hostsLines(block: string): string[] {
+    return this.#hosts.get(block)?.match(/.*\n/g) ?? [];
+  }
+
   /** @param ips the addresses of the block that may be missing from its file */
   #hostsEdit(block: string, ips: readonly string[], onChange: (change: Change) => void): Edit[] {
-    const formerLines = this.#hosts.get(block)?.match(/.*\n/g) ?? [];
-    const former = new Map(formerLines.map((line) => [line.split(' ', 1).join(), line]));
+    const former = new Map(this.#hostsLines(block).map((line) => [line.split(' ', 1).join(), line]));
     const all = [...new Set([...former.keys(), ...ips])].sort();
     const lines = all.map((ip) => {
-      const entry = this.#entries.get(ip);
-      return entry && blockOf(ip) === block ? hostsLine(entry, this.#domains) : undefined;
+      const entry = blockOf(ip) === block ? this.#entries.get(ip) : undefined;
+      // An entry that has changed during this write has no claim yet. It keeps its line until the next write decides.
+      if (this.#hasSeveralRealms && (this.#isAllDirty || this.#dirty.has(ip))) return former.get(ip);
+      return entry && !this.#claims.isRefused(ip) ? hostsLine(entry, this.#domains) : undefined;
     });
     const text = lines.join('') || undefined;
     if (text === this.#hosts.get(block)) return [];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
-import { dnsName, qualifiedName } from '../net/host-name.ts';
+import { dnsName, type Domains } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
@@ -27,15 +27,10 @@ export function macIn(line = ''): string | undefined {
   return parseMac(line.split(',', 1)[0] ?? '');
 }
 
-/** A line for `hostsdir`; undefined for an entry without a valid name. @param domains from {@link domainsOf} */
-export function hostsLine({ ip, subnet, name }: Entry, domains: ReadonlySet<string>): string | undefined {
-  const full = qualifiedName(name, subnet.domain, domains);
+/** A line for `hostsdir`; undefined for an entry without a valid name. */
+export function hostsLine({ ip, subnet, name }: Entry, domains: Domains): string | undefined {
+  const full = domains.qualify(name, subnet);
   return full === undefined ? undefined : `${ip} ${full}\n`;
-}
-
-/** The valid domains of some subnets. */
-export function domainsOf(subnets: readonly Subnet[]): Set<string> {
-  return new Set(subnets.flatMap(({ domain }) => dnsName(domain) ?? []));
 }
 
 /** The lines of a subnet for `dhcp-optsdir`. */

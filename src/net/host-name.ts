@@ -27,23 +27,42 @@ export function isInDomain(name: string, domain: string): boolean {
   return `.${name}`.endsWith(`.${domain}`);
 }
 
-/**
- * The name that DNS serves for a host name, if any. A name stays in the domain of its network, and out of the other domains inside
- * that one. Without a domain it must be a single label, or it could replace any name on the internet.
- *
- * @param domains of all served networks, in the form of {@link dnsName}
- */
-export function qualifiedName(
-  hostName: string | undefined,
-  networkDomain: string | undefined,
-  domains: ReadonlySet<string>,
-): string | undefined {
-  const host = dnsName(hostName);
-  const domain = dnsName(networkDomain);
-  if (host === undefined || (domain === undefined && host.includes('.'))) return undefined;
-  const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
-  if (full === undefined || full === 'localhost') return undefined;
-  const suffixes = full.split('.').map((_, index, labels) => labels.slice(index).join('.'));
-  const closest = suffixes.find((suffix) => suffix === domain || domains.has(suffix));
-  return closest === domain ? full : undefined;
+/** Where a network's host names belong. */
+export interface NameSpace {
+  readonly domain?: string | undefined;
+  /** The same text for all networks of one tenant; undefined for those without a tenant. */
+  readonly realm?: string | undefined;
+}
+
+/** The domains of the networks that one DNS server serves. */
+export class Domains {
+  /** The realms that use each valid domain, in the form of {@link dnsName}. */
+  readonly #realms = new Map<string, Set<string | undefined>>();
+
+  constructor(networks: readonly NameSpace[] = []) {
+    for (const { domain: text, realm } of networks) {
+      const domain = dnsName(text);
+      if (domain !== undefined) this.#realms.set(domain, new Set(this.#realms.get(domain)).add(realm));
+    }
+  }
+
+  get all(): Iterable<string> {
+    return this.#realms.keys();
+  }
+
+  /**
+   * The name that DNS serves for a host name, if any. A name stays in the domain of its network, and out of the other domains inside
+   * that one. Without a domain it must be a single label, or it could replace any name on the internet.
+   */
+  qualify(hostName: string | undefined, network: NameSpace): string | undefined {
+    const host = dnsName(hostName);
+    const domain = dnsName(network.domain);
+    if (host === undefined || (domain === undefined && host.includes('.'))) return undefined;
+    const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
+    // Another tenant's domain covers only the names below it, so that it cannot displace a host of the same name.
+    if (full === undefined || full === 'localhost' || this.#realms.get(full)?.has(network.realm)) return undefined;
+    const parents = full.split('.').map((_, index, labels) => labels.slice(index + 1).join('.'));
+    const closest = parents.find((parent) => parent === domain || this.#realms.has(parent));
+    return closest === domain ? full : undefined;
+  }
 }

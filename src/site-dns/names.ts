@@ -1,5 +1,6 @@
+import { isTenantEvent } from '../access/tenant-table.ts';
 import { type Address, parseAddress } from '../net/address.ts';
-import { dnsName, qualifiedName } from '../net/host-name.ts';
+import { Domains, isInDomain, type NameSpace } from '../net/host-name.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -34,7 +35,7 @@ export class Names {
   /** The longest name first, so that a subzone takes precedence. */
   readonly #zones: NamesOptions['zones'];
   readonly #byAddress = new Map<string, string>();
-  #domains: ReadonlySet<string> = new Set();
+  #domains = new Domains();
   #served: ServedNetworks;
   #events: AddressEvent[] = [];
   #needsScan = true;
@@ -49,7 +50,7 @@ export class Names {
   /** Remembers events that have been applied. This is all that a commit pays. */
   note(events: readonly DomainEvent[]): void {
     for (const event of events) {
-      if (!ADDRESS_EVENTS.has(event.type)) this.#needsScan ||= networkIdsOf(event).length > 0;
+      if (!ADDRESS_EVENTS.has(event.type)) this.#needsScan ||= networkIdsOf(event).length > 0 || isTenantEvent(event);
       else if (((event as AddressEvent).vrf ?? DEFAULT_VRF) === this.#options.vrf)
         this.#events.push(event as AddressEvent);
     }
@@ -83,8 +84,8 @@ export class Names {
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf);
     const named = networks.filter((network) => domainOf(network) !== undefined);
-    this.#domains = new Set(named.flatMap((network) => dnsName(domainOf(network)) ?? []));
-    for (const domain of this.#domains) this.#claim(domain);
+    this.#domains = new Domains(named.map((network) => this.#nameSpaceOf(network)));
+    for (const domain of this.#domains.all) this.#claim(domain);
     for (const { cidr } of named)
       this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
     // It looks up only the partners of a renumbering, and does so for every address.
@@ -128,7 +129,7 @@ export class Names {
 
   /** Claims the zones that can have names in a domain. */
   #claim(domain: string): void {
-    for (const zone of this.#zones) if (isWithin(domain, zone.name) || isWithin(zone.name, domain)) zone.claim();
+    for (const zone of this.#zones) if (isInDomain(domain, zone.name) || isInDomain(zone.name, domain)) zone.claim();
   }
 
   #networkAt(ip: string): Network | undefined {
@@ -140,19 +141,18 @@ export class Names {
     const network = this.#networkAt(ip);
     const offset = network?.offsetOf(ip);
     const allocation = offset === undefined ? undefined : network?.byOffset(offset);
-    const domain = network && domainOf(network);
-    if (!network || !allocation || domain === undefined) return undefined;
-    const name = qualifiedName(this.#served.addressOf(network, allocation)?.name, domain, this.#domains);
+    if (!network || !allocation || domainOf(network) === undefined) return undefined;
+    const name = this.#domains.qualify(this.#served.addressOf(network, allocation)?.name, this.#nameSpaceOf(network));
     return name?.includes('.') ? name : undefined;
   }
 
-  #zoneOf(name: string): NamesOptions['zones'][number] | undefined {
-    return this.#zones.find((zone) => isWithin(name, zone.name));
+  #nameSpaceOf(network: Network): NameSpace {
+    return { domain: domainOf(network), realm: this.#options.tenants.nameOf(network) };
   }
-}
 
-function isWithin(name: string, domain: string): boolean {
-  return `.${name}`.endsWith(`.${domain}`);
+  #zoneOf(name: string): NamesOptions['zones'][number] | undefined {
+    return this.#zones.find((zone) => isInDomain(name, zone.name));
+  }
 }
 
 function domainOf({ settings }: Network): string | undefined {

@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { TenantTable } from '../../src/access/tenant-table.ts';
 import { openDnsmasqSync } from '../../src/compose/dnsmasq-sync.ts';
 import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
@@ -31,9 +32,14 @@ const address = (type: 'ip_allocated' | 'ip_updated' | 'ip_released', ip: string
 async function open(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-dnsmasq-'));
   const pool = new AddressSpace();
+  const tenants = new TenantTable();
   const warnings: unknown[] = [];
   const log = { info: () => undefined, warn: (text: unknown) => void warnings.push(text) };
-  const sync = await openDnsmasqSync({ dir, vrf: 'default' }, pool, new RenumberingTable(), log);
+  const sync = await openDnsmasqSync(
+    { dir, vrf: 'default' },
+    { pool, renumberings: new RenumberingTable(), tenants },
+    log,
+  );
   t.after(async () => {
     await sync.close();
     rmSync(dir, { recursive: true });
@@ -50,7 +56,18 @@ async function open(t: TestContext) {
     await sync.served(REQUEST);
     return readdirSync(join(dir, 'dhcp')).map((name) => readFileSync(join(dir, 'dhcp', name), 'utf8').trim());
   };
-  return { dir, sync, warnings, commit };
+  const delegate = (name: string, network: string) => {
+    const event = { type: 'tenant_set', name, vrfs: [], networks: [[network, 0]], ...ORIGIN } as const;
+    tenants.apply(event);
+    sync.add({ position: '1', source: 'own', events: [event] });
+  };
+  /** As `commit`, but returns the lines of the hosts files. */
+  const names = async (...events: PoolEvent[]) => {
+    await commit(...events);
+    const texts = readdirSync(join(dir, 'hosts')).map((name) => readFileSync(join(dir, 'hosts', name), 'utf8'));
+    return texts.join('').split('\n').filter(Boolean).sort();
+  };
+  return { dir, sync, warnings, commit, delegate, names };
 }
 
 describe('DnsmasqSync', () => {
@@ -58,6 +75,41 @@ describe('DnsmasqSync', () => {
     const { dir, sync } = await open(t);
     await sync.served(REQUEST);
     assert.deepEqual(readdirSync(dir), []);
+  });
+
+  for (const domain of ['vm.test', undefined]) {
+    it(`leaves a name with the tenant that has it, in ${domain ?? 'networks without a domain'}`, async (t) => {
+      const { sync, delegate, names } = await open(t);
+      await sync.start();
+      const web = domain === undefined ? 'web' : `web.${domain}`;
+      const named = (type: 'ip_allocated' | 'ip_updated' | 'ip_released', network: string, ip: string) =>
+        address(type, ip, { network, vm_id: ip, hostname: 'web' });
+      const meta = { domain };
+      await names(added('old', '10.1.0.0/24', { meta }), added('new', '10.2.0.0/24', { meta }));
+      delegate('b', 'old');
+      await names(address('ip_allocated', '10.1.0.2', { network: 'old', vm_id: '10.1.0.2' }));
+      const both = [`10.2.0.2 ${web}`, `10.2.0.3 ${web}`];
+      await names(named('ip_allocated', 'new', '10.2.0.2'), named('ip_allocated', 'new', '10.2.0.3'));
+      assert.deepEqual(await names(named('ip_updated', 'old', '10.1.0.2')), both);
+      assert.deepEqual(await names(added('more', '10.3.0.0/24')), both, 'after all entries were replaced');
+      assert.deepEqual(await names(named('ip_released', 'new', '10.2.0.2')), both.slice(1));
+      assert.deepEqual(await names(named('ip_released', 'new', '10.2.0.3')), [`10.1.0.2 ${web}`]);
+    });
+  }
+
+  it("keeps a name that is another tenant's domain, and serves no name below that domain for others", async (t) => {
+    const { sync, delegate, names } = await open(t);
+    await sync.start();
+    const before = await names(
+      added('outer', '10.1.0.0/24', { meta: { domain: 'vm.test' } }),
+      added('inner', '10.2.0.0/24', { meta: { domain: 'web.vm.test' } }),
+      address('ip_allocated', '10.1.0.2', { network: 'outer', vm_id: 'a', hostname: 'web' }),
+      address('ip_allocated', '10.1.0.3', { network: 'outer', vm_id: 'b', hostname: 'db.web.vm.test' }),
+      address('ip_allocated', '10.2.0.2', { network: 'inner', vm_id: 'c', hostname: 'db' }),
+    );
+    assert.deepEqual(before, ['10.2.0.2 db.web.vm.test']);
+    delegate('b', 'inner');
+    assert.deepEqual(await names(), ['10.1.0.2 web.vm.test', '10.2.0.2 db.web.vm.test']);
   });
 
   it('serves the MAC of one VM its oldest address, and the next one when that is gone', async (t) => {

@@ -199,6 +199,19 @@ describe('SiteDns', () => {
     assert.deepEqual([state.changes, dns.status.zones[0]?.problems], [['-10.1.0.6', '+10.0.0.1'], []]);
   });
 
+  it("keeps a name that is another tenant's domain, and adds no name below that domain for others", async () => {
+    const { dns, state, apply, tenants } = setUp();
+    apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm1.vm.test' }));
+    apply(allocated(1), { ...allocated(2), hostname: 'db.vm1.vm.test' } as PoolEvent);
+    await dns.sync();
+    assert.deepEqual(state.sent, []);
+    const event = { type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON } as const;
+    tenants.apply(event);
+    dns.add({ events: [event], position: '', source: 'live' });
+    await dns.sync();
+    assert.deepEqual(state.sent, ['+vm1.vm.test']);
+  });
+
   it('sends the last changes when it is closed', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();

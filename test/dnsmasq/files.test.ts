@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import type { Entry, Subnet } from '../../src/dnsmasq/entry.ts';
+import { Files } from '../../src/dnsmasq/files.ts';
+import { parseCidr } from '../../src/net/cidr.ts';
+
+const subnetOf = (cidr: string, realm: string): Subnet => ({ cidr: parseCidr(cidr) ?? assert.fail(cidr), realm });
+const [A, B] = [subnetOf('10.1.0.0/24', 'a'), subnetOf('10.2.0.0/24', 'b')];
+const WEB_OF_A: Entry = { ip: '10.1.0.2', subnet: A, name: 'web' };
+const WEB_OF_B: Entry = { ip: '10.2.0.2', subnet: B, name: 'web' };
+
+function setUp(t: TestContext) {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  const open = (entries: readonly Entry[]) => {
+    const files = new Files(dir, {});
+    files.replace([A, B], entries);
+    return files;
+  };
+  /** Writes the files, and returns the text of all names. */
+  const write = async (files: Files, onChange = () => undefined) => {
+    await files.write(onChange, () => 0);
+    const names = readdirSync(join(dir, 'hosts'));
+    return names.map((name) => readFileSync(join(dir, 'hosts', name), 'utf8')).join('');
+  };
+  return { open, write };
+}
+
+describe('a name that two tenants ask for', () => {
+  it('stays with the one that had it before a restart, whatever the order of the entries', async (t) => {
+    const { open, write } = setUp(t);
+    await write(open([WEB_OF_B]));
+    assert.equal(await write(open([WEB_OF_A, WEB_OF_B])), '10.2.0.2 web\n');
+    assert.equal(await write(open([WEB_OF_B, WEB_OF_A])), '10.2.0.2 web\n');
+  });
+
+  it('goes to the other one when a replacement of all entries drops its holder', async (t) => {
+    const { open, write } = setUp(t);
+    const files = open([WEB_OF_A, WEB_OF_B]);
+    assert.equal(await write(files), '10.1.0.2 web\n');
+    files.replace([A, B], [WEB_OF_B]);
+    assert.equal(await write(files), '10.2.0.2 web\n');
+  });
+
+  it('is not given to an address that asks for it in the middle of a write', async (t) => {
+    const { open, write } = setUp(t);
+    const files = open([WEB_OF_A, { ...WEB_OF_B, name: 'db' }]);
+    const before = await write(files);
+    files.set('10.2.0.3', { ip: '10.2.0.3', subnet: B, mac: '52:54:00:00:00:01' });
+    assert.equal(await write(files, () => void files.set(WEB_OF_B.ip, WEB_OF_B)), before);
+    assert.equal(await write(files), '10.1.0.2 web\n');
+  });
+});
