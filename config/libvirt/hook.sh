@@ -4,19 +4,22 @@
 #
 #   ippool OBJECT OPERATION SUBOPERATION EXTRA   as libvirt calls it, with XML on stdin; https://libvirt.org/hooks.html
 #   ippool show DOMAIN                           prints the addresses and settings of a domain as shell variables
-#   ippool force DOMAIN                          lets the next start take the domain from the host where it ran last
+#   ippool force DOMAIN                          lets the next start take the domain from the host where it ran last, and resume with any address
+#   ippool forget UUID                           releases the addresses of a domain that libvirt no longer has
 #
 # libvirt passes almost no environment to a hook, so the settings are in /etc/ippool/hook.conf:
 #
 # IPPOOL_HOOK_SOCKET    the agent's socket
 # IPPOOL_HOOK_NETWORKS  the libvirt networks that are bound to ippool, one on each line, escaped as in XML
 # IPPOOL_HOOK_BRIDGES   the same for bridges. While the agent is down, domains that use none of these still start.
+# IPPOOL_HOOK_STATE     the agent's state folder; default /var/lib/ippool-agent
 # IPPOOL_HOOK_WAIT      how many seconds to wait for an agent that is not running; default 5
 #
 # Exit codes: 0 success, 1 the agent refused or is unreachable, 2 invalid usage.
 set -fu
 
 IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_NETWORKS='' IPPOOL_HOOK_BRIDGES='' IPPOOL_HOOK_WAIT=5
+IPPOOL_HOOK_STATE=/var/lib/ippool-agent
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 newline='
 '
@@ -36,7 +39,7 @@ load_settings() {
 post() {
   # --disable and --noproxy: ignore .curlrc and proxies. Without Expect, a large domain needs no second round trip.
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$2" --header Expect: \
-    --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
+    --header 'X-Hook-Version: 2' --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
 $input
 END
   ) || return
@@ -56,7 +59,18 @@ require() {
     sleep 1
     waited=$((waited + 1))
   done
+  # An older agent does not know `restore`.
+  [ "$1:$status" != restore:404 ] || body='' status=200
   [ "$status" = 200 ] || fail "$body"
+}
+
+# Tells an agent that is down that the domain in $input has stopped. Its guest may have migrated, so it must not start from the cache.
+note_stop() {
+  uuid=${input#*<uuid>}
+  uuid=${uuid%%</uuid>*}
+  case $uuid in '' | *[!0-9a-f-]*) return ;; esac
+  folder=$IPPOOL_HOOK_STATE/stopped
+  [ ! -d "$IPPOOL_HOOK_STATE" ] || { mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"; }
 }
 
 # Whether $input, the XML of a domain or of a network's port, names a bound network or bridge.
@@ -72,27 +86,32 @@ is_bound() {
 
 case $#:${1:-} in
   4:*) ;;
-  2:show | 2:force)
+  2:show | 2:force | 2:forget)
     load_settings
     input=$2
     require "$1"
     printf %s "$body"
     exit
     ;;
-  *) fail "usage: $0 show|force DOMAIN" 2 ;;
+  *) fail "usage: $0 show|force|forget DOMAIN" 2 ;;
 esac
 
-# A restore is followed by `prepare`. `reconnect` must never fail, because libvirt would kill the guest.
-case $2 in prepare | migrate | release | port-created) ;; *) exit 0 ;; esac
+# `reconnect` must never fail, because libvirt would kill the guest.
+case $2 in prepare | restore | migrate | release | port-created) ;; *) exit 0 ;; esac
 [ -e "$settings" ] || exit 0
 load_settings
 input=$(cat)
 
-if [ "$2" != release ] && is_bound; then
+if [ "$2" = release ]; then
+  post release 5 && [ "$status" = 200 ] || note_stop
+  exit 0
+elif is_bound; then
   require "$2"
-  # libvirt would read the output of `migrate` as a new definition of the domain.
-  [ "$2" = migrate ] || printf %s "$body"
-elif post "$2" 5 && [ "$status" = 409 ]; then
-  # The agent has a binding that the settings lack. In any other case the domain does not depend on the agent.
-  fail "$body"
+else
+  # The domain depends on the agent only if the agent has a binding that the settings lack, and refuses it.
+  post "$2" 5 || exit 0
+  [ "$status" != 409 ] || fail "$body"
+  [ "$2:$status" = migrate:200 ] || exit 0
 fi
+# libvirt reads the output of `migrate` and `restore` as the domain's new definition. The agent adds a ticket to that of a migration.
+printf %s "$body"

@@ -134,7 +134,8 @@ export const LAYERS = {
   'agent/': {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
-      ...['provider/libvirt/definition.ts', 'provider/libvirt/virsh.ts', 'provider/proxmox/properties.ts'],
+      ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
+      'provider/proxmox/properties.ts',
       'shell-quote.ts',
     ],
     packages: ['typebox', 'async-mutex', 'pino'],

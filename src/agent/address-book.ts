@@ -3,22 +3,23 @@ import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { isLive, keyOf, type Place, type VmRecord } from './record.ts';
 import type { Content, Segment } from './segment.ts';
-import type { StateFolder } from './state-folder.ts';
+import type { Folder } from './state-folder.ts';
 
 /** Gives each segment its entries: DHCP for the VMs of this host, and DNS for the whole network. */
 export class AddressBook {
   readonly segments: readonly Segment[];
   /** Whether the state folder had the networks. */
   readonly isRemembered: boolean;
-  readonly #folder: StateFolder;
+  readonly #folder: Folder;
   readonly #log: Log;
   readonly #saving = new Mutex();
   #names: Map<string, string>;
   /** The VMs that have each address. There are several only while a guest uses an address that the pool has given away. */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;
+  #servesStopped = true;
 
-  constructor(segments: readonly Segment[], folder: StateFolder, log: Log) {
+  constructor(segments: readonly Segment[], folder: Folder, log: Log) {
     this.segments = segments;
     this.#folder = folder;
     this.#log = log;
@@ -55,6 +56,12 @@ export class AddressBook {
     }
   }
 
+  /** Sets whether DHCP also answers the VMs that do not run here. */
+  serveStopped(isServed: boolean): void {
+    this.#servesStopped = isServed;
+    this.#rebuild(this.segments);
+  }
+
   /** Follows the change of a VM's record. */
   changeVm(before: VmRecord | undefined, after: VmRecord): void {
     for (const entry of before?.dhcp ?? []) this.#users.get(keyOf(entry))?.delete(after.id);
@@ -71,7 +78,7 @@ export class AddressBook {
   /** The VM to which DHCP gives an address. A running guest comes first. */
   userOf(place: Place): VmRecord | undefined {
     const users = [...(this.#users.get(keyOf(place))?.values() ?? [])];
-    return users.find(isLive) ?? users.at(-1);
+    return users.find(isLive) ?? (this.#servesStopped ? users.at(-1) : undefined);
   }
 
   /** Writes the networks and names to the state folder if they have changed. A failure is logged, and repeated by the next call. */

@@ -1,26 +1,29 @@
+import type { MissingVm } from '../api/schemas/hosts.ts';
 import type { Client, Vm } from '../client/client.ts';
+import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
+import { packageVersion } from '../host/version.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
+import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
+import { keptHolds, withImages, withSavedImage } from './memory.ts';
+import { Ownership } from './ownership.ts';
 import { Reconciler } from './reconciler.ts';
+import { type Image, type ImageName, isLive, type Place, type VmRecord, type VmState } from './record.ts';
 import { Records } from './records.ts';
-import { isRenewalDue, type Place, type VmRecord, type VmState, withEntries } from './record.ts';
-import { Reporter } from './reporter.ts';
-import { Segment } from './segment.ts';
+import { type HostState, Reporter } from './reporter.ts';
+import { type DhcpServer, Segment } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
-import { type LocalNic, type LocalVm, type Served, Starts } from './starts.ts';
-import { StateFolder } from './state-folder.ts';
+import { type LocalNic, type LocalVm, type Served, type StartOptions, Starts } from './starts.ts';
+import { type Folder, StateFolder } from './state-folder.ts';
+import { Upkeep } from './upkeep.ts';
 
 export type { LocalNic, LocalVm, Served };
 
 /** How long the start of the agent waits for the service before it uses the cache; milliseconds. */
 const FIRST_CONTACT_MS = 5000;
-/** How often unfinished work is retried, and expired addresses are removed; milliseconds. */
-const UPKEEP_MS = 2000;
-/** How often the agent reports although nothing has changed, and saves the DNS names; milliseconds. */
-const REPORT_MS = 30_000;
 
 export interface KnownVm {
   readonly id: string;
@@ -28,6 +31,18 @@ export interface KnownVm {
   readonly vm: Vm;
   /** The NICs that are served. */
   readonly nics: readonly LocalNic[];
+  readonly images: readonly Image[];
+  /** Whether the agent waits for a list of the VM's images; see {@link Agent.inspect}. */
+  readonly needsCheck: boolean;
+  readonly isStopUnexplained: boolean;
+}
+
+/** One comparison of all VMs with the hypervisor. */
+export interface Inspection {
+  /** Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began. */
+  images(id: string, images: readonly ImageName[]): Promise<void>;
+  /** Call it when all VMs have been compared. @param missing those that are kept although the hypervisor lacks them */
+  complete(missing?: readonly MissingVm[]): void;
 }
 
 export interface AgentStatus {
@@ -52,6 +67,20 @@ interface AgentOptions {
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Whether a hypervisor reports its VMs and calls {@link Agent.inspect}. Otherwise, the agent knows nothing about guests. */
+  readonly hasHypervisor: boolean;
+  /** See {@link ./machine.ts}. */
+  readonly machine?: readonly string[];
+  /** For a simulation: instead of the real folder and dnsmasq. */
+  readonly folder?: Folder;
+  readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
+}
+
+/** What is opened before the agent is made. */
+interface Parts {
+  readonly folder: Folder;
+  readonly book: AddressBook;
+  readonly ownership: Ownership;
 }
 
 /**
@@ -66,24 +95,25 @@ interface AgentOptions {
  */
 export class Agent {
   readonly settings: AgentSettings;
-  readonly #folder: StateFolder;
+  readonly #folder: Folder;
   readonly #book: AddressBook;
   readonly #records: Records;
-  readonly #reporter: Reporter;
   readonly #reconciler: Reconciler;
   readonly #follower: Follower;
   readonly #starts: Starts;
   readonly #now: () => number;
   readonly #stopped = new AbortController();
-  #upkeep: Promise<void> | undefined;
+  readonly #upkeep: Upkeep;
+  #keepingUp: Promise<void> | undefined;
+  #missing: readonly MissingVm[] = [];
 
-  private constructor(settings: AgentSettings, options: AgentOptions, folder: StateFolder, segments: Segment[]) {
-    const book = new AddressBook(segments, folder, options.log);
-    const records = new Records(folder, book, options.now());
-    const shared = { ...options, host: settings.host, book, records };
+  private constructor(settings: AgentSettings, options: AgentOptions, parts: Parts) {
+    const { folder, book } = parts;
+    const records = new Records({ ...options, ...parts });
+    const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
+    const shared = { ...options, ...parts, hosts, host: settings.host, records, state: () => this.#state() };
     const reporter = new Reporter({
       ...shared,
-      problems: () => this.#problems(),
       recoveredFrom: () => (this.#reconciler.isSettled ? this.#follower.checkedAfter : undefined),
       onChange: () => this.#follower.restart(),
     });
@@ -94,40 +124,40 @@ export class Agent {
     this.#folder = folder;
     this.#book = book;
     this.#records = records;
-    this.#reporter = reporter;
     this.#reconciler = reconciler;
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
+    this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower });
   }
 
   /**
    * Resolves when the files of dnsmasq are repaired: from the pool, or from the cache if the service is unreachable.
    *
-   * @throws PoolError `usage`, `data_locked` if a folder cannot be used
+   * @throws PoolError `usage`, `data_locked`, `data_io` if a folder cannot be used
    */
   static async open(settings: AgentSettings, options: AgentOptions): Promise<Agent> {
+    const { log, machine = [], dnsmasqOf = openDnsmasq } = options;
     const segments: Segment[] = [];
-    let folder: StateFolder;
+    let folder: Folder | undefined;
+    let agent: Agent;
     try {
-      for (const binding of settings.bindings) segments.push(await Segment.open(binding, options.log));
-      folder = await StateFolder.open(settings.state_dir, options.log);
+      for (const binding of settings.bindings) segments.push(new Segment(binding, await dnsmasqOf(binding), log));
+      folder = options.folder ?? (await StateFolder.open(settings.state_dir, log));
+      const book = new AddressBook(segments, folder, log);
+      const ownership = await Ownership.open(folder, machine, (isForeign) => book.serveStopped(!isForeign));
+      agent = new Agent(settings, options, { folder, book, ownership });
     } catch (error) {
+      folder?.close();
       await Promise.all(segments.map(({ keeper }) => keeper.close()));
       throw error;
     }
-    const agent = new Agent(settings, options, folder, segments);
     await agent.#begin();
     return agent;
   }
 
-  /**
-   * Serves a VM that starts. It releases nothing.
-   *
-   * @param force takes the VM from another host
-   * @throws ApiError, PoolError with a message for the user of the hypervisor
-   */
-  start(vm: LocalVm, { force = false }: { readonly force?: boolean | undefined } = {}): Promise<Served> {
-    return this.#starts.serve(vm, { reason: 'start', force });
+  /** Serves a VM that starts. It releases nothing. @throws ApiError, PoolError with a message for the user of the hypervisor */
+  start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
+    return this.#starts.serve(vm, { reason: 'start', ...options });
   }
 
   /** Serves a VM that begins to migrate to this host. {@link running} or {@link stopped} ends the migration. @throws as {@link start} */
@@ -150,21 +180,57 @@ export class Agent {
 
   /** Notes that a VM runs here. A migration to this host is complete. */
   async running(id: string): Promise<void> {
-    await this.#change(id, ({ state, news }) => {
-      return { state: 'running', news: state === 'incoming' ? { ...news, hasArrived: true } : news };
+    await this.#change(id, ({ state, news, epoch }) => {
+      // The higher epoch lets this host win against the source if a restore loses the migration.
+      return {
+        state: 'running',
+        ...(state === 'incoming' && { news: { ...news, hasArrived: true }, epoch: epoch + 1 }),
+      };
     });
     await this.#tell(id);
   }
 
-  /** Notes that a VM does not run here. It keeps its addresses; a migration to this host is aborted. */
-  async stopped(id: string): Promise<void> {
-    await this.#change(id, ({ state, dhcp }) => ({ state: 'stopped', dhcp: state === 'incoming' ? [] : dhcp }));
+  /**
+   * Notes that a VM does not run here. It keeps its addresses; a migration to this host is aborted.
+   *
+   * @param mayHaveLeft whether its guest may have migrated away. The VM then needs the service to start, until {@link explain} is called
+   */
+  async stopped(id: string, { mayHaveLeft = false }: { readonly mayHaveLeft?: boolean } = {}): Promise<void> {
+    await this.#change(id, (record) => ({
+      state: 'stopped',
+      ...(record.state === 'incoming' && { dhcp: [] }),
+      ...(mayHaveLeft && isLive(record) && { isStopUnexplained: true }),
+    }));
     void this.#tell(id);
   }
 
-  /** Notes that the guest of a stopped VM has migrated to another host. Only the service can tell whether it may start here again. */
-  departed(id: string): Promise<void> {
-    return this.#change(id, () => ({ hasDeparted: true }));
+  /** Notes what has become of the guest of a stopped VM. After a migration, only the service can let it start here again. */
+  explain(id: string, ending: 'migrated' | 'saved' | 'ended'): Promise<void> {
+    return this.#change(id, (record) => {
+      if (record.state !== 'stopped') return {};
+      const explained = { ...(ending === 'saved' ? withSavedImage(record) : record), isStopUnexplained: undefined };
+      return ending === 'migrated' ? { ...explained, hasDeparted: true } : explained;
+    });
+  }
+
+  /** Call it before the hypervisor is asked for its VMs. Until one inspection is complete, the agent confirms and releases nothing. */
+  inspect(): Inspection {
+    const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
+    return {
+      images: async (id, images) => {
+        // A running guest may have been put into a snapshot after the list was made.
+        await this.#change(id, (record) =>
+          withImages(record, images, isLive(record) ? (before.get(record.id) ?? []) : record.unchecked),
+        );
+        void this.#tell(id);
+      },
+      complete: (missing = []) => {
+        this.#missing = missing;
+        if (this.#records.areChecked) return;
+        this.#records.areChecked = true;
+        for (const { id } of this.#records.all) void this.#tell(id);
+      },
+    };
   }
 
   /** Releases a VM that is neither defined nor running here, if this host is its holder. One that is migrating away is handed over. */
@@ -219,7 +285,7 @@ export class Agent {
   async close(): Promise<void> {
     this.#stopped.abort();
     this.#reconciler.close();
-    await Promise.all([this.#follower.stop(), this.#upkeep]);
+    await Promise.all([this.#follower.stop(), this.#keepingUp]);
     await this.#records.idle();
     await this.#book.save();
     await Promise.all(this.#book.segments.map(({ keeper }) => keeper.close()));
@@ -233,49 +299,11 @@ export class Agent {
     // Without the pool and the cache, existing files are the best that running guests have.
     const known = this.#book.segments.filter((segment) => this.#book.isRemembered || segment.isNew);
     await Promise.all(known.map(({ keeper }) => keeper.start()));
-    this.#upkeep = this.#keepUp();
-  }
-
-  async #keepUp(): Promise<void> {
-    let reported = { at: this.#now(), problems: '' };
-    while (await this.#pause()) {
-      await this.#removeExpired().catch(() => undefined);
-      if (!this.#follower.isConnected) continue;
-      const due = this.#records.all.filter((record) => isRenewalDue(record, this.#now())).map(({ id }) => id);
-      const ids = new Set([...this.#reconciler.unsettled, ...due]);
-      await Promise.all([...ids].map((id) => this.#reconciler.reconcile(id)));
-      const problems = this.#problems().join();
-      const isDue = problems !== reported.problems || Math.abs(this.#now() - reported.at) >= REPORT_MS;
-      if (!isDue && this.#reporter.restoredAt === undefined) continue;
-      await this.#book.save();
-      await this.#reporter.report().then(
-        () => (reported = { at: this.#now(), problems }),
-        () => this.#follower.restart(),
-      );
-    }
-  }
-
-  /** @returns whether the agent is still open */
-  async #pause(): Promise<boolean> {
-    await sleep(UPKEEP_MS, this.#stopped.signal);
-    return !this.#stopped.signal.aborted;
-  }
-
-  /** Ends what ends by time, even while the service is unreachable. */
-  async #removeExpired(): Promise<void> {
-    const now = this.#now();
-    for (const { id, dhcp, retired } of this.#records.all) {
-      const isOver = ({ expires_at }: VmRecord['dhcp'][number]) => expires_at !== null && Date.parse(expires_at) <= now;
-      if (!dhcp.some(isOver) && !retired.some(({ until }) => until <= now)) continue;
-      await this.#change(id, () => ({}));
-      await this.#tell(id);
-    }
+    this.#keepingUp = this.#upkeep.run(this.#stopped.signal);
   }
 
   #change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {
-    return this.#records.lock(id, async (record) => {
-      if (this.#records.find(id)) await this.#records.put(withEntries({ ...record, ...changeOf(record) }, this.#now()));
-    });
+    return this.#records.change(id, (record) => withEntries({ ...record, ...changeOf(record) }, this.#now()));
   }
 
   /** Tells the service the news of a VM. If it is unreachable, the next connection does. */
@@ -284,15 +312,37 @@ export class Agent {
     if (record && this.#follower.isConnected && this.#reconciler.hasWork(record)) await this.#reconciler.reconcile(id);
   }
 
-  #problems(): string[] {
-    return [...this.#book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems), ...this.#reconciler.problems];
+  #state(): HostState {
+    const { all, areChecked } = this.#records;
+    const unchecked = ({ view }: VmRecord) => view.held.map(({ id }) => ({ id, by: 'unchecked' as const }));
+    return {
+      problems: [
+        ...this.#book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
+        ...this.#reconciler.problems,
+      ],
+      kept: all.flatMap(areChecked ? keptHolds : unchecked),
+      missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
+    };
   }
 
-  #knownVm({ id, state, view, dhcp }: VmRecord): KnownVm {
+  #knownVm({ id, state, view, dhcp, images, unchecked, isStopUnexplained }: VmRecord): KnownVm {
     const nics = this.#book.segments.flatMap((segment) => {
       const macs = new Set(dhcp.filter((entry) => segment.includes(entry)).map(({ mac }) => mac));
       return [...macs].map((mac) => ({ mac, binding: segment.binding }));
     });
-    return { id, state, vm: view.vm, nics };
+    return {
+      id,
+      state,
+      vm: view.vm,
+      nics,
+      images,
+      needsCheck: unchecked.length > 0,
+      isStopUnexplained: isStopUnexplained ?? false,
+    };
   }
+}
+
+/** @throws PoolError as {@link Dnsmasq.open} */
+function openDnsmasq({ dnsmasq, pid_file, leases_file }: Binding): Promise<DhcpServer> {
+  return Dnsmasq.open(dnsmasq, { pidFile: pid_file, leasesFile: leases_file });
 }

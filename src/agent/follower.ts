@@ -1,5 +1,5 @@
 import type { HostFeedMessage } from '../api/schemas/hosts.ts';
-import type { Client } from '../client/client.ts';
+import { ApiError, type Client } from '../client/client.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
@@ -75,8 +75,11 @@ export class Follower {
         failures = 0;
       } catch (error) {
         const { message } = error as Error;
-        if (message !== this.#problem)
-          this.#options.log.warn(`${message}. Known VMs can start, and guests keep their leases`);
+        const isRefused = error instanceof ApiError && error.code === 'host_conflict';
+        const effect = isRefused
+          ? 'No VM can start here, but running guests keep their leases'
+          : 'Known VMs can start, and guests keep their leases';
+        if (message !== this.#problem) this.#options.log.warn(`${message}. ${effect}`);
         failures = this.#isConnected ? 1 : failures + 1;
         this.#problem = message;
         this.#isConnected = false;

@@ -1,20 +1,30 @@
 import { Semaphore } from 'async-mutex';
-import type { DhcpEntry, HostVm } from '../api/schemas/hosts.ts';
-import { ApiError, type Client } from '../client/client.ts';
+import type { DhcpEntry, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
+import { ApiError } from '../client/client.ts';
+import type { HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
-import { isRenewalDue, lostOf, needlessHolds, type VmRecord, withEntries } from './record.ts';
+import { lostOf, withEntries } from './entries.ts';
+import { needlessHolds, unprotectedOf } from './memory.ts';
+import { isHome, isRenewalDue, type Place, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
 /** How many VMs are reconciled at a time. */
 const CONCURRENCY = 16;
 /** Errors that say nothing about the addresses of a request. */
-const INCONCLUSIVE: ReadonlySet<string> = new Set(['unauthorized', 'forbidden', 'rate_limited', 'conflict']);
+const INCONCLUSIVE: ReadonlySet<string> = new Set([
+  'unauthorized',
+  'forbidden',
+  'rate_limited',
+  'conflict',
+  'host_conflict',
+  'host_not_found',
+]);
 
 interface ReconcilerOptions {
-  readonly client: Client;
+  readonly hosts: HostsClient;
   readonly host: string;
   readonly records: Records;
   readonly book: AddressBook;
@@ -45,9 +55,10 @@ export class Reconciler {
     return [...this.#unsettled.values()];
   }
 
-  /** The IDs of the VMs that need another attempt. */
-  get unsettled(): string[] {
-    return [...this.#unsettled.keys()].filter((id) => !this.#queued.has(id));
+  /** Reconciles these VMs and those that need another attempt, unless that is under way. */
+  async catchUp(ids: readonly string[]): Promise<void> {
+    const due = [...new Set([...this.#unsettled.keys(), ...ids])].filter((id) => !this.#queued.has(id));
+    await Promise.all(due.map((id) => this.reconcile(id)));
   }
 
   /** Whether the service has every address that this host serves. */
@@ -61,7 +72,7 @@ export class Reconciler {
   }
 
   /**
-   * Never fails: see {@link unsettled}.
+   * Never fails: see {@link catchUp}.
    *
    * @param hint the VM according to the feed. It may be older than the record, so it only tells whether to ask the service
    */
@@ -88,10 +99,10 @@ export class Reconciler {
   /** Whether the service has something to learn from a record. */
   hasWork(record: VmRecord): boolean {
     const { state, news } = record;
-    const hasNews = Object.keys(news).length > 0 || state === 'deleted' || this.outcomeOf(record) !== undefined;
-    return (
-      hasNews || isRenewalDue(record, this.#options.now()) || lostOf(record).length + needlessHolds(record).length > 0
-    );
+    const { records, now } = this.#options;
+    const hasNews = 'hasArrived' in news || 'isRenamed' in news || this.outcomeOf(record) !== undefined;
+    if (hasNews || isRenewalDue(record, now()) || lostOf(record).length + lostHolds(record).length > 0) return true;
+    return records.areChecked && (state === 'deleted' || 'removedMacs' in news || needlessHolds(record).length > 0);
   }
 
   /** How a migration to this host has ended, if the service still takes it for pending. */
@@ -100,43 +111,56 @@ export class Reconciler {
     return news.hasArrived || state === 'running' ? 'completed' : 'aborted';
   }
 
-  /** @returns why the service lacks an address that this host serves */
+  /** @returns why the service lacks an address that a guest of this host may have */
   async #settle(before: VmRecord): Promise<string | undefined> {
-    const { client, host, records, reporter } = this.#options;
-    const fetch = () => reporter.registered(() => client.hosts.getVm(host, before.id));
-    const told = await this.#tell({ ...before, view: await fetch() });
-    const { record, problem } = await this.#recover(told);
-    const holds = needlessHolds(await records.put(record));
+    const { hosts, host, records, reporter } = this.#options;
+    const view = await reporter.registered(() => hosts.getVm(host, before.id));
+    // A guest cannot have left if the service knows of no migration after its stop.
+    const hasStayed = isHome(view, host);
+    const told = await this.#tell(before, view);
+    const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
+    let record = await records.put(recovery.record);
+    const hold = lostHolds(record);
+    if (hold.length > 0) record = await records.put({ ...record, view: await this.#update(record, { hold }) });
+    const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
       await this.#withdraw();
       await reporter.confirm(holds);
       const held = record.view.held.filter(({ id }) => !holds.includes(id));
       await records.put({ ...record, view: { ...record.view, held } });
     }
-    return problem;
+    return recovery.problem;
   }
 
-  /** Tells the service what has happened on this host. */
-  async #tell(record: VmRecord): Promise<VmRecord> {
-    const { client, host, records } = this.#options;
-    const { id, state, hostname, news } = record;
-    let { view } = record;
+  /** Tells the service what has happened on this host. @returns the record with the newest view; it is not stored yet */
+  async #tell(before: VmRecord, newest: HostVm): Promise<VmRecord> {
+    const { hosts, host, records, now } = this.#options;
+    const { id, state, hostname, news } = before;
+    let record = { ...before, view: newest };
+    const update = async (change: HostVmChange) => (record = { ...record, view: await this.#update(record, change) });
     const migration = this.outcomeOf(record);
-    if (migration) view = await client.hosts.updateVm(host, id, { migration });
-    if (news.isRenamed && hostname !== undefined) view = await client.hosts.updateVm(host, id, { hostname });
-    if (isRenewalDue(record, this.#options.now())) view = await client.hosts.updateVm(host, id, { renew: true });
+    if (migration) await update({ migration });
+    if (news.isRenamed && hostname !== undefined) await update({ hostname });
+    if (isRenewalDue(record, now())) await update({ renew: true });
     const { removedMacs } = news;
-    if (state !== 'deleted' && removedMacs && view.vm.migrating_to !== null)
-      return { ...record, view, news: { removedMacs } };
+    if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null))
+      return { ...record, news: removedMacs ? { removedMacs } : {} };
     // The first release of a migrating VM hands it over, and the second one frees what has not migrated.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
-      if (view.vm.nics.length === 0) break;
-      // If the response is lost and the VM is defined again, it must not start with an address that may be free.
-      if (state === 'deleted') await records.put({ ...record, view: { ...view, dhcp: [] } });
+      if (record.view.vm.nics.length === 0) break;
+      // The request may arrive at any later time. If the VM is defined again, only a start with a new epoch is safe from it.
+      if (state === 'deleted') {
+        await records.put({ ...before, hasDeparted: true });
+        record = { ...record, hasDeparted: true };
+      }
       await this.#withdraw();
-      view = await client.hosts.releaseVm(host, id, mac);
+      record = { ...record, view: await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }) };
     }
-    return { ...record, view, news: {} };
+    return { ...record, news: {} };
+  }
+
+  #update({ id, view: { epoch } }: VmRecord, change: HostVmChange): Promise<HostVm> {
+    return this.#options.hosts.updateVm(this.#options.host, id, change, { epoch });
   }
 
   /**
@@ -144,13 +168,14 @@ export class Reconciler {
    * has registered.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
-    const { client, host, reporter } = this.#options;
+    const { hosts, host, reporter } = this.#options;
     let record = told;
     const refusals = new Map<string, ApiError>();
-    // The source of a migration has the VM until it has arrived.
-    for (const entry of record.state === 'incoming' ? [] : lostOf(record)) {
+    // The source of a migration has the VM until it has arrived, and the target has it afterwards.
+    for (const entry of record.state === 'incoming' || record.hasDeparted ? [] : lostOf(record)) {
       try {
-        record = { ...record, view: await client.hosts.declareVm(host, record.id, recoveryOf(entry)) };
+        const view = await hosts.declareVm(host, record.id, recoveryOf(entry), { epoch: record.epoch });
+        record = { ...record, view };
         this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
       } catch (error) {
         if (!(error instanceof ApiError) || error.status >= 500 || INCONCLUSIVE.has(error.code)) throw error;
@@ -160,8 +185,9 @@ export class Reconciler {
     if (refusals.size > 0) await reporter.report();
     const isGivenUp = ({ ip }: DhcpEntry) => {
       const refusal = refusals.get(ip);
-      const isElsewhere = refusal?.code === 'host_mismatch' && refusal.details.host !== undefined;
-      return refusal !== undefined && (reporter.restoredAt === undefined || (isElsewhere && told.state === 'stopped'));
+      if (!refusal) return told.hasDeparted === true && told.state !== 'incoming';
+      const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
+      return reporter.restoredAt === undefined || (isElsewhere && told.state === 'stopped');
     };
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
@@ -177,6 +203,11 @@ export class Reconciler {
   async #withdraw(): Promise<void> {
     await Promise.all(this.#options.book.segments.map((segment) => segment.withdraw()));
   }
+}
+
+/** The addresses whose holds a restore has lost. */
+function lostHolds(record: VmRecord): Place[] {
+  return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name }: DhcpEntry) {

@@ -1,22 +1,37 @@
 import { Mutex } from 'async-mutex';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
-import { isEmpty, isLive, newRecord, type VmRecord, withEntries, withoutTemporary } from './record.ts';
-import type { StateFolder } from './state-folder.ts';
+import { onlyGuarded, withEntries } from './entries.ts';
+import { withMemory } from './memory.ts';
+import { isEmpty, isLive, newRecord, type VmRecord } from './record.ts';
+import type { Folder } from './state-folder.ts';
+
+interface RecordsOptions {
+  readonly folder: Folder;
+  readonly book: AddressBook;
+  /** Whether a hypervisor reports the VMs of this host. */
+  readonly hasHypervisor: boolean;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
 
 /** The VMs of this host: in memory, in the state folder, and in the entries of dnsmasq. */
 export class Records {
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
-  readonly #folder: StateFolder;
+  readonly #folder: Folder;
   readonly #book: AddressBook;
+  readonly #hasHypervisor: boolean;
+  /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
+  areChecked: boolean;
 
-  /** @param now milliseconds since 1970 */
-  constructor(folder: StateFolder, book: AddressBook, now: number) {
+  constructor({ folder, book, hasHypervisor, now }: RecordsOptions) {
     this.#folder = folder;
     this.#book = book;
+    this.#hasHypervisor = hasHypervisor;
+    this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
-      const record = withEntries(isLive(saved) ? saved : withoutTemporary(saved), now);
+      const record = this.follow(saved, withEntries(isLive(saved) ? saved : onlyGuarded(saved), now()));
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }
@@ -42,15 +57,36 @@ export class Records {
     }
   }
 
-  /** Makes a record durable, and then hands it to dnsmasq. Call it with the VM's lock. @throws PoolError `data_io` */
-  async put(record: VmRecord): Promise<VmRecord> {
-    const before = this.#records.get(record.id);
+  /** Changes a known VM, and ignores any other. @throws as {@link put} */
+  change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {
+    return this.lock(id, async (record) => {
+      if (this.find(id)) await this.put({ ...record, ...changeOf(record) });
+    });
+  }
+
+  /** Completes a change of a record with what follows from it, without storing it. */
+  follow(before: VmRecord, changed: VmRecord): VmRecord {
+    const { view } = changed;
+    const epoch = Math.max(changed.epoch, view.vm.nics.length > 0 ? (view.epoch ?? 0) : 0);
+    return withMemory(before, { ...changed, epoch }, this.#hasHypervisor);
+  }
+
+  /**
+   * Makes a record durable, and then hands it to dnsmasq. Call it with the VM's lock.
+   *
+   * @param from the record that was changed, if that is not the stored one
+   * @returns the record as it was stored; see {@link follow}
+   * @throws PoolError `data_io`
+   */
+  async put(changed: VmRecord, from?: VmRecord): Promise<VmRecord> {
+    const before = this.#records.get(changed.id);
+    const record = this.follow(from ?? before ?? newRecord(changed.id), changed);
     const after = isEmpty(record) ? undefined : record;
-    if (JSON.stringify(before) === JSON.stringify(after)) return record;
-    await this.#folder.writeVm(record.id, after);
+    const isChanged = JSON.stringify(before) !== JSON.stringify(after);
+    if (isChanged) await this.#folder.writeVm(record.id, after);
     if (after) this.#records.set(record.id, after);
     else this.#records.delete(record.id);
-    this.#book.changeVm(before, record);
+    if (isChanged) this.#book.changeVm(before, record);
     return record;
   }
 

@@ -1,15 +1,21 @@
-import type { RegisteredHost } from '../api/schemas/hosts.ts';
-import { ApiError, type Client } from '../client/client.ts';
+import { type HostReport, MAX_KEPT, type RegisteredHost } from '../api/schemas/hosts.ts';
+import { ApiError } from '../client/client.ts';
+import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
+import type { Ownership } from './ownership.ts';
 
 /** The limits of a report. */
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
 
+/** What a report says about the state of the host. */
+export type HostState = Required<Pick<HostReport, 'problems' | 'kept' | 'missing'>>;
+
 interface ReporterOptions {
-  readonly client: Client;
+  readonly hosts: HostsClient;
   readonly host: string;
   readonly book: AddressBook;
-  readonly problems: () => readonly string[];
+  readonly ownership: Ownership;
+  readonly state: () => HostState;
   /** The restore after which all VMs are registered again, if there is one. */
   readonly recoveredFrom: () => string | undefined;
   /** Called when a report has shown that the networks have changed, or that a backup was restored. */
@@ -46,7 +52,12 @@ export class Reporter {
   /** Tells the service that this host does not need some holds. @throws as {@link report} */
   async confirm(ids: readonly string[]): Promise<void> {
     for (const id of ids) this.#confirmed.add(id);
-    while (ids.some((id) => this.#confirmed.has(id))) await this.report();
+    try {
+      while (ids.some((id) => this.#confirmed.has(id))) await this.report();
+    } finally {
+      // The caller decides again before its next attempt.
+      for (const id of ids) this.#confirmed.delete(id);
+    }
   }
 
   /** Sends a request that needs a registered host, and repeats it if the service does not know the host. */
@@ -54,6 +65,7 @@ export class Reporter {
     try {
       return await request();
     } catch (error) {
+      await this.#noteRefusal(error);
       if (!(error instanceof ApiError) || error.code !== 'host_not_found') throw error;
       await this.report();
       return request();
@@ -61,21 +73,45 @@ export class Reporter {
   }
 
   async #send(): Promise<RegisteredHost> {
-    const { client, host, book, problems, recoveredFrom, onChange } = this.#options;
+    const { book, ownership, state, recoveredFrom, onChange } = this.#options;
+    const { problems, kept, missing } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const recovered_from = recoveredFrom();
-    const response = await client.hosts.report(host, {
+    const report = {
       bindings: book.segments.map(({ vrf, binding: { networks } }) => ({ vrf, ...(networks && { networks }) })),
-      problems: problems()
-        .slice(0, MAX_PROBLEMS)
-        .map((text) => text.slice(0, MAX_PROBLEM_LENGTH)),
+      problems: problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH)),
       confirmed,
       ...(recovered_from !== undefined && { recovered_from }),
+    };
+    const details = {
+      ...(kept.length > 0 && { kept: kept.slice(0, MAX_KEPT) }),
+      ...(missing.length > 0 && { missing: missing.slice(0, MAX_KEPT) }),
+    };
+    const response = await this.#put(report, details).catch(async (error: unknown) => {
+      await this.#noteRefusal(error);
+      throw error;
     });
+    await ownership.decide({ isRefused: false });
     for (const id of confirmed) this.#confirmed.delete(id);
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;
     this.#restoredAt = response.restored_at ?? undefined;
     if ((await book.setNetworks(response.bindings)) || isRestored) onChange();
     return response;
+  }
+
+  /** An older service, or an older node of a cluster, refuses the details as unknown fields. */
+  async #put(report: HostReport, details: Pick<HostReport, 'kept' | 'missing'>): Promise<RegisteredHost> {
+    const { hosts, host } = this.#options;
+    try {
+      return await hosts.report(host, { ...report, ...details });
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 400 || Object.keys(details).length === 0) throw error;
+      return hosts.report(host, report);
+    }
+  }
+
+  async #noteRefusal(error: unknown): Promise<void> {
+    if (error instanceof ApiError && error.code === 'host_conflict')
+      await this.#options.ownership.decide({ isRefused: true });
   }
 }

@@ -1,13 +1,12 @@
-import { existsSync } from 'node:fs';
 import type { RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
-import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { within } from '../retry.ts';
-import type { Place } from './record.ts';
+import { keyOf, type Place } from './record.ts';
 import type { Binding } from './settings.ts';
 
 /** How long the agent waits for dnsmasq; milliseconds. */
@@ -20,28 +19,27 @@ const SLOW =
 /** What is served at an address. */
 export type Content = Omit<Entry, 'ip' | 'subnet'>;
 
+/** What the agent needs of a dnsmasq. */
+export type DhcpServer = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
+  readonly files: Pick<Dnsmasq['files'], 'set' | 'replace'>;
+};
+
 /** A binding at work: its networks, and the dnsmasq that serves them. */
 export class Segment {
   readonly binding: Binding;
   readonly vrf: string;
   readonly keeper: Keeper;
-  readonly #dnsmasq: Dnsmasq;
+  readonly #dnsmasq: DhcpServer;
   #networks: readonly ServedNetwork[] = [];
   #subnets: readonly Subnet[] = [];
   /** Why the service does not give us some networks of the binding. */
   #unresolved: readonly string[] = [];
 
-  private constructor(binding: Binding, dnsmasq: Dnsmasq, log: Log) {
+  constructor(binding: Binding, dnsmasq: DhcpServer, log: Log) {
     this.binding = binding;
     this.vrf = binding.vrf ?? DEFAULT_VRF;
     this.#dnsmasq = dnsmasq;
     this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW });
-  }
-
-  /** @throws PoolError as {@link Dnsmasq.open} */
-  static async open(binding: Binding, log: Log): Promise<Segment> {
-    const { dnsmasq: dir, pid_file: pidFile, leases_file: leasesFile } = binding;
-    return new Segment(binding, await Dnsmasq.open(dir, { pidFile, leasesFile }), log);
   }
 
   get networks(): readonly ServedNetwork[] {
@@ -50,7 +48,7 @@ export class Segment {
 
   /** Whether no files were ever written. */
   get isNew(): boolean {
-    return !existsSync(this.#dnsmasq.files.configPath);
+    return this.#dnsmasq.isNew;
   }
 
   /** What keeps dnsmasq from serving the networks, each with its remedy. */
@@ -80,6 +78,11 @@ export class Segment {
     const problem = await this.keeper.start();
     if (problem === SLOW || this.#dnsmasq.isBehind)
       throw new Error(`Cannot stop serving an address. ${problem ?? SLOW}`);
+  }
+
+  /** See {@link ./renewals.ts}. */
+  expiries(): [key: string, expiry: string][] {
+    return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [keyOf({ vrf: this.vrf, ip }), expiry]);
   }
 
   includes(place: Place): boolean {

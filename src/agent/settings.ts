@@ -9,6 +9,7 @@ import { checker } from '../api/validate.ts';
 import { PoolError } from '../errors.ts';
 
 export const DEFAULT_SETTINGS_FILE = '/etc/ippool/agent.json';
+export const DEFAULT_STATE_DIR = '/var/lib/ippool-agent';
 
 const Path = Type.String({ pattern: '^/', description: 'an absolute path' });
 const Name = Type.String({ minLength: 1, maxLength: 255, description: 'a name of 1 to 255 characters' });
@@ -97,7 +98,7 @@ export function withDefaults(file: SettingsFile): AgentSettings {
     server: 'http://127.0.0.1:8080',
     host: hostname(),
     socket: '/run/ippool-agent/agent.sock',
-    state_dir: '/var/lib/ippool-agent',
+    state_dir: DEFAULT_STATE_DIR,
     ...file,
   };
 }

@@ -1,15 +1,20 @@
 import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
-import { ApiError, type Client, Unreachable, type Vm } from '../client/client.ts';
+import { ApiError, Unreachable, type Vm } from '../client/client.ts';
+import type { HostsClient } from '../client/hosts.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { backoffMs, retry, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
+import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
+import { withSavedImage } from './memory.ts';
+import type { Ownership } from './ownership.ts';
 import type { Reconciler } from './reconciler.ts';
-import { isAllocated, isLive, type VmRecord, withEntries, withoutTemporary } from './record.ts';
+import { includes, isAllocated, isGuarded, isLive, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
+import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
 import type { Segment } from './segment.ts';
 import type { Binding } from './settings.ts';
 
@@ -49,10 +54,22 @@ export interface Served {
   readonly warnings: readonly string[];
 }
 
-type Intent = Pick<HostVmRequest, 'force'> & { readonly reason: 'start' | 'migrate' | 'attach' };
+export interface StartOptions {
+  /** Takes the VM from another host, and lets it resume with any address. */
+  readonly force?: boolean | undefined;
+  /** Only takes the VM from another host, which is known not to run it. */
+  readonly takesOver?: boolean | undefined;
+  /** Whether the guest resumes from a saved state. Undefined: the hook cannot tell. */
+  readonly resumes?: boolean | undefined;
+}
+
+interface Intent extends StartOptions {
+  readonly reason: 'start' | 'migrate' | 'attach';
+}
 
 interface StartsOptions {
-  readonly client: Client;
+  readonly hosts: HostsClient;
+  readonly ownership: Ownership;
   readonly host: string;
   readonly records: Records;
   readonly book: AddressBook;
@@ -75,26 +92,41 @@ export class Starts {
   /** Resolves when dnsmasq serves the VM, or with the reason why it does not. */
   async serve(vm: LocalVm, intent: Intent): Promise<Served> {
     const { records, reconciler } = this.#options;
-    const { record, isCached } = await records.lock(vm.id, async (before) => {
-      const isServed = intent.reason === 'attach' && isLive(before) && this.#covers(before.dhcp, vm);
-      if (isServed) return { record: before, isCached: false };
-      // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
-      if (intent.reason === 'migrate') await records.put({ ...before, state: 'incoming' });
-      try {
-        const outcome = await this.#obtain(before, vm, intent);
-        this.#refuseUsed(outcome.record);
-        await records.put(outcome.record);
-        return outcome;
-      } catch (error) {
-        await records.put(before);
-        throw error;
-      }
-    });
+    // If the cache was lost, only the service knows which addresses a saved guest may have.
+    if (intent.resumes && !records.find(vm.id)) await reconciler.reconcile(vm.id);
+    const { record, isCached } = await records.lock(vm.id, (before) => this.#admit(before, vm, intent));
     if (!isCached && reconciler.hasWork(record)) void reconciler.reconcile(vm.id);
     const failures = await Promise.all(vm.nics.map((nic) => this.#confirm(record, nic)));
     const failure = failures.find((each) => each !== undefined);
     const warnings = new Set([...vm.nics.flatMap((nic) => this.#segmentOf(nic).problems), ...failures]);
     return { vm: record.view.vm, isCached, failure, warnings: [...warnings].filter((each) => each !== undefined) };
+  }
+
+  async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
+    const { records } = this.#options;
+    const { reason, resumes, force } = intent;
+    if (reason === 'attach' && isLive(stored) && this.#covers(stored.dhcp, vm))
+      return { record: stored, isCached: false };
+    // After a crash of the host, no hook has reported the end of the previous guest.
+    const isRestart = reason === 'start' && stored.state === 'running';
+    const stopped = isRestart ? records.follow(stored, { ...stored, state: 'stopped' }) : stored;
+    const before = resumes ? withSavedImage(stopped) : stopped;
+    if (resumes && !force)
+      refuseUnknownMemory(
+        before,
+        vm.nics.map(({ mac }) => mac),
+      );
+    // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
+    if (reason === 'migrate') await records.put({ ...before, state: 'incoming' });
+    try {
+      const { record, isCached } = await this.#obtain(before, vm, intent);
+      if (reason === 'start' && !force) refuseLostAddress(record, resumes);
+      this.#refuseUsed(record);
+      return { record: await records.put(record, before), isCached };
+    } catch (error) {
+      await records.put(stored, stored);
+      throw error;
+    }
   }
 
   /** Waits for dnsmasq. @returns why it will not answer a NIC */
@@ -118,47 +150,70 @@ export class Starts {
       hostname: hostname ?? before.hostname,
       news: removedMacs.length > 0 ? { removedMacs } : {},
     };
-    const cached = intent.reason === 'migrate' || intent.force ? undefined : this.#fromCache(before, started, vm);
-    const request = { ...intent, ...(hostname !== undefined && { hostname }), nics: this.#nicsOf(vm) };
+    const { reason } = intent;
+    const force = intent.force === true || intent.takesOver === true;
+    const cached = reason === 'migrate' || force ? undefined : this.#fromCache(before, started, vm);
+    const request = {
+      reason,
+      ...(force && { force }),
+      ...(hostname !== undefined && { hostname }),
+      nics: this.#nicsOf(vm),
+    };
     const ask = (isLate?: () => boolean) =>
-      this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request)));
+      this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
     const view = cached ? await this.#unlessAway(ask) : await retry(ask, pauseAfter).catch(refuseUnknown);
     if (!view) return { record: cached ?? started, isCached: true };
     // A guest that boots has no use for an address that it had before.
     const isBooting = intent.reason !== 'attach';
-    const dhcp = before.dhcp.filter(({ mac }) => !isBooting || !macs.includes(mac));
-    return {
-      record: withEntries({ ...started, view, dhcp, hasDeparted: undefined }, this.#options.now()),
-      isCached: false,
+    const kept = before.dhcp.filter(
+      (entry) => (!isBooting || !macs.includes(entry.mac)) && !includes(view.dhcp, entry),
+    );
+    const admitted = {
+      ...started,
+      view,
+      dhcp: [...kept, ...view.dhcp],
+      hasDeparted: undefined,
+      isStopUnexplained: undefined,
     };
+    return { record: withEntries(admitted, this.#options.now()), isCached: false };
   }
 
-  async #ask(before: VmRecord, request: HostVmRequest): Promise<HostVm> {
-    const { client, host, book, reporter, reconciler } = this.#options;
+  /** @param isLate whether the VM has started from the cache meanwhile */
+  async #ask(before: VmRecord, request: HostVmRequest, isLate?: () => boolean): Promise<HostVm> {
+    const { hosts, host, book, reporter, reconciler } = this.#options;
+    let [epoch, seen] = [Math.max(before.epoch, before.view.epoch ?? 0), before.view.epoch];
     const declare = async () => {
       // While a migration to this host is pending, the service would take any start here for that migration.
       const migration = reconciler.outcomeOf(before);
-      if (migration) await client.hosts.updateVm(host, before.id, { migration });
-      return client.hosts.declareVm(host, before.id, request);
+      if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
+      return hosts.declareVm(host, before.id, request, { epoch });
     };
-    const view = await reporter.registered(declare);
+    // The service refuses a request that may be a late one. Repeating it with the current epoch shows that somebody is waiting for it.
+    const catchUp = (error: unknown, attempt: number) => {
+      const current = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
+      if (typeof current !== 'number' || attempt === ATTEMPTS || isLate?.()) return undefined;
+      [epoch, seen] = [current, current];
+      return 0;
+    };
+    const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
       view.dhcp.some((entry) => entry.mac === mac && book.segments.some((segment) => segment.includes(entry)));
     if (request.nics.every(isServed)) return view;
     await reporter.report(); // a network is new to this host
-    return client.hosts.getVm(host, before.id);
+    return hosts.getVm(host, before.id);
   }
 
   /** The VM with the addresses that cannot have gone to another one; undefined unless each of its NICs has such an address. */
   #fromCache(before: VmRecord, started: VmRecord, vm: LocalVm): VmRecord | undefined {
-    const { state, view, news, dhcp } = withoutTemporary(before);
+    const { state, view, news, dhcp } = onlyGuarded(before);
     // A guest that was migrating away and has stopped here is probably running on the target.
     const isHere = view.vm.host === this.#options.host && view.vm.migrating_to === null;
     const isOurs = isHere || state === 'incoming' || news.hasArrived === true;
     const allocated = dhcp.filter((entry) => isAllocated(view, entry));
-    if (!isOurs || before.hasDeparted || !this.#covers(allocated, vm)) return undefined;
+    const mayBeElsewhere = before.hasDeparted ?? before.isStopUnexplained ?? this.#options.ownership.isForeign;
+    if (!isOurs || mayBeElsewhere || !this.#covers(allocated, vm)) return undefined;
     const isRenamed = started.hostname !== before.hostname;
-    return { ...withoutTemporary(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
+    return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
   }
 
   /** Undefined if the service does not respond in time, or cannot decide now. */
@@ -175,7 +230,7 @@ export class Starts {
   #refuseUsed({ id, dhcp }: VmRecord): void {
     for (const entry of dhcp) {
       const user = this.#options.book.userOf(entry);
-      if (!user || user.id === id || !isLive(user) || entry.temporary) continue;
+      if (!user || user.id === id || !isLive(user) || !isGuarded(entry)) continue;
       const text = `The pool has given ${entry.ip} to this VM, but VM ${user.id} is running with it: stop that VM first`;
       throw new PoolError('address_taken', text, { ip: entry.ip, vm_id: user.id });
     }
@@ -212,6 +267,6 @@ function pauseAfter(error: unknown, attempt: number): number | undefined {
 
 function refuseUnknown(error: unknown): never {
   if (!(error instanceof Unreachable)) throw error;
-  const text = `${error.message}. Without the service, a VM can start only with permanent addresses that it already has on this host, and only if it ran here last`;
+  const text = `${error.message}. Without the service, a VM can start only with addresses that it already has on this machine, and only if it is known to have run here last`;
   throw new PoolError('store_unavailable', text, {}, error);
 }

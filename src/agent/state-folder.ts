@@ -6,9 +6,10 @@ import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../host/folder.ts';
-import type { VmRecord } from './record.ts';
+import { isGuarded, type VmRecord } from './record.ts';
 
-const VERSION = 1;
+/** 1: the first. 2: records know the memory of guests and the epoch; the folder knows its machine. */
+const VERSION = 2;
 /** A file name has at most 255 bytes. */
 const MAX_STEM = 255 - '.json.tmp'.length;
 
@@ -20,9 +21,20 @@ export interface SavedNetworks {
   readonly names: readonly (readonly [key: string, name: string])[];
 }
 
+/** The machine that the cache belongs to. */
+export interface Owner {
+  readonly machine: readonly string[];
+  /** Whether the service has said that another machine is this host. */
+  readonly isRefused: boolean;
+}
+
+/** What the agent needs of its state folder. */
+export type Folder = Pick<StateFolder, keyof StateFolder>;
+
 /**
  * What an agent remembers, so that it works while the service is unreachable. Each file is replaced atomically and durably.
  *
+ *     DIR/machine.json
  *     DIR/networks.json
  *     DIR/vms/ID.json
  */
@@ -49,11 +61,20 @@ export class StateFolder {
 
   readVms(): VmRecord[] {
     const names = readdirSync(join(this.#dir, 'vms')).filter((name) => name.endsWith('.json'));
-    return names.flatMap((name) => (this.#read(join('vms', name)) as VmRecord | undefined) ?? []);
+    return names.flatMap((name) => (this.#read(join('vms', name), fromVersion1) as VmRecord | undefined) ?? []);
   }
 
   readNetworks(): SavedNetworks | undefined {
     return this.#read('networks.json') as SavedNetworks | undefined;
+  }
+
+  readOwner(): Owner | undefined {
+    return this.#read('machine.json') as Owner | undefined;
+  }
+
+  /** Only one call may run at a time. @throws Error with the remedy */
+  writeOwner(owner: Owner): Promise<void> {
+    return this.#write('machine.json', owner);
   }
 
   /** Only one call for a VM may run at a time. @param record undefined: forget the VM @throws Error with the remedy */
@@ -71,11 +92,12 @@ export class StateFolder {
   }
 
   /** A damaged file is skipped, because the service has its content, too. */
-  #read(name: string): unknown {
+  #read(name: string, convert = (content: unknown): unknown => content): unknown {
     const path = join(this.#dir, name);
     try {
       const { version, content } = JSON.parse(readFileSync(path, 'utf8')) as { version: unknown; content: unknown };
-      if (version !== VERSION) throw new Error(`its version is not ${VERSION}`);
+      if (version === 1) return convert(content);
+      if (version !== VERSION) throw new Error(`its version is neither 1 nor ${VERSION}`);
       return content;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
@@ -96,6 +118,15 @@ export class StateFolder {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
     }
   }
+}
+
+/** The first version ignored saved guests and snapshots, so any of a VM's addresses may be in one. */
+function fromVersion1(content: unknown): VmRecord {
+  const record = content as Omit<VmRecord, 'epoch' | 'unchecked' | 'images'>;
+  const served = record.dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
+  const retired = record.retired.map(({ vrf, ip }) => ({ vrf, ip }));
+  const held = record.view.held.map(({ vrf, ip }) => ({ vrf, ip }));
+  return { ...record, epoch: 0, retired, unchecked: [...held, ...served], images: [] };
 }
 
 /** The name of a VM's file, without the extension. No encoded ID contains a plus sign. */

@@ -1,6 +1,7 @@
 import { Agent } from '../agent/agent.ts';
 import { clientOf } from '../agent/connect.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
+import { readMachine } from '../agent/machine.ts';
 import { startProxmox } from '../agent/proxmox/proxmox.ts';
 import type { AgentSettings } from '../agent/settings.ts';
 import { createLog } from '../host/log.ts';
@@ -17,8 +18,15 @@ interface AgentEnvironment {
 /** Starts the agent of a hypervisor. Resolves when VMs can start. @throws PoolError as {@link Agent.open} and {@link startLibvirt} */
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
   const log = await createLog('info');
-  const agent = await Agent.open(settings, { client: clientOf(settings, environment.token), log, now: Date.now });
   const hasHook = settings.bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
+  const client = clientOf(settings, environment.token);
+  const agent = await Agent.open(settings, {
+    client,
+    log,
+    now: Date.now,
+    hasHypervisor: hasHook,
+    machine: readMachine(),
+  });
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;
   const hooks = hasHook
     ? await startHooks({ agent, log, PATH: environment.PATH }).catch(async (error: unknown) => {

@@ -1,4 +1,4 @@
-import { accessSync, closeSync, constants, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { lockFolder } from '../host/folder.ts';
@@ -8,7 +8,7 @@ import { drainDhcp, hasTentativeAddress, isIn, localAddressIn, NoAnswer, release
 import type { OwnFiles } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
-import { type Lease, parseLeases } from './leases.ts';
+import { type Lease, parseExpiries, parseLeases } from './leases.ts';
 import { findDnsmasq, reload } from './process.ts';
 
 /** An address on which dnsmasq has just answered a query, and its subnet. */
@@ -109,6 +109,16 @@ export class Dnsmasq {
   /** Whether the last {@link sync} has failed only because dnsmasq did not answer in time. */
   get isSilent(): boolean {
     return this.#isSilent;
+  }
+
+  /** Whether no files were ever written. */
+  get isNew(): boolean {
+    return !existsSync(this.#files.configPath);
+  }
+
+  /** When each lease ends, by address. A lease may be missing while dnsmasq writes its file. */
+  expiries(): Map<string, string> {
+    return parseExpiries(this.#readLeases());
   }
 
   /** Makes the next {@link sync} repair the files, and check all leases. */

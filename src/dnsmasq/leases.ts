@@ -42,12 +42,19 @@ export function parseLeases(text: string): Lease[] {
   return leases;
 }
 
+/** The expiry of each lease in such a file, by address. */
+export function parseExpiries(text: string): Map<string, string> {
+  const lines = (text.trimStart().startsWith('[') ? fromLibvirt(text) : text).split('\n');
+  const fields = lines.map((line) => line.split(' '));
+  return new Map(fields.flatMap(([expiry = '', , ip = '', name]) => (name && parseAddress(ip) ? [[ip, expiry]] : [])));
+}
+
 /** Converts the JSON in which libvirt keeps the leases of its dnsmasq. A file that is being written has none. */
 function fromLibvirt(json: string): string {
   try {
     const lines = (JSON.parse(json) as Partial<Record<string, string>>[]).map((lease) => {
       const { 'ip-address': ip = '', 'client-id': client = '', 'server-duid': server = '' } = lease;
-      return `duid ${server}\n0 ${(ip.includes(':') ? lease.iaid : lease['mac-address']) ?? ''} ${ip} * ${client}`;
+      return `duid ${server}\n${lease['expiry-time'] ?? 0} ${(ip.includes(':') ? lease.iaid : lease['mac-address']) ?? ''} ${ip} * ${client}`;
     });
     return lines.join('\n');
   } catch {

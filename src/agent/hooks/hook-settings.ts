@@ -1,10 +1,12 @@
 import { shellQuoted } from '../../shell-quote.ts';
-import type { AgentSettings } from '../settings.ts';
+import { type AgentSettings, DEFAULT_STATE_DIR } from '../settings.ts';
 
 /** Where the hooks in config/libvirt/ and config/proxmox/ look for their settings. */
 export const HOOK_SETTINGS_PATH = '/etc/ippool/hook.conf';
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot', "'": 'apos' };
+
+type HookSource = Pick<AgentSettings, 'socket' | 'bindings'> & { readonly state_dir?: string };
 
 /** The one setting that an operator adds. */
 const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
@@ -14,20 +16,21 @@ const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
  *
  * @param installed the text of the current file, whose time to wait is kept
  */
-export function hookSettings({ socket, bindings }: Pick<AgentSettings, 'socket' | 'bindings'>, installed = ''): string {
+export function hookSettings({ socket, bindings, state_dir = DEFAULT_STATE_DIR }: HookSource, installed = ''): string {
   const names = (key: 'libvirt_network' | 'bridge') => bindings.flatMap((binding) => binding[key] ?? []);
   return [
     '# Settings of the hook, which ippool setup derives from those of the agent.',
     `IPPOOL_HOOK_SOCKET=${shellQuoted(socket)}`,
     `IPPOOL_HOOK_NETWORKS=${shellQuoted(names('libvirt_network').map(asInXml).join('\n'))}`,
     `IPPOOL_HOOK_BRIDGES=${shellQuoted(names('bridge').map(asInXml).join('\n'))}`,
+    ...(state_dir === DEFAULT_STATE_DIR ? [] : [`IPPOOL_HOOK_STATE=${shellQuoted(state_dir)}`]),
     ...(WAIT.exec(installed) ?? []),
     '',
   ].join('\n');
 }
 
 /** Whether an installed file has these settings. Its heading does not count. */
-export function matchesHookSettings(text: string, settings: Pick<AgentSettings, 'socket' | 'bindings'>): boolean {
+export function matchesHookSettings(text: string, settings: HookSource): boolean {
   const withoutHeading = (each: string) => each.replace(/^#.*\n/, '');
   return withoutHeading(text) === withoutHeading(hookSettings(settings, text));
 }

@@ -1,4 +1,5 @@
 import { ApiError } from '../../client/client.ts';
+import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 
 /** How long the `force` command of a hook waits for the start that it allows. */
@@ -14,6 +15,10 @@ interface Commands {
 
 /** Words a refusal of the service for the user of a hypervisor, who sees only the message and cannot set the fields of a request. */
 export function refusalOf(error: unknown, { force, remove }: Commands): unknown {
+  if (error instanceof PoolError && error.code === 'address_mismatch')
+    return new Error(`${error.message}. If no other guest has that address, run "${force}" and try again`, {
+      cause: error,
+    });
   if (!(error instanceof ApiError)) return error;
   const { host, network, cidr, vrf, retry_after } = error.details;
   if (error.code === 'host_mismatch' && typeof host === 'string') {

@@ -6,11 +6,15 @@ import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { PoolError } from '../../errors.ts';
 
-/** Gets the body of a request, and resolves with that of the response. The message of its error is shown to the user. */
-export type Handler = (body: string) => string | Promise<string>;
+/**
+ * Gets the body of a request, and resolves with that of the response. The message of its error is shown to the user.
+ *
+ * @param hookVersion 1 for a hook that does not state its version
+ */
+export type Handler = (body: string, hookVersion: number) => string | Promise<string>;
 
 /** By method and path, such as `GET /status`. */
-type Routes = Readonly<Record<string, Handler>>;
+export type Routes = Readonly<Record<string, Handler>>;
 
 /**
  * Serves hooks over HTTP on a Unix socket that only the agent's own user can open. Responses are plain text, so that a shell script
@@ -45,7 +49,7 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   const handler = routes[route];
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
-    return [200, await handler(await text(request))];
+    return [200, await handler(await text(request), Number(request.headers['x-hook-version'] ?? 1))];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }

@@ -14,8 +14,17 @@ export interface Definitions {
   readonly persistent: DomainDefinition;
 }
 
-/** Where the guest of an inactive domain has gone: into a file, or to another host. */
-export type Survival = 'saved' | 'migrated';
+/**
+ * What has become of the guest of an inactive domain. `managed`: it is in a file that libvirt manages. `saved`: it was saved to a file,
+ * which may have been deleted. `unknown`: a restart of libvirtd, or a failed start, has erased the reason.
+ */
+export type Ending = 'managed' | 'saved' | 'migrated' | 'ended' | 'unknown';
+
+/** A snapshot with the memory of its guest. */
+export interface Snapshot {
+  readonly name: string;
+  readonly created: string;
+}
 
 /** What libvirt has on this host, by UUID. A query may wait until a hook has returned, so a hook must never depend on one. */
 export interface Domains {
@@ -23,8 +32,10 @@ export interface Domains {
   list(): Promise<ReadonlyMap<string, ListedDomain>>;
   /** Leaves out a domain that cannot be read. */
   definitions(uuids: readonly string[]): Promise<ReadonlyMap<string, Definitions>>;
-  /** Of these inactive domains, those whose guest lives on. */
-  survivors(uuids: readonly string[]): Promise<ReadonlyMap<string, Survival>>;
+  /** For inactive domains. Leaves out a domain that cannot be read. */
+  endings(uuids: readonly string[]): Promise<ReadonlyMap<string, Ending>>;
+  /** Leaves out a domain that cannot be read. */
+  snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
   /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
   /** Of these incoming domains, those whose guest has moved to this host. */
@@ -36,6 +47,15 @@ const TIMEOUT_MS = 120_000;
 const ROW = /^([0-9a-f-]{36}) (-|-?\d+) (.+)$/s;
 /** An incoming domain is paused with the reason `migrating` or `starting up`. It stays paused if it was paused on the source. */
 const ARRIVED = /^(?:running \(|paused \((?!migrating|starting up|unknown))/;
+const ENDINGS: Readonly<Record<string, Ending>> = {
+  'shut off (saved)': 'saved',
+  'shut off (migrated)': 'migrated',
+  'shut off (shutdown)': 'ended',
+  'shut off (destroyed)': 'ended',
+  'shut off (crashed)': 'ended',
+};
+/** The name, the time, and the state. */
+const SNAPSHOT_ROW = /^ *(.*?) +(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [+-]\d{4}) +\S+ *$/;
 
 export function virshDomains(uri: string, PATH: string | undefined, signal: AbortSignal): Domains {
   const virsh = new Virsh(uri, {
@@ -69,17 +89,25 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       return definitions;
     },
 
-    async survivors(uuids) {
-      const survivors = new Map<string, Survival>();
-      if (uuids.length === 0) return survivors;
-      // The reason is lost when libvirtd restarts, and the list lacks the domains that were saved to a file of the user's choice.
+    async endings(uuids) {
+      const endings = new Map<string, Ending>();
+      if (uuids.length === 0) return endings;
       const states = await each('domstate --reason', uuids);
       const managed = await virsh.uuids('list', signal, '--all --with-managed-save');
-      for (const uuid of uuids) {
-        if (managed.includes(uuid) || states.get(uuid) === 'shut off (saved)') survivors.set(uuid, 'saved');
-        else if (states.get(uuid) === 'shut off (migrated)') survivors.set(uuid, 'migrated');
-      }
-      return survivors;
+      for (const [uuid, state] of states)
+        if (state.startsWith('shut off'))
+          endings.set(uuid, managed.includes(uuid) ? 'managed' : (ENDINGS[state] ?? 'unknown'));
+      return endings;
+    },
+
+    async snapshots(uuids) {
+      const list = (some: readonly string[]) => virsh.each('snapshot-list --active', some, signal);
+      // A failure prints nothing, just as a domain without snapshots does, so each domain is then asked by itself.
+      const all = await list(uuids);
+      const results = all.isPartial ? [] : [all];
+      for (const uuid of all.isPartial ? uuids : []) results.push(await list([uuid]));
+      const outputs = results.flatMap(({ outputs: each, isPartial }) => (isPartial ? [] : [...each]));
+      return new Map(outputs.map(([uuid, output]) => [uuid, parseSnapshots(output)]));
     },
 
     async missing(uuids) {
@@ -95,6 +123,15 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       return new Set(uuids.filter((uuid) => ARRIVED.test(states.get(uuid) ?? '')));
     },
   };
+}
+
+/** A line that is not understood counts as a snapshot, because skipping it could free an address. */
+export function parseSnapshots(output: string): Snapshot[] {
+  return linesOf(output).map((line) => {
+    const [, name = line.trim(), time] = SNAPSHOT_ROW.exec(line) ?? [];
+    // virsh prints the local time, and the host's time zone may change.
+    return { name, created: time === undefined ? '' : String(Date.parse(time)) };
+  });
 }
 
 /** @throws Error for a line that is not understood: skipping it would make a domain look deleted */

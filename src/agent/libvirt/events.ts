@@ -8,6 +8,8 @@ export interface DomainEvent {
   readonly name: string;
   /** Such as `Defined`, `Undefined`, `Stopped`, `device-added`, and `device-removed`. */
   readonly kind: string;
+  /** For `Stopped`, such as `Destroyed`, `Migrated`, `Saved`, and `Snapshot`. */
+  readonly detail: string;
 }
 
 export interface EventListener {
@@ -17,11 +19,13 @@ export interface EventListener {
 }
 
 /** Older releases of virsh do not quote the name. The name may contain anything but a line break; the rest has no colon. */
-const LINE = /^event '(lifecycle|device-added|device-removed)' for domain (?:'(.*)'|(.*)): (\S+)[^:]*$/s;
+const LINE = /^event '(lifecycle|device-added|device-removed)' for domain (?:'(.*)'|(.*)): (\S+) ?([^:]*)$/s;
 
 export function parseEvent(line: string): DomainEvent | undefined {
-  const [, type, quoted, plain = '', word = ''] = LINE.exec(line) ?? [];
-  return type === undefined ? undefined : { name: quoted ?? plain, kind: type === 'lifecycle' ? word : type };
+  const [, type, quoted, plain = '', word = '', rest = ''] = LINE.exec(line) ?? [];
+  if (type === undefined) return undefined;
+  const name = quoted ?? plain;
+  return type === 'lifecycle' ? { name, kind: word, detail: rest } : { name, kind: type, detail: '' };
 }
 
 /** Follows the events of all domains until the connection ends or the signal is aborted. @returns why it has ended */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
@@ -9,8 +10,8 @@ import { localVmOf } from './nics.ts';
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.
  *
- *     start                          PREPARE  PORT-CREATED…  start  started
- *     restore             restore    PREPARE  PORT-CREATED…  start  started
+ *     start, revert                  PREPARE  PORT-CREATED…  start  started
+ *     restore             RESTORE    PREPARE  PORT-CREATED…  start  started
  *     incoming migration  MIGRATE    PREPARE  PORT-CREATED…  start  started   (the memory is copied; no hook follows)
  *     offline migration   MIGRATE
  *     hot-plug                                PORT-CREATED                    (only for a NIC in a libvirt network)
@@ -21,25 +22,34 @@ import { localVmOf } from './nics.ts';
  */
 
 /**
- * How long after the end of `migrate` a `prepare` counts as part of that migration. libvirt may have to create disks between the two, and
- * calls no hook if it fails there.
+ * How long after `migrate` or `restore` the agent waits for `prepare`. libvirt may have to create disks between the two, and calls no hook
+ * if it fails there.
  */
-const MIGRATION_MS = 30_000;
+const ANNOUNCEMENT_MS = 30_000;
 const PLUG_MS = 60_000;
-const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
+export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 
 interface Migration {
   readonly name: string;
+  readonly ticket: string;
   /** It has only defined the domain, so the next `prepare` is an ordinary start. */
   isOffline: boolean;
+}
+
+/** What a hook of version 2 or later says about a start. Earlier ones pass on neither tickets nor `restore`. */
+interface Start {
+  /** The ticket in the domain's XML, if it has one. */
+  readonly ticket: string | undefined;
 }
 
 /** Answers the hooks of libvirt, and remembers what reconciliation must not disturb. It never calls libvirt, which would deadlock. */
 export class HookCalls {
   readonly activity = new Activity();
   readonly #agent: Agent;
-  /** By UUID. `prepare` does not say whether it belongs to a migration. */
-  readonly #migrations = new Expiring<Migration>(MIGRATION_MS);
+  /** By UUID. */
+  readonly #migrations = new Expiring<Migration>(ANNOUNCEMENT_MS);
+  /** The UUIDs of the domains that are between `restore` and `prepare`. */
+  readonly #restores = new Expiring<true>(ANNOUNCEMENT_MS);
   /** By UUID and MAC, the NICs that are being plugged in. The XML of a domain shows them only afterwards. */
   readonly #plugs = new Expiring<true>(PLUG_MS);
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
@@ -48,23 +58,47 @@ export class HookCalls {
     this.#agent = agent;
   }
 
-  async migrate(domain: DomainDefinition): Promise<Served | undefined> {
-    const migration = { name: domain.name, isOffline: false };
+  /** @returns the ticket by which {@link prepare} recognizes this migration */
+  async migrate(domain: DomainDefinition): Promise<string> {
+    const migration = { name: domain.name, ticket: randomUUID(), isOffline: false };
     this.#migrations.set(domain.uuid, migration);
     try {
       // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
-      const served = await this.#serve(domain, (vm) => this.#agent.receive(vm));
+      await this.#serve(domain, (vm) => this.#agent.receive(vm));
       // The wait for the service and dnsmasq may have outlasted the entry.
       this.#migrations.set(domain.uuid, migration);
-      return served;
+      return migration.ticket;
     } catch (error) {
       this.#migrations.delete(domain.uuid);
       throw error;
     }
   }
 
-  prepare(domain: DomainDefinition): Promise<Served | undefined> {
-    return this.#serve(domain, (vm) => this.#start(vm, () => this.#agent.start(vm)));
+  /** Refuses a saved guest whose addresses are no longer its own. A `force` also applies to the `prepare` that follows. */
+  async restore(domain: DomainDefinition): Promise<void> {
+    this.#migrations.delete(domain.uuid);
+    await this.#serve(domain, async (vm) => {
+      const served = await this.#start(vm, (force) => this.#agent.start(vm, { force, resumes: true }));
+      this.#restores.set(vm.id, true);
+      return served;
+    });
+  }
+
+  /** @param start undefined for a hook of version 1 */
+  async prepare(domain: DomainDefinition, start?: Start): Promise<Served | undefined> {
+    const { uuid } = domain;
+    if (start && start.ticket !== this.#migrations.get(uuid)?.ticket) this.#migrations.delete(uuid);
+    const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
+    try {
+      return await this.#serve(domain, (vm) =>
+        this.#start(vm, (force) => {
+          this.#forced.delete(uuid);
+          return this.#agent.start(vm, { force, resumes });
+        }),
+      );
+    } finally {
+      this.#restores.delete(uuid);
+    }
   }
 
   /** @param domain with only the new interface */
@@ -75,17 +109,22 @@ export class HookCalls {
       if (isLive && vm.nics.every((nic) => hasNic(known.nics, nic))) return undefined; // `prepare` has served it
       for (const { mac } of vm.nics) this.#plugs.set(`${vm.id} ${mac}`, true);
       // `start` would take this NIC for the only one. `prepare` sees no NIC of a network that forwards to a bound bridge.
-      const add = () => this.#agent.addNic(vm);
-      return isLive ? add() : this.#start(vm, add);
+      if (isLive) return this.#agent.addNic(vm);
+      return this.#start(vm, (force) => {
+        this.#forced.delete(vm.id);
+        return force ? this.#agent.start(vm, { force }) : this.#agent.addNic(vm);
+      });
     });
   }
 
-  async release({ uuid }: DomainDefinition): Promise<void> {
+  /** @param mayHaveLeft see {@link Agent.stopped} */
+  async release({ uuid }: DomainDefinition, mayHaveLeft = true): Promise<void> {
     this.#migrations.delete(uuid);
-    await this.activity.track(uuid, () => this.#agent.stopped(uuid));
+    this.#restores.delete(uuid);
+    await this.activity.track(uuid, () => this.#agent.stopped(uuid, { mayHaveLeft }));
   }
 
-  /** Lets the next start of a domain take it from another host. */
+  /** Lets the next start of a domain take it from another host, and resume with any address. */
   force(uuid: string): void {
     this.#forced.set(uuid, true);
   }
@@ -95,9 +134,9 @@ export class HookCalls {
     for (const migration of this.#migrations.values()) migration.isOffline ||= migration.name === name;
   }
 
-  /** Whether a migration has been announced, so that libvirt may not show the domain as active yet. */
+  /** Whether a migration or a restore has been announced, so that libvirt may not show the domain as active yet. */
   isExpected(uuid: string): boolean {
-    return this.#migrations.get(uuid) !== undefined;
+    return (this.#migrations.get(uuid) ?? this.#restores.get(uuid)) !== undefined;
   }
 
   arrived(uuid: string): void {
@@ -112,15 +151,13 @@ export class HookCalls {
     this.#plugs.delete(`${uuid} ${mac}`);
   }
 
-  /** @param serve unless the start is forced or belongs to a migration */
-  async #start(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
+  /** @param serve unless the start belongs to a migration */
+  async #start(vm: LocalVm, serve: (force: boolean) => Promise<Served>): Promise<Served> {
     if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.receive(vm);
     this.#migrations.delete(vm.id);
     // The target of a pending migration may start the VM beside the source, so that migration must end first.
     if (this.#agent.get(vm.id)?.state === 'incoming') await this.#agent.stopped(vm.id);
-    const force = this.#forced.get(vm.id) ?? false;
-    this.#forced.delete(vm.id);
-    return force ? this.#agent.start(vm, { force }) : serve();
+    return serve(this.#forced.get(vm.id) ?? false);
   }
 
   /** @returns undefined if there is nothing to do */

@@ -1,14 +1,17 @@
 import { renderConfig } from '../../guest/render.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
+import { ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { FORCE_MINUTES } from '../hooks/refusal.ts';
-import { type Handler, serveSocket } from '../hooks/socket.ts';
+import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
-import { followEvents } from './events.ts';
+import { type EventListener, followEvents } from './events.ts';
 import { HookCalls } from './hook-calls.ts';
+import { type MissedStops, missedStopsIn } from './missed-stops.ts';
 import { Reconciler } from './reconciler.ts';
+import { Stops } from './stops.ts';
 import { Watcher } from './watcher.ts';
 
 const URI = 'qemu:///system';
@@ -20,32 +23,79 @@ interface LibvirtOptions {
   readonly PATH: string | undefined;
 }
 
+/** How the agent reaches a libvirt: the real one, or a model of it. */
+export interface Libvirt {
+  readonly domains: Domains;
+  /** Resolves with the reason when the connection ends. */
+  readonly follow: (listener: EventListener) => Promise<string>;
+  readonly missedStops: MissedStops;
+}
+
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
 export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promise<{ close(): Promise<void> }> {
   const stop = new AbortController();
+  const { routes, watch } = connectLibvirt(agent, log, {
+    domains: virshDomains(URI, PATH, stop.signal),
+    follow: (listener) => followEvents(URI, PATH, listener, stop.signal),
+    missedStops: missedStopsIn(agent.settings.state_dir),
+  });
+  const socket = await serveSocket(agent.settings.socket, routes);
+  const watching = watch(stop.signal);
+  return {
+    async close() {
+      stop.abort();
+      await Promise.all([socket.close(), watching]);
+    },
+  };
+}
+
+/** @returns the answers to the hook, and the function that follows libvirt until a signal is aborted */
+export function connectLibvirt(
+  agent: Agent,
+  log: LibvirtOptions['log'],
+  { domains, follow, missedStops }: Libvirt,
+): { readonly routes: Routes; readonly watch: (signal: AbortSignal) => Promise<void> } {
   const hooks = new HookCalls(agent);
-  const domains = virshDomains(URI, PATH, stop.signal);
-  const reconciler = new Reconciler(agent, hooks, domains);
   const deletions = new Deletions(agent, hooks, domains);
+  const stops = new Stops(agent, deletions, missedStops);
+  const reconciler = new Reconciler(agent, hooks, domains, deletions);
   const watcher = new Watcher({
     reconciler,
-    follow: (listener) => followEvents(URI, PATH, listener, stop.signal),
-    onEvent: ({ name, kind }) => {
-      if (kind === 'Defined') hooks.defined(name);
-      const uuid = kind === 'Undefined' ? reconciler.uuidOf(name) : undefined;
-      if (uuid !== undefined) deletions.check(uuid);
+    stops,
+    follow,
+    onEvent: (event) => {
+      if (event.kind === 'Defined') hooks.defined(event.name);
+      for (const uuid of reconciler.names.uuidsOf(event.name)) stops.follow(uuid, event);
     },
     warn: (text) => log.warn(text),
   });
+  const beforeStart = async (domain: DomainDefinition) => {
+    reconciler.names.add(domain);
+    if (!agent.get(domain.uuid)) await deletions.settled();
+    await stops.beforeStart(domain.uuid);
+  };
 
-  const socket = await serveSocket(agent.settings.socket, {
-    'POST /libvirt/prepare': hook(parseDomain, async (domain) => {
-      if (!agent.get(domain.uuid)) await deletions.settled();
-      return answer(await hooks.prepare(domain));
+  const routes: Routes = {
+    'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
+      await beforeStart(domain);
+      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketIn(xml) } : undefined));
     }),
-    // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the migration is aborted.
-    'POST /libvirt/migrate': hook(parseDomain, (domain) => hooks.migrate(domain).then(() => '')),
-    'POST /libvirt/release': hook(parseDomain, (domain) => hooks.release(domain).then(() => '')),
+    // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
+    'POST /libvirt/restore': hook(parseDomain, async (domain) => {
+      await beforeStart(domain);
+      await hooks.restore(domain);
+      return '';
+    }),
+    'POST /libvirt/migrate': hook(parseDomain, async (domain, xml, version) => {
+      await stops.catchUp();
+      const ticket = await hooks.migrate(domain);
+      return version >= 2 ? withTicket(xml, ticket) : '';
+    }),
+    'POST /libvirt/release': hook(parseDomain, async (domain) => {
+      reconciler.names.add(domain);
+      await hooks.release(domain, !stops.endsFailedStart(domain.uuid));
+      return '';
+    }),
     'POST /libvirt/port-created': hook(parsePort, async (domain) => answer(await hooks.portCreated(domain))),
     'POST /libvirt/show': async (body) => {
       const known = agent.get(await uuidOf(body, domains));
@@ -56,15 +106,19 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
       hooks.force(await uuidOf(body, domains));
       return `The next start of ${body.trim()} within ${FORCE_MINUTES} minutes takes its addresses from any other host.\n`;
     },
-    'GET /status': () => `${JSON.stringify({ agent: agent.status(), libvirt: watcher.status })}\n`,
-  });
-  const watching = watcher.run(stop.signal);
-  return {
-    async close() {
-      stop.abort();
-      await Promise.all([socket.close(), watching, deletions.settled()]);
+    'POST /libvirt/forget': async (body) => {
+      const uuid = await uuidOf(body, domains);
+      if (!agent.get(uuid)) throw new Error(`This host keeps nothing for ${body.trim()}. See ippool host show`);
+      await hooks.activity.watch(async (touched) => {
+        if ((await domains.list()).has(uuid) || touched.has(uuid))
+          throw new Error(`libvirt still has the domain ${body.trim()}. To release its addresses, undefine it`);
+        await agent.release(uuid);
+      });
+      return `The addresses of ${uuid} on this host are released.\n`;
     },
+    'GET /status': () => `${JSON.stringify({ agent: agent.status(), libvirt: watcher.status })}\n`,
   };
+  return { routes, watch: (signal) => watcher.run(signal).then(() => deletions.settled()) };
 }
 
 /** @returns the VM as shell variables @throws Error if its guest would get no lease */
@@ -78,15 +132,18 @@ function answer(served: Served | undefined): string {
   }
 }
 
-function hook(parse: (xml: string) => DomainDefinition, call: (domain: DomainDefinition) => Promise<string>): Handler {
-  return (xml) => {
+function hook(
+  parse: (xml: string) => DomainDefinition,
+  call: (domain: DomainDefinition, xml: string, hookVersion: number) => Promise<string>,
+): Handler {
+  return (xml, hookVersion) => {
     let domain: DomainDefinition | undefined;
     try {
       domain = parse(xml);
     } catch {
       // reported below
     }
-    if (domain && UUID.test(domain.uuid)) return call(domain);
+    if (domain && UUID.test(domain.uuid)) return call(domain, xml, hookVersion);
     throw new SyntaxError(
       "The hook's input is not the XML of a domain or port with a UUID. Only libvirt should call it this way",
     );

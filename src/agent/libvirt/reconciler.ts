@@ -1,16 +1,19 @@
-import type { Agent, LocalNic } from '../agent.ts';
+import type { Agent, Inspection, KnownVm, LocalNic } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
-import type { Definitions, Domains, ListedDomain, Survival } from './domains.ts';
+import type { ImageName } from '../record.ts';
+import type { Deletions } from './deletions.ts';
+import type { Definitions, Domains, Ending, ListedDomain, Snapshot } from './domains.ts';
 import type { HookCalls } from './hook-calls.ts';
+import { Missing } from './missing.ts';
+import { Names } from './names.ts';
 import { isStillDefined, localVmOf } from './nics.ts';
 
-/** What libvirt has said about a UUID. */
+/** What libvirt has said about a domain that is defined or running. Undefined: that has not been read. */
 interface Observed {
-  /** Undefined: it is neither defined nor running. */
-  readonly listed: ListedDomain | undefined;
-  /** Undefined: they have not been read. */
+  readonly listed: ListedDomain;
   readonly definitions: Definitions | undefined;
-  readonly survival: Survival | undefined;
+  readonly ending: Ending | undefined;
+  readonly snapshots: readonly Snapshot[] | undefined;
   readonly hasArrived: boolean;
 }
 
@@ -20,101 +23,143 @@ interface Outcome {
   readonly problems: readonly string[];
 }
 
+/** Each step is decided after the previous one has finished. */
+type Steps = Generator<() => Promise<unknown>>;
+
 /**
- * Tells the agent what no hook reports: deletions, renames, the end of a migration, NICs that were unplugged or plugged into a plain
- * bridge, and whatever happened while the agent was down. It compares states and never interprets an event, because `Undefined` also
- * announces a rename, a migration, and a domain that keeps running.
+ * Tells the agent what no hook reports: deletions, renames, saved guests and snapshots, the end of a migration, NICs that were unplugged
+ * or plugged into a plain bridge, and whatever happened while the agent was down. It compares states, because `Undefined` also announces
+ * a rename, a migration, and a domain that keeps running.
  */
 export class Reconciler {
+  readonly names = new Names();
   readonly #agent: Agent;
   readonly #hooks: HookCalls;
   readonly #domains: Domains;
-  #listed: ReadonlyMap<string, ListedDomain> = new Map();
+  readonly #deletions: Deletions;
+  readonly #missing = new Missing();
 
-  constructor(agent: Agent, hooks: HookCalls, domains: Domains) {
+  constructor(agent: Agent, hooks: HookCalls, domains: Domains, deletions: Deletions) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#domains = domains;
+    this.#deletions = deletions;
+  }
+
+  /** Whether the agent waits for a pass before it can confirm a hold. */
+  get isAwaited(): boolean {
+    return this.#agent.list().some(({ id, needsCheck }) => needsCheck && !this.#missing.has(id));
   }
 
   /**
    * Passes must not overlap.
    *
-   * @param hasChanged by name, the domains whose NICs and name are compared too
+   * @param hasChanged by name, the domains whose NICs, images, and name are compared too
    * @throws Error if libvirt cannot be asked; nothing has been changed then
    */
   pass(hasChanged: (name: string) => boolean): Promise<Outcome> {
     return this.#hooks.activity.watch((touched) => this.#pass(hasChanged, touched));
   }
 
-  /** The UUID that had a name in the last pass. */
-  uuidOf(name: string): string | undefined {
-    return [...this.#listed].find(([, domain]) => domain.name === name)?.[0];
-  }
-
   async #pass(hasChanged: (name: string) => boolean, touched: ReadonlySet<string>): Promise<Outcome> {
-    const listed = (this.#listed = await this.#domains.list());
-    const select = (test: (uuid: string, domain: ListedDomain) => boolean) =>
-      [...listed].flatMap(([uuid, domain]) => (test(uuid, domain) ? [uuid] : []));
-    const definitions = await this.#domains.definitions(
-      select((uuid, { name, isActive }) => hasChanged(name) && (isActive || this.#agent.get(uuid) !== undefined)),
-    );
-    const survivors = await this.#domains.survivors(select((uuid, { isActive }) => !isActive && definitions.has(uuid)));
-    const arrived = await this.#domains.arrived(
-      select((uuid, { isActive }) => isActive && this.#agent.get(uuid)?.state === 'incoming'),
-    );
-
-    const skipped: (string | undefined)[] = [];
+    const agent = this.#agent;
+    const inspection = agent.inspect();
+    const useUpEvidence = this.#deletions.beginPass();
+    const observed = await this.#observe(hasChanged);
+    const skipped = new Set<string>();
     const problems: string[] = [];
-    for (const uuid of new Set([...this.#agent.list().map(({ id }) => id), ...definitions.keys()])) {
-      const observed = {
-        listed: listed.get(uuid),
-        definitions: definitions.get(uuid),
-        survival: survivors.get(uuid),
-        hasArrived: arrived.has(uuid),
-      };
+    const take = async (uuid: string, steps: Iterable<() => Promise<unknown>>) => {
       try {
-        for (const step of this.#steps(uuid, observed)) {
+        for (const step of steps) {
           // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
           if (touched.has(uuid)) break;
           await step();
         }
       } catch (error) {
-        problems.push(`${observed.listed?.name ?? uuid}: ${(error as Error).message}`);
+        problems.push(`${observed.get(uuid)?.listed.name ?? uuid}: ${(error as Error).message}`);
       }
-      if (touched.has(uuid)) skipped.push(observed.listed?.name);
+      if (touched.has(uuid)) skipped.add(uuid);
+    };
+    for (const uuid of new Set([...agent.list().map(({ id }) => id), ...observed.keys()])) {
+      const domain = observed.get(uuid);
+      await take(uuid, domain ? this.#steps(uuid, domain, inspection) : this.#absenceSteps(uuid, inspection));
     }
-    return { skipped, problems };
+    const known = agent.list().filter(({ state }) => state !== 'unknown' && state !== 'deleted');
+    const missing = known.filter(({ id, state }) => state === 'stopped' && !observed.has(id) && !touched.has(id));
+    const { due, kept } = this.#missing.judge(missing, known.length);
+    for (const uuid of due) await take(uuid, [() => agent.release(uuid)]);
+    useUpEvidence(skipped);
+    inspection.complete(kept);
+    return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
   }
 
-  /** Each step is decided after the previous one has finished. */
-  *#steps(id: string, observed: Observed): Generator<() => Promise<unknown>> {
-    const agent = this.#agent;
-    const { listed, definitions } = observed;
-    const state = agent.get(id)?.state;
-    if (observed.hasArrived) this.#hooks.arrived(id);
-    else if (this.#hooks.isExpected(id) || (state === 'incoming' && listed?.isActive)) return;
+  async #observe(hasChanged: (name: string) => boolean): Promise<Map<string, Observed>> {
+    const domains = this.#domains;
+    const listed = await domains.list();
+    this.names.replace(listed);
+    const select = (test: (domain: ListedDomain, known: KnownVm | undefined, uuid: string) => boolean) =>
+      [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.get(uuid), uuid) ? [uuid] : []));
+    const definitions = await domains.definitions(
+      select(({ name, isActive }, known) => {
+        if (!known) return isActive && hasChanged(name);
+        return hasChanged(name) || known.needsCheck || known.state !== (isActive ? 'running' : 'stopped');
+      }),
+    );
+    const endings = await domains.endings(select(({ isActive }, _, uuid) => !isActive && definitions.has(uuid)));
+    const snapshots = await domains.snapshots([...definitions.keys()]);
+    const arrived = await domains.arrived(select(({ isActive }, known) => isActive && known?.state === 'incoming'));
+    const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
+      listed: domain,
+      definitions: definitions.get(uuid),
+      ending: endings.get(uuid),
+      snapshots: snapshots.get(uuid),
+      hasArrived: arrived.has(uuid),
+    });
+    return new Map([...listed].map(([uuid, domain]) => [uuid, observedOf(uuid, domain)]));
+  }
 
-    if (!listed) {
-      // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
-      if (state === undefined || state === 'unknown' || state === 'deleted') return;
-      if (state === 'incoming') yield () => agent.stopped(id);
-      yield () => agent.release(id);
+  /** For a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
+  *#absenceSteps(id: string, inspection: Inspection): Steps {
+    const agent = this.#agent;
+    const known = agent.get(id);
+    if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
+    // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
+    if (known.state === 'unknown' && known.vm.migrating_to !== agent.settings.host) {
+      if (known.needsCheck) yield () => inspection.images(id, []);
       return;
     }
+    if (known.state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: true });
+    if (this.#deletions.isDeleted(known)) yield () => agent.release(id);
+    // No guest has arrived, so there is no image either.
+    else if (known.state === 'unknown') yield () => inspection.images(id, []);
+  }
+
+  *#steps(id: string, observed: Observed, inspection: Inspection): Steps {
+    const agent = this.#agent;
+    const { listed, definitions, ending, snapshots } = observed;
+    const state = agent.get(id)?.state;
+    if (observed.hasArrived) this.#hooks.arrived(id);
+    else if (this.#hooks.isExpected(id) || (state === 'incoming' && listed.isActive)) return;
 
     if (state !== undefined) {
       if (listed.isActive && state !== 'running') yield () => agent.running(id);
-      if (!listed.isActive && state !== 'stopped') yield () => agent.stopped(id);
-      if (observed.survival === 'migrated') yield () => agent.departed(id);
+      // Without a hook call and without a reason, the host has crashed. Its VMs may start from the cache.
+      if (!listed.isActive && state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: ending === undefined });
+      if (ending !== undefined && ending !== 'unknown')
+        yield () => agent.explain(id, ending === 'migrated' ? 'migrated' : 'ended');
       if (definitions) yield () => agent.rename(id, listed.name);
     }
-    // A saved guest may have NICs that no definition shows, and it resumes with their addresses.
-    if (definitions && observed.survival !== 'saved') yield* this.#nicSteps(id, listed, definitions);
+    if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
+    const known = agent.get(id);
+    if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots));
+    yield* this.#nicSteps(id, listed, definitions);
   }
 
-  /** A NIC keeps its addresses while either definition has it: one that is unplugged with `--live` alone returns at the next start. */
-  *#nicSteps(id: string, listed: ListedDomain, { live, persistent }: Definitions): Generator<() => Promise<unknown>> {
+  /**
+   * A NIC keeps its addresses while either definition or an image has it: one that is unplugged with `--live` alone returns at the next
+   * start, and a guest resumes with the NICs that it had.
+   */
+  *#nicSteps(id: string, listed: ListedDomain, { live, persistent }: Definitions): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const served = () => agent.get(id)?.nics ?? [];
@@ -124,9 +169,20 @@ export class Reconciler {
     for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);
     const isNeeded = (nic: LocalNic) =>
       [live, persistent].some((definition) => isStillDefined(nic, definition, bindings)) ||
-      this.#hooks.isPlugging(id, nic.mac);
+      this.#hooks.isPlugging(id, nic.mac) ||
+      agent.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
     // The agent removes all addresses of a MAC together, and a NIC that has moved is served in two networks.
     for (const mac of new Set(served().map((nic) => nic.mac)))
       if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.removeNic(id, mac);
   }
+}
+
+/** @param ending undefined for a running domain */
+function imagesOf(known: KnownVm, ending: Ending | undefined, snapshots: readonly Snapshot[]): ImageName[] {
+  const images = snapshots.map((snapshot): ImageName => ({ kind: 'snapshot', ...snapshot }));
+  if (ending === 'managed') return [{ kind: 'saved' }, ...images];
+  // libvirt forgets a user's file, so it counts until the domain runs again. The reason `saved` also outlives `managedsave-remove`.
+  const isNewFile = ending === 'saved' && known.needsCheck;
+  const hasFile = isNewFile || (ending !== undefined && known.images.some(({ kind }) => kind === 'file'));
+  return hasFile ? [{ kind: 'file' }, ...images] : images;
 }

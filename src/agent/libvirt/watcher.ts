@@ -1,22 +1,26 @@
 import { backoffMs, sleep } from '../../retry.ts';
 import type { DomainEvent, EventListener } from './events.ts';
 import type { Reconciler } from './reconciler.ts';
+import type { Stops } from './stops.ts';
 
 /** Events can be lost, so all domains are compared at this interval. */
 const FULL_PASS_MS = 60_000;
+/** How often the watcher looks whether the agent waits for a pass. */
+const AWAITED_MS = 1000;
 /** Between two passes, so that many events share one. */
 const PAUSE_MS = 250;
 const MAX_RETRY_MS = 5000;
 
 interface WatcherOptions {
   readonly reconciler: Reconciler;
+  readonly stops: Stops;
   /** Resolves with the reason when the connection ends. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly onEvent: (event: DomainEvent) => void;
   readonly warn: (text: string) => void;
 }
 
-/** Decides when to reconcile: after each event, after each connection to libvirt, and periodically. */
+/** Decides when to reconcile: after each event, after each connection to libvirt, when the agent waits for it, and periodically. */
 export class Watcher {
   readonly #options: WatcherOptions;
   /** The domains whose NICs the next pass compares. */
@@ -40,18 +44,24 @@ export class Watcher {
 
   /** Resolves when the signal is aborted and the last pass has ended. */
   async run(signal: AbortSignal): Promise<void> {
-    const timer = setInterval(() => this.#requestFull(), FULL_PASS_MS);
+    const timers = [
+      setInterval(() => this.#requestFull(), FULL_PASS_MS),
+      setInterval(() => {
+        if (this.#options.reconciler.isAwaited) this.#request();
+      }, AWAITED_MS),
+    ];
     signal.addEventListener('abort', () => this.#wake());
     await Promise.all([this.#follow(signal), this.#reconcile(signal)]);
-    clearInterval(timer);
+    for (const timer of timers) clearInterval(timer);
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const { follow, onEvent, warn } = this.#options;
+    const { follow, stops, onEvent, warn } = this.#options;
     let attempt = 0;
     const listener: EventListener = {
       connected: () => {
         [attempt, this.#isWatching, this.#connectionError] = [0, true, undefined];
+        stops.setWatching(true);
         this.#requestFull();
       },
       event: (event) => {
@@ -63,6 +73,7 @@ export class Watcher {
       const error = `Not connected to libvirt, so deleted VMs keep their addresses for now: ${await follow(listener)}`;
       if (error !== this.#connectionError && !signal.aborted) warn(error);
       [this.#isWatching, this.#connectionError] = [false, error];
+      stops.setWatching(false);
       await sleep(backoffMs(++attempt, PAUSE_MS, MAX_RETRY_MS), signal);
     } while (!signal.aborted);
   }
@@ -84,6 +95,7 @@ export class Watcher {
     const [changed, isFull] = [this.#changed, this.#isFull];
     [this.#changed, this.#isFull, this.#isDue] = [new Set(), false, false];
     try {
+      await this.#options.stops.catchUp();
       const { skipped, problems } = await this.#options.reconciler.pass((name) => isFull || changed.has(name));
       for (const name of skipped) this.#request(name);
       // Only a full pass can tell that a problem has gone.

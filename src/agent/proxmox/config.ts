@@ -1,6 +1,7 @@
 // The configuration file of a VM; see qm.conf(5).
 import { macIn, parseProperties } from '../../provider/proxmox/properties.ts';
 import type { LocalNic } from '../agent.ts';
+import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';
 
 /** The volume that `ippool setup proxmox` installs. Every node has the storage `local`. */
@@ -15,6 +16,8 @@ export interface VmConfig {
   readonly options: Options;
   /** Its pending changes and its snapshots. */
   readonly otherSections: readonly Options[];
+  /** The state of a hibernated guest, and the snapshots with memory. */
+  readonly images: readonly ImageName[];
 }
 
 export interface BoundNic extends LocalNic {
@@ -22,16 +25,22 @@ export interface BoundNic extends LocalNic {
   readonly device: string;
 }
 
-export function parseConfig(text: string): Pick<VmConfig, 'options' | 'otherSections'> {
-  const [options = {}, ...otherSections] = `\n${text}`
+export function parseConfig(text: string): Pick<VmConfig, 'options' | 'otherSections' | 'images'> {
+  const sections = `\n${text}`
     .split(/\n(?=\[)/)
     // This section only remembers what the cloud-init drive was made from.
-    .filter((section) => !section.startsWith('[special:'))
-    .map((section): Options => {
-      const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
-      return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
-    });
-  return { options, otherSections };
+    .filter((section) => !section.startsWith('[special:'));
+  const all = sections.map((section): Options => {
+    const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
+    return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
+  });
+  const images = all.flatMap(({ vmstate, snaptime }, index): ImageName[] => {
+    if (vmstate === undefined) return [];
+    const name = /^\[(.*)\]/.exec(sections[index] ?? '')?.[1];
+    return [name === undefined ? { kind: 'saved' } : { kind: 'snapshot', name, created: snaptime }];
+  });
+  const [options = {}, ...otherSections] = all;
+  return { options, otherSections, images };
 }
 
 export function uuidOf({ smbios1 = '' }: Options): string | undefined {

@@ -62,7 +62,9 @@ export class HookCalls {
   preStart(guest: Guest, cluster: Cluster): Promise<Served> {
     return this.#asStart(guest, async () => {
       const isIncoming = guest.config.node !== cluster.node;
-      const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster));
+      const served = await (isIncoming
+        ? this.#agent.receive(guest)
+        : this.start(guest, cluster, guest.config.options.vmstate !== undefined));
       if (served.failure !== undefined) throw new Error(served.failure);
       if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
       return served;
@@ -103,14 +105,18 @@ export class HookCalls {
     this.#forced.set(id, true);
   }
 
-  /** Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster. */
-  async start(guest: Guest, { node, nodes, isQuorate }: Cluster): Promise<Served> {
+  /**
+   * Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster.
+   *
+   * @param resumes whether its guest resumes from hibernation
+   */
+  async start(guest: Guest, { node, nodes, isQuorate }: Cluster, resumes = false): Promise<Served> {
     const agent = this.#agent;
     if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
     const force = this.#forced.get(guest.id) ?? false;
     this.#forced.delete(guest.id);
     try {
-      return await agent.start(guest, { force });
+      return await agent.start(guest, { force, resumes });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       // The nodes of a cluster add the same domain, if any, to their names.
@@ -124,7 +130,7 @@ export class HookCalls {
           twin,
           `If VM ${twin.vmid} is stopped, run "${commandFor(guest, 'force')}" and start again`,
         );
-      return agent.start(guest, { force: true });
+      return agent.start(guest, { takesOver: true, resumes });
     }
   }
 

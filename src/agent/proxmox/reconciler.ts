@@ -1,6 +1,6 @@
 import { Mutex } from 'async-mutex';
 import { ApiError } from '../../client/client.ts';
-import type { Agent } from '../agent.ts';
+import type { Agent, Inspection } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasStaticAddress } from './cloud-init.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
@@ -13,6 +13,7 @@ interface Observed {
   /** Including the VMs that have this UUID only in a snapshot or a pending change. */
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
+  readonly inspection: Inspection;
 }
 
 /** Each step is decided after the previous one has finished. */
@@ -37,9 +38,11 @@ export class Reconciler {
   }
 
   async #pass(touched: ReadonlySet<string>): Promise<string[]> {
+    const inspection = this.#agent.inspect();
+    // In this order, the files show each image of a guest whose process has ended.
+    const running = await this.#files.processes();
     const cluster = await this.#files.cluster();
     if (!cluster.isQuorate) throw new Error('This node has no quorum. See: pvecm status');
-    const running = await this.#files.processes();
     const byUuid = new Map<string | undefined, VmConfig[]>();
     for (const config of cluster.vms.filter(({ options }) => options.template !== '1'))
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
@@ -50,7 +53,12 @@ export class Reconciler {
       ...this.#agent.list().map((vm) => vm.id),
       ...running.flatMap(({ uuid }) => uuid ?? []),
     ])) {
-      const observed = { cluster, configs: byUuid.get(id) ?? [], processes: running.filter(({ uuid }) => uuid === id) };
+      const observed = {
+        cluster,
+        configs: byUuid.get(id) ?? [],
+        processes: running.filter(({ uuid }) => uuid === id),
+        inspection,
+      };
       try {
         for (const step of observed.configs.length > 0 ? this.#steps(id, observed) : this.#deletion(id, observed)) {
           // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
@@ -61,11 +69,13 @@ export class Reconciler {
         problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
       }
     }
+    inspection.complete();
     return problems;
   }
 
-  *#deletion(id: string, { cluster, processes }: Observed): Steps {
+  *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
     const state = this.#agent.get(id)?.state;
+    if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
     // A VM that Proxmox has never had may be waiting for its file.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
     yield () => this.#agent.stopped(id);
@@ -75,7 +85,7 @@ export class Reconciler {
     yield () => this.#agent.release(id);
   }
 
-  *#steps(id: string, { cluster, configs, processes }: Observed): Steps {
+  *#steps(id: string, { cluster, configs, processes, inspection }: Observed): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const known = agent.get(id);
@@ -91,7 +101,10 @@ export class Reconciler {
 
     if (active && known && known.state !== 'running') yield () => agent.running(id);
     if (!active && known?.state !== 'stopped') yield () => agent.stopped(id);
-    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.departed(id);
+    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.explain(id, 'migrated');
+    // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
+    const images = configs.flatMap((config) => config.images);
+    yield () => inspection.images(id, images);
 
     const [only, twin] = relevant;
     // While a VM is being restored, its copy on another bridge is the only VM with its UUID.

@@ -144,7 +144,8 @@ function prefixLength(ip: string, netmask = ''): number {
   return first < 128 ? 8 : first < 192 ? 16 : 24;
 }
 
-function rootOf(xml: string): XmlElement {
+/** @throws ProviderError */
+export function rootOf(xml: string): XmlElement {
   try {
     const { root } = parseXml(xml, { includeOffsets: true });
     if (root) return root;

@@ -1,0 +1,76 @@
+// Decides which addresses of a VM dnsmasq serves.
+import type { DhcpEntry } from '../api/schemas/hosts.ts';
+import { includes, isAllocated, isGuarded, isLive, type ServedEntry, type VmRecord } from './record.ts';
+
+/** The entries that the pool lacks without having taken them away, for example after the restore of a backup. */
+export function lostOf({ view, dhcp, epoch }: VmRecord): ServedEntry[] {
+  // Whatever a backup says about the VM is outdated if the VM has started here since.
+  const isOutdated = view.awaited === 'this_host' && view.epoch !== undefined && view.epoch < epoch;
+  const isLost = (entry: ServedEntry) =>
+    (isOutdated && !entry.isTaken) || (!isAllocated(view, entry) && !includes(view.held, entry));
+  return dhcp.filter((entry) => isGuarded(entry) && isLost(entry));
+}
+
+/** Whether an address has ended by time. No hold protects it, so it must go even while the service is unreachable. */
+export function isOver(entry: DhcpEntry, now: number): boolean {
+  return !isGuarded(entry) && entry.expires_at !== null && Date.parse(entry.expires_at) <= now;
+}
+
+/**
+ * Updates what is served of a VM.
+ *
+ * @param now milliseconds since 1970
+ * @param isGivenUp whether a lost entry counts as taken away; otherwise it stays, so that it can be registered again
+ */
+export function withEntries(
+  record: VmRecord,
+  now: number,
+  isGivenUp: (lost: DhcpEntry) => boolean = () => false,
+): VmRecord {
+  const { state, view, news } = record;
+  const offered = offeredBy(record);
+  const lost = lostOf(record).filter((entry) => !isGivenUp(entry));
+  const isTaken = (entry: DhcpEntry) =>
+    (isGuarded(entry) || includes(view.held, entry)) && !isAllocated(view, entry) && !lost.includes(entry);
+  const taken = isLive(record) ? record.dhcp.filter(isTaken) : [];
+  const dhcp = [
+    ...lost,
+    ...taken
+      .filter((entry) => !offered.some((other) => competes(entry, other)))
+      .map((entry): ServedEntry => ({ ...entry, name: null, isTaken: true })),
+    ...offered.filter((entry) => !lost.some((other) => competes(entry, other))),
+  ];
+  const isWanted = (entry: DhcpEntry) =>
+    state !== 'deleted' && !news.removedMacs?.includes(entry.mac) && !isOver(entry, now);
+  return { ...record, dhcp: dhcp.filter(isWanted) };
+}
+
+/** Removes the addresses that may have gone to another VM without our knowledge. */
+export function onlyGuarded(record: VmRecord): VmRecord {
+  const { view } = record;
+  const isSafe = (address: (typeof view.vm.nics)[number]['addresses'][number]) => {
+    const entry = view.dhcp.find((each) => includes([each], address));
+    return entry ? isGuarded(entry) : !address.floating && address.expires_at === null;
+  };
+  const nics = view.vm.nics.map((nic) => ({ ...nic, addresses: nic.addresses.filter(isSafe) }));
+  return {
+    ...record,
+    view: { ...view, vm: { ...view.vm, nics }, dhcp: view.dhcp.filter(isGuarded) },
+    dhcp: record.dhcp.filter(isGuarded),
+  };
+}
+
+/**
+ * The entries of the view that may be served. After a restore, another host may be using any address that this host does not serve
+ * already, until all agents have reported. A running guest without any entry is an exception: the cache was lost, and it needs DHCP.
+ */
+function offeredBy(record: VmRecord): readonly DhcpEntry[] {
+  const { view, dhcp } = record;
+  if (view.awaited === undefined || (isLive(record) && dhcp.length === 0)) return view.dhcp;
+  return view.dhcp.filter((entry) => dhcp.some((served) => served.ip === entry.ip && competes(served, entry)));
+}
+
+/** DHCP gives a NIC one address of each family. */
+function competes(a: DhcpEntry, b: DhcpEntry): boolean {
+  return a.mac === b.mac && a.vrf === b.vrf && a.ip.includes(':') === b.ip.includes(':');
+}

@@ -1,0 +1,17 @@
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The UUIDs of the domains that have stopped while the hook could not reach the agent. */
+export interface MissedStops {
+  list(): string[];
+  remove(uuid: string): void;
+}
+
+/** The hook leaves an empty file for each such domain. */
+export function missedStopsIn(stateDir: string): MissedStops {
+  const dir = join(stateDir, 'stopped');
+  return {
+    list: () => (existsSync(dir) ? readdirSync(dir) : []),
+    remove: (uuid) => rmSync(join(dir, uuid), { force: true }),
+  };
+}

@@ -1,0 +1,68 @@
+import { sleep } from '../../retry.ts';
+import type { Agent } from '../agent.ts';
+import type { Deletions } from './deletions.ts';
+import type { DomainEvent } from './events.ts';
+import type { MissedStops } from './missed-stops.ts';
+
+/** How long a start waits for the event that explains the previous stop, and how often it looks; milliseconds. */
+const [MAX_WAIT_MS, POLL_MS] = [1000, 20] as const;
+
+/**
+ * Finds out why a guest has stopped. The hook `release` does not say, but the event that follows it does: the guest may have migrated
+ * away, so that the VM must not start from the cache, or it may have been saved, so that a transient domain is not deleted.
+ */
+export class Stops {
+  readonly #agent: Agent;
+  readonly #deletions: Deletions;
+  readonly #missed: MissedStops;
+  /** The domains that have passed `prepare` and have had no event since. If one of them stops, its guest has never run. */
+  readonly #starting = new Set<string>();
+  #isWatching = false;
+
+  constructor(agent: Agent, deletions: Deletions, missed: MissedStops) {
+    this.#agent = agent;
+    this.#deletions = deletions;
+    this.#missed = missed;
+  }
+
+  /** Call it when the events begin and end. */
+  setWatching(isWatching: boolean): void {
+    this.#isWatching = isWatching;
+    this.#starting.clear();
+    this.#deletions.reset();
+  }
+
+  /** Tells the agent of the stops that the hook could not report. */
+  async catchUp(): Promise<void> {
+    for (const uuid of this.#missed.list()) {
+      await this.#agent.stopped(uuid, { mayHaveLeft: true });
+      this.#missed.remove(uuid);
+    }
+  }
+
+  /** Call it before a domain is served for a start. */
+  async beforeStart(uuid: string): Promise<void> {
+    await this.catchUp();
+    const isPending = () => this.#isWatching && this.#agent.get(uuid)?.isStopUnexplained === true;
+    for (let waited = 0; waited < MAX_WAIT_MS && isPending(); waited += POLL_MS) await sleep(POLL_MS);
+    if (this.#isWatching) this.#starting.add(uuid);
+  }
+
+  /** Call it for the hook `release`. @returns whether it ends a failed start, for which libvirt sends no event */
+  endsFailedStart(uuid: string): boolean {
+    if (!this.#starting.delete(uuid)) return false;
+    this.#deletions.stopped(uuid);
+    return true;
+  }
+
+  /** A failure is left to the pass that the same event triggers. */
+  follow(uuid: string, { kind, detail }: DomainEvent): void {
+    if (kind === 'Undefined') this.#deletions.undefined(uuid);
+    if (kind === 'Started' || kind === 'Resumed' || kind === 'Suspended') this.#starting.delete(uuid);
+    if (kind !== 'Stopped') return;
+    const ending = detail === 'Migrated' ? 'migrated' : detail === 'Saved' ? 'saved' : 'ended';
+    // A revert to a snapshot starts the domain again.
+    if (ending !== 'saved' && detail !== 'Snapshot') this.#deletions.stopped(uuid);
+    this.#agent.explain(uuid, ending).catch(() => undefined);
+  }
+}

@@ -1,0 +1,38 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const MAX_MACS = 32;
+
+/**
+ * Reads the marks of this machine; see {@link ../api/machine.ts}. They are hashed, because only root may read the DMI UUID.
+ *
+ * @param sys where sysfs is mounted
+ * @returns nothing in a container without hardware
+ */
+export function readMachine(sys = '/sys'): string[] {
+  const uuid = read(join(sys, 'class/dmi/id/product_uuid'));
+  const net = join(sys, 'class/net');
+  const macs = (existsSync(net) ? readdirSync(net) : []).flatMap((name) => permanentMac(join(net, name)) ?? []);
+  const marks = [...new Set(macs)].map((mac) => markOf('mac', mac)).sort();
+  return [...(uuid === undefined ? [] : [markOf('dmi', uuid)]), ...marks.slice(0, MAX_MACS)];
+}
+
+/** The MAC that a NIC's maker has given it. Virtual interfaces and functions have none that survives a reboot. */
+function permanentMac(dir: string): string | undefined {
+  if (!existsSync(join(dir, 'device')) || existsSync(join(dir, 'device/physfn'))) return undefined;
+  const isPermanent = read(join(dir, 'addr_assign_type')) === '0';
+  return read(join(dir, 'bonding_slave/perm_hwaddr')) ?? (isPermanent ? read(join(dir, 'address')) : undefined);
+}
+
+function markOf(kind: string, value: string): string {
+  return `${kind}:${createHash('sha256').update(value).digest('hex').slice(0, 16)}`;
+}
+
+function read(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8').trim().toLowerCase() || undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,151 @@
+/*
+ * Tracks which addresses the guests of a VM may have in their memory. A hold is confirmed only for an address that is in none of them.
+ *
+ *     served ──► retired ──────────► unchecked ──────────► images ──► forgotten
+ *            │   while the guest     until the hypervisor  until they
+ *            │   may still use it    has listed its images are deleted
+ *            └── when the guest stops ───┘
+ *
+ * No timer takes part, because the clock of a paused or saved guest stands still.
+ */
+import type { KeptHold } from '../api/schemas/hosts.ts';
+import {
+  type Image,
+  type ImageName,
+  includes,
+  isAllocated,
+  isGuarded,
+  isLive,
+  keyOf,
+  type Place,
+  type Remembered,
+  type VmRecord,
+} from './record.ts';
+
+/**
+ * Completes a change of a record with its effect on the memory of guests. Every change passes through here.
+ *
+ * @param hasHypervisor false if nobody will report images, or guests that run without a hook
+ */
+export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boolean): VmRecord {
+  const { view, state, news } = after;
+  if (state === 'deleted') return { ...after, retired: [], unchecked: [], images: [] };
+  // A floating address can go to another VM at any time, so it is useless to remember one.
+  const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
+  const merged = (...lists: (readonly Remembered[])[]) => without(unique(lists.flat()), floating);
+  const foreign = foreignHolds(before, after);
+  const images = after.images.map((image) => ({ ...image, addresses: merged(image.addresses, foreign) }));
+  const had = isLive(before) || before.state === 'unknown' ? [...servedOf(before), ...before.retired] : [];
+
+  // A guest that starts may be resuming from any image: libvirt and Proxmox do not tell a hook that it reverts to a snapshot.
+  const inherited = isLive(before) ? servedOf(before) : [...had, ...after.unchecked, ...addressesOf(images)];
+  const isPlugged = ({ mac }: Remembered) => mac === undefined || !news.removedMacs?.includes(mac);
+  const served = servedOf(after);
+  const retired = isLive(after) ? without(merged(after.retired, inherited, foreign).filter(isPlugged), served) : [];
+  const inUse = isLive(after) || state === 'unknown' ? [...served, ...retired] : [];
+  const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
+  return { ...after, retired: isSame(before.retired, retired) ? before.retired : retired, unchecked, images };
+}
+
+/**
+ * Takes the hypervisor's list of images. A new image may have any address that the VM has had since the last list.
+ *
+ * @param checked the unchecked addresses that cannot be in an image which the list lacks
+ */
+export function withImages(record: VmRecord, names: readonly ImageName[], checked: readonly Remembered[]): VmRecord {
+  const images = names.map((name): Image => {
+    const known = record.images.find((image) => isSameImage(image, name));
+    // A snapshot never changes, whereas a guest may have resumed and been saved again since the last list.
+    const isUnchanged = known && (name.kind === 'snapshot' || record.unchecked.length === 0);
+    return isUnchanged ? known : { ...name, addresses: unique([...(known?.addresses ?? []), ...recentOf(record)]) };
+  });
+  return { ...record, images, unchecked: record.unchecked.filter((address) => !checked.includes(address)) };
+}
+
+/** Adds the image from which a guest resumes, if the hypervisor has not reported it. */
+export function withSavedImage(record: VmRecord): VmRecord {
+  const kind = record.images.find(isSaved)?.kind ?? 'file';
+  const others = record.images.filter((image) => image.kind !== kind);
+  return withImages(record, [...others, { kind }], []);
+}
+
+export function isSaved({ kind }: ImageName): boolean {
+  return kind !== 'snapshot';
+}
+
+/** Whether the pool keeps an address from other VMs for this host. */
+export function isProtected({ view }: VmRecord, place: Place): boolean {
+  return isAllocated(view, place) || includes(view.held, place);
+}
+
+/** The addresses that a guest may have, although they are neither served nor protected. A restore can lose their holds. */
+export function unprotectedOf(record: VmRecord): Place[] {
+  const all = without(unique([...record.retired, ...record.unchecked, ...addressesOf(record.images)]), record.dhcp);
+  return all.filter((place) => !isProtected(record, place)).map(({ vrf, ip }) => ({ vrf, ip }));
+}
+
+/** The holds that this host still needs, each with the reason. */
+export function keptHolds(record: VmRecord): KeptHold[] {
+  const { state, view, dhcp, retired, unchecked, images } = record;
+  // If the VM has the address again, the service makes a new hold when it takes it away.
+  const taken = view.held.filter((held) => !includes(view.dhcp, held));
+  return taken.flatMap(({ id, ...place }): KeptHold[] => {
+    if (isLive(record) && includes([...dhcp, ...retired], place))
+      return [{ id, by: state === 'incoming' ? 'migration' : 'running' }];
+    if (includes([...dhcp, ...unchecked], place)) return [{ id, by: 'unchecked' }];
+    const image = images.find(({ addresses }) => includes(addresses, place));
+    if (!image) return [];
+    return [isSaved(image) ? { id, by: 'saved' } : { id, by: 'snapshot', name: (image.name ?? '').slice(0, 255) }];
+  });
+}
+
+/** The IDs of the other holds. */
+export function needlessHolds(record: VmRecord): string[] {
+  const kept = keptHolds(record);
+  return record.view.held.map(({ id }) => id).filter((id) => !kept.some((each) => each.id === id));
+}
+
+/**
+ * The new holds on addresses that this host was not serving. The cache has been lost, or the service has passed the hold on from
+ * another host, so any guest of the VM may have the address.
+ */
+function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
+  const isNew = (id: string) => !before.view.held.some((held) => held.id === id);
+  const foreign = view.held.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
+  const own = before.dhcp.filter((entry) => !entry.isTaken);
+  return without(foreign, [...own, ...view.dhcp]);
+}
+
+function recentOf(record: VmRecord): Remembered[] {
+  return [...servedOf(record), ...record.retired, ...record.unchecked];
+}
+
+function servedOf({ dhcp }: VmRecord): Remembered[] {
+  return dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
+}
+
+function addressesOf(images: readonly Image[]): Remembered[] {
+  return images.flatMap(({ addresses }) => addresses);
+}
+
+function isSameImage(a: ImageName, b: ImageName): boolean {
+  return a.kind === b.kind && a.name === b.name && a.created === b.created;
+}
+
+function isSame(a: readonly Place[], b: readonly Place[]): boolean {
+  return a.length === b.length && a.every((place) => includes(b, place));
+}
+
+function without<T extends Place>(all: readonly T[], others: readonly Place[]): T[] {
+  return all.filter((place) => !includes(others, place));
+}
+
+/** Of two equal addresses the later one stays, so that an address which is added again is a new object. Its MAC stays known. */
+function unique(all: readonly Remembered[]): Remembered[] {
+  const byKey = new Map<string, Remembered>();
+  for (const address of all) {
+    const mac = byKey.get(keyOf(address))?.mac;
+    byKey.set(keyOf(address), address.mac === undefined && mac !== undefined ? { ...address, mac } : address);
+  }
+  return [...byKey.values()];
+}

@@ -1,0 +1,58 @@
+import { Mutex } from 'async-mutex';
+import { isSameMachine } from '../api/machine.ts';
+import type { Folder, Owner } from './state-folder.ts';
+
+/**
+ * Knows whether the cache belongs to this machine. A clone has a copy of another machine's cache, and must neither start the VMs in it
+ * nor answer their DHCP requests.
+ */
+export class Ownership {
+  readonly #folder: Folder;
+  readonly #machine: readonly string[];
+  readonly #onChange: (isForeign: boolean) => void;
+  readonly #writing = new Mutex();
+  #saved: Owner | undefined;
+  #isForeign = false;
+
+  private constructor(folder: Folder, machine: readonly string[], onChange: (isForeign: boolean) => void) {
+    this.#folder = folder;
+    this.#machine = machine;
+    this.#onChange = onChange;
+  }
+
+  /** A folder that names no machine becomes this one's. @throws PoolError `data_io` */
+  static async open(
+    folder: Folder,
+    machine: readonly string[],
+    onChange: (isForeign: boolean) => void,
+  ): Promise<Ownership> {
+    const ownership = new Ownership(folder, machine, onChange);
+    const saved = (ownership.#saved = folder.readOwner());
+    if (saved) {
+      const isComparable = saved.machine.length > 0 && machine.length > 0;
+      ownership.#set(saved.isRefused || (isComparable && !isSameMachine(saved.machine, machine)));
+    } else await ownership.decide({ isRefused: false });
+    return ownership;
+  }
+
+  get isForeign(): boolean {
+    return this.#isForeign;
+  }
+
+  /** Notes whether the service takes this machine for its host. @throws PoolError `data_io` */
+  decide({ isRefused }: Pick<Owner, 'isRefused'>): Promise<void> {
+    this.#set(isRefused);
+    return this.#writing.runExclusive(async () => {
+      const machine = this.#machine.length > 0 ? this.#machine : (this.#saved?.machine ?? []);
+      const owner = { machine, isRefused };
+      if (JSON.stringify(owner) !== JSON.stringify(this.#saved)) await this.#folder.writeOwner(owner);
+      this.#saved = owner;
+    });
+  }
+
+  #set(isForeign: boolean): void {
+    if (isForeign === this.#isForeign) return;
+    this.#isForeign = isForeign;
+    this.#onChange(isForeign);
+  }
+}

@@ -1,0 +1,72 @@
+import { sleep } from '../retry.ts';
+import type { AddressBook } from './address-book.ts';
+import { isOver, withEntries } from './entries.ts';
+import type { Follower } from './follower.ts';
+import type { Reconciler } from './reconciler.ts';
+import { isHome, type VmRecord } from './record.ts';
+import type { Records } from './records.ts';
+import { Renewals } from './renewals.ts';
+import type { HostState, Reporter } from './reporter.ts';
+
+/** How often unfinished work is retried; milliseconds. */
+const UPKEEP_MS = 2000;
+/** How often the agent reports although nothing has changed, and saves the DNS names: every 30 s. */
+const ROUNDS_PER_REPORT = 15;
+
+interface UpkeepOptions {
+  readonly host: string;
+  readonly book: AddressBook;
+  readonly records: Records;
+  readonly reporter: Reporter;
+  readonly reconciler: Reconciler;
+  readonly follower: Follower;
+  readonly state: () => HostState;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** Does the work that no hook and no message of the service prompts. */
+export class Upkeep {
+  readonly #options: UpkeepOptions;
+  readonly #renewals = new Renewals();
+
+  constructor(options: UpkeepOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the signal is aborted and the last round has ended. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { host, book, records, reporter, reconciler, follower, state } = this.#options;
+    const pause = () => sleep(UPKEEP_MS, signal).then(() => !signal.aborted);
+    for (let rounds = 1, reported = ''; await pause(); rounds++) {
+      await this.#dropEnded().catch(() => undefined);
+      if (!follower.isConnected) continue;
+      // The service can explain a stop that the hypervisor could not.
+      const isDue = (record: VmRecord) =>
+        reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
+      await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));
+      const current = JSON.stringify(state());
+      if (current === reported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
+      await book.save();
+      await reporter.report().then(
+        () => ([rounds, reported] = [0, current]),
+        () => follower.restart(),
+      );
+    }
+  }
+
+  /** Drops the unguarded addresses that have expired, and the retired ones that a guest has given up. It needs no service. */
+  async #dropEnded(): Promise<void> {
+    const { book, records, now } = this.#options;
+    for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now()))))
+      await records.change(record.id, (current) => withEntries(current, now()));
+    const retiring = records.all.filter(({ retired }) => retired.length > 0);
+    if (retiring.length === 0) return;
+    const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
+    const ended = retiring.map((record) => ({ record, givenUp: this.#renewals.givenUp(record, expiries) }));
+    for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0)) {
+      const retired = record.retired.filter((address) => !givenUp.includes(address));
+      await records.change(record.id, (current) => (current.retired === record.retired ? { retired } : {}));
+    }
+  }
+}
