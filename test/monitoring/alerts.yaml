@@ -142,3 +142,20 @@ tests:
             exp_annotations:
               summary: 'Only 5% of 10.1.0.0/24 (pool vms) is free'
               runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
+
+  - name: a single contradiction raises an alert for one hour, and a restart raises none
+    interval: 1m
+    input_series:
+      - { series: 'ippool_store_contradictions_total{instance="a"}', values: '0x9 1x80 0x30' }
+    alert_rule_test:
+      - { alertname: IppoolContradiction, eval_time: 9m, exp_alerts: [] }
+      - alertname: IppoolContradiction
+        eval_time: 10m
+        exp_alerts: &contradiction
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: 'a refused a change that would have damaged the data, which is a bug in ippool'
+              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcontradiction
+      - { alertname: IppoolContradiction, eval_time: 65m, exp_alerts: *contradiction }
+      - { alertname: IppoolContradiction, eval_time: 75m, exp_alerts: [] }
+      - { alertname: IppoolContradiction, eval_time: 100m, exp_alerts: [] }
