@@ -12,7 +12,7 @@ import { truncateTornTail } from './torn.ts';
 
 /** What in a data folder is later than a time. */
 export interface Later {
-  /** How much there is of each kind; see {@link OfflineFamily.kindOf}. */
+  /** How much there is of each kind; see {@link OfflineReducer.kindOf}. */
   readonly counts: ReadonlyMap<string, number>;
   /** Whether anything is, also what is not counted: a release leaves its time only. */
   readonly isAny: boolean;

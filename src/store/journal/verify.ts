@@ -22,7 +22,7 @@ export interface Verified {
   readonly findings: readonly JournalProblem[];
   readonly files: number;
   readonly records: number;
-  /** How much there is of each kind at the end; see {@link OfflineFamily.kindOf}. */
+  /** How much there is of each kind at the end; see {@link OfflineReducer.kindOf}. */
   readonly counts: ReadonlyMap<string, number>;
 }
 
