@@ -21,6 +21,9 @@ const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
 export async function* readableIn(path: string, end: number): AsyncGenerator<JournalRecord | Unreadable> {
   /** The checksums that the next record may continue. Empty: the previous one is unknown. */
   let chains: number[] = [];
+  /** The number of the record that continues those checksums, and whether unreadable text has come since. */
+  let next: number | undefined;
+  let isInterrupted = false;
   /** A record whose checksum is wrong. If the next record continues its content, only the checksum itself has changed. */
   let doubtful: { readonly part: Unreadable; readonly record: JournalRecord; readonly crc: number } | undefined;
   for await (const { offset, bytes } of partsOf(path, end)) {
@@ -31,8 +34,13 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
     const part = () => ({ offset, text: bytes.toString('utf8') });
     if (!sealed) {
       yield part();
-      chains = [];
-    } else if (offset === 0 && !record) {
+      isInterrupted = true;
+      continue;
+    }
+    // Unreadable text between two consecutive records has replaced none, so the second one can still be checked.
+    if (isInterrupted && (!record || record.seq !== next)) chains = [];
+    [next, isInterrupted] = [record && record.seq + 1, false];
+    if (offset === 0 && !record) {
       const crc = crc32(sealed.body, Number.parseInt(String(sealed.value.prev), 16) || 0);
       if (crc !== sealed.crc) yield part();
       chains = [sealed.crc, crc];

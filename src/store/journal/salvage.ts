@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { describeEvent } from '../describe.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
-import { type JournalRecord, missingRecords } from './codec/format.ts';
+import { type JournalRecord, missingRecords, SEAL_LENGTH } from './codec/format.ts';
 import { type Contents, journalName, type Numbered } from './folder.ts';
 import { readableIn, remainsOf, type Unreadable } from './readable.ts';
 import { scanJournal } from './scan.ts';
@@ -64,7 +64,7 @@ export class Salvage {
     if (isLastMissing) this.#continueAfter(newest);
     const missing = `any records after ${this.seq}`;
     if (isLastMissing) this.lost.push(`${journalName(newest)} is missing, with ${missing}`);
-    else if (this.#unreadable.length > 0) this.lost.push(this.#withDamage(`${missing} are missing`));
+    else if (mayHideRecord(this.#unreadable)) this.lost.push(this.#withDamage(`${missing} are missing`));
     this.#isBroken = true;
     await this.#endCommit();
   }
@@ -168,6 +168,12 @@ async function endOf({ path, seq }: Numbered): Promise<number> {
     damage: ({ offset }) => (damaged = offset),
   });
   return damaged < end ? end : length;
+}
+
+/** A few blank lines, as an editor leaves them, are too short to have been a record. A damaged header always counts. */
+function mayHideRecord(parts: readonly Unreadable[]): boolean {
+  const text = parts.map((part) => part.text).join('\n');
+  return parts[0]?.offset === 0 || text.length > SEAL_LENGTH || text.trim() !== '';
 }
 
 function describeAll(events: readonly DomainEvent[]): string {

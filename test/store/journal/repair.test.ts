@@ -66,3 +66,35 @@ describe('journal: a damaged header', () => {
     }
   });
 });
+
+describe('journal: blank lines from an editor', () => {
+  const name = 'journal-6.jsonl';
+
+  async function edited(t: TestContext, edit: (text: string) => string) {
+    const { place, files, state } = await written(t);
+    await writeFile(place.path(name), edit(files.get(name)!.toString()));
+    return { place, state };
+  }
+
+  for (const [where, edit] of Object.entries({
+    'at the end': (text: string) => `${text}\n \r\n`,
+    'after every line': (text: string) => text.replaceAll('\n', '\n\n'),
+  })) {
+    it(`are removed by a repair without loss: ${where}`, async (t) => {
+      const { place, state } = await edited(t, edit);
+      await assert.rejects(read(place), { code: 'data_corrupt' });
+      assert.deepEqual((await repairFolder(place.dir, reducersOf(), false, TIME)).lost, []);
+      assert.deepEqual((await read(place)).state, state);
+    });
+  }
+
+  it('count as a loss if they are long enough to have replaced a record', async (t) => {
+    const { place } = await edited(t, (text) => text.replace(/.+\n$/, (last) => '\n'.repeat(last.length)));
+    await assert.rejects(repairFolder(place.dir, reducersOf(), false, TIME), { code: 'data_corrupt' });
+  });
+
+  it('do not hide a change in the record after them', async (t) => {
+    const { place } = await edited(t, (text) => text.replace(/.+\n$/, (last) => `\n${last.replace('.8"', '.9"')}`));
+    await assert.rejects(repairFolder(place.dir, reducersOf(), false, TIME), { code: 'data_corrupt' });
+  });
+});
