@@ -5,6 +5,7 @@ import { AllocationIds } from '../../pool/allocation-id.ts';
 import { statusOf } from '../../service/networks/networks.ts';
 import type { NetworkPart } from '../../service/planning/reshaping.ts';
 import { type IpUpdated, isMove, isReshape, type Recorded, resourceOf } from '../../service/history/history.ts';
+import { TimeFormatter } from './time-formatter.ts';
 
 const ADDRESS = [
   'ip',
@@ -149,9 +150,7 @@ function viewPart(part: NetworkPart): object {
 /** Converts events to what programs outside get. */
 export class EventViews {
   readonly #ids = new AllocationIds();
-  // Under load, many events fall into the same millisecond.
-  #lastAt = Number.NaN;
-  #lastText = '';
+  readonly #times = new TimeFormatter();
 
   readonly view = ({ id, event }: Recorded): Event => {
     const facts = event as unknown as Readonly<Record<string, unknown>>;
@@ -173,7 +172,7 @@ export class EventViews {
     return {
       id,
       type: event.type,
-      timestamp: this.#time(event.at ?? 0),
+      timestamp: this.#times.format(event.at ?? 0),
       resource: resourceOf(event),
       network_id: event.network ?? null,
       vrf: event.network === undefined ? null : (event.vrf ?? DEFAULT_VRF),
@@ -182,12 +181,4 @@ export class EventViews {
       data,
     };
   };
-
-  #time(at: number): string {
-    if (at !== this.#lastAt) {
-      this.#lastText = new Date(at).toISOString();
-      this.#lastAt = at;
-    }
-    return this.#lastText;
-  }
 }

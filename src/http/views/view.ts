@@ -16,6 +16,7 @@ import type { Block, TreeEntry } from '../../service/networks/containers.ts';
 import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
 import { type Metadata, type Network, statusOf } from '../../service/networks/networks.ts';
 import type { LocatedReservation } from '../../service/allocations/reservations.ts';
+import { TimeFormatter } from './time-formatter.ts';
 
 /**
  * A value that JSON.stringify, which omits undefined members, turns into a T. Objects that always have the same members are
@@ -35,17 +36,7 @@ function guestMetadata({ dns_servers, domain, mtu, routes }: Metadata) {
 /** Converts objects of the service to bodies of responses. */
 export class Views {
   readonly #ids = new AllocationIds();
-  #lastAt = Number.NaN;
-  #lastText = '';
-
-  /** Formats a time. Caches the last one, because under load many events fall into the same millisecond. */
-  #time(at: number): string {
-    if (at !== this.#lastAt) {
-      this.#lastText = new Date(at).toISOString();
-      this.#lastAt = at;
-    }
-    return this.#lastText;
-  }
+  readonly #times = new TimeFormatter();
 
   readonly id = (located: LocatedAllocation): string => this.#ids.of(located);
 
@@ -65,7 +56,7 @@ export class Views {
       domain: meta?.domain,
       mtu: meta?.mtu,
       routes: meta?.routes,
-      allocated_at: this.#time(allocated_at),
+      allocated_at: this.#times.format(allocated_at),
     };
   };
 
@@ -111,8 +102,8 @@ export class Views {
       migrating_to,
       floating,
       status: 'allocated',
-      allocated_at: this.#time(allocated_at),
-      expires_at: expires_at === undefined ? null : this.#time(expires_at),
+      allocated_at: this.#times.format(allocated_at),
+      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
       limited_ttl: located.limitedTtl,
       released_at: null,
     };
@@ -145,10 +136,10 @@ export class Views {
       migrating_to: undefined,
       floating: event.floating,
       status: event.reason === 'expired' ? 'expired' : 'released',
-      allocated_at: this.#time(allocated_at),
-      expires_at: expires_at === undefined ? null : this.#time(expires_at),
+      allocated_at: this.#times.format(allocated_at),
+      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
       limited_ttl: undefined,
-      released_at: this.#time(endOf(event)),
+      released_at: this.#times.format(endOf(event)),
     };
   };
 
@@ -178,8 +169,8 @@ export class Views {
       excluded: [...settings.excluded],
       ...settings.meta,
       ...(settings.pools && { pools: [...settings.pools] }),
-      created_at: this.#time(network.created_at),
-      updated_at: this.#time(network.updated_at),
+      created_at: this.#times.format(network.created_at),
+      updated_at: this.#times.format(network.updated_at),
     };
   };
 
@@ -209,15 +200,15 @@ export class Views {
       ranges: [],
       excluded: [],
       ...settings.meta,
-      created_at: this.#time(created_at),
-      updated_at: this.#time(updated_at),
+      created_at: this.#times.format(created_at),
+      updated_at: this.#times.format(updated_at),
     };
   };
 
   readonly deleted = ({ block, deleted_at, kept_until }: DeletedBlock): ListedNetwork => ({
     ...this.block(block),
-    deleted_at: this.#time(deleted_at),
-    kept_until: this.#time(kept_until),
+    deleted_at: this.#times.format(deleted_at),
+    kept_until: this.#times.format(kept_until),
   });
 
   readonly entry = ({ block, parent, depth }: TreeEntry): ListedNetwork => ({
@@ -236,8 +227,8 @@ export class Views {
       reason,
       vm_id: owner?.vm_id ?? null,
       nic: owner?.nic ?? '',
-      expires_at: expires_at === undefined ? null : this.#time(expires_at),
-      created_at: this.#time(created_at),
+      expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
+      created_at: this.#times.format(created_at),
     };
   };
 }
