@@ -222,7 +222,9 @@ export class Journal implements Store {
     }
     const { bytes } = log;
     this.backlog.after(() => {
-      if (this.#committed) this.#committed = { ...this.#committed, bytes };
+      const before = this.#committed;
+      // V8 takes its slow path for a spread that replaces a member, and this runs after every sync.
+      if (before) this.#committed = { base: before.base, bytes, places: before.places };
     });
     void this.backlog.pending?.then(() => {
       if (this.#isCompactionDue) this.#run(() => this.#rotate());
