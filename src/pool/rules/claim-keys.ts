@@ -1,6 +1,7 @@
 import type { EncodedAddress, Requirement } from '../../claim.ts';
-import { type Address, parseAddress } from '../../net/address.ts';
 import type { Cidr } from '../../net/cidr.ts';
+import { parseIPv4 } from '../../net/ipv4.ts';
+import { parseIPv6 } from '../../net/ipv6.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Network } from '../network.ts';
 
@@ -32,11 +33,15 @@ export function spanOf({
   readonly ip: string;
   readonly end_ip?: string;
 }): [EncodedAddress, EncodedAddress] {
-  const first = parseAddress(ip);
-  const last = end_ip === ip ? first : parseAddress(end_ip);
-  return [placeOf(first, first?.value), placeOf(last, last?.value)];
+  const first = encode(ip);
+  return [first, end_ip === ip ? first : encode(end_ip)];
 }
 
-export function placeOf(of: Pick<Address | Cidr, 'family'> | undefined, value = 0n): EncodedAddress {
-  return of?.family === 6 ? value.toString() : Number(value);
+/** An invalid address becomes 0. The rules of replay refuse its event. */
+function encode(ip: string): EncodedAddress {
+  return parseIPv4(ip) ?? parseIPv6(ip)?.toString() ?? 0;
+}
+
+export function placeOf({ family }: Cidr, value: bigint): EncodedAddress {
+  return family === 6 ? value.toString() : Number(value);
 }

@@ -43,9 +43,9 @@ class Draft {
   readonly #limitsOf: LimitsOf | undefined;
   readonly #same = new Set<string>();
   /** The networks that the commit itself adds. No other commit can know them yet. */
-  readonly #added = new Set<string>();
+  #added: Set<string> | undefined;
   /** The keys that the commit itself frees. They are still owned when the claims are tested. */
-  readonly #freed = new Set<string>();
+  #freed: Set<string> | undefined;
   /** The addresses that the commit itself releases. */
   readonly #released: (Span & { readonly network: string })[] = [];
 
@@ -61,14 +61,14 @@ class Draft {
       for (const limit of this.#limitsOf({ id: network, vrf, actor: event.actor })) this.#change(limit);
     }
     if (event.type === 'network_added') {
-      this.#added.add(network);
+      (this.#added ??= new Set()).add(network);
       this.#own(NETWORKS, network);
       this.#change(networksOf(vrf));
       this.#keep(containerOf(network)); // IDs are unique across all VRFs
       this.changes.add(shapeOf(network));
       return;
     }
-    if (this.#added.has(network)) {
+    if (this.#added?.has(network)) {
       if (event.type === 'ip_allocated') this.#own(IDS, event.id);
       return;
     }
@@ -143,13 +143,13 @@ class Draft {
     const { network } = event;
     const span = spanOf(event);
     const [first, last] = span;
-    const { settings, pools } = this.#pool.find(network) ?? {};
-    const { max_addresses, max_prefixes } = settings ?? {};
+    const stored = this.#pool.find(network);
+    const { max_addresses, max_prefixes } = stored?.settings ?? {};
     // An allocation affects the next one only if their number is limited.
     if ((max_addresses ?? max_prefixes) === undefined) this.#keep(shapeOf(network));
     else this.#change(shapeOf(network));
-    const offset = pools && this.#pool.find(network)?.offsetOf(event.ip);
-    const pool = offset === undefined ? undefined : pools?.at(offset)?.settings;
+    const offset = stored?.pools && stored.offsetOf(event.ip);
+    const pool = offset === undefined ? undefined : stored?.pools?.at(offset)?.settings;
     if (pool?.max_addresses !== undefined) this.#change(`pool/${network}/${pool.name}`);
     // An address that the commit itself has released is still allocated when its claims are tested.
     if (this.#releases(network, span)) this.claims.push(['clear', network, first, last]);
@@ -176,11 +176,11 @@ class Draft {
   }
 
   #own(space: string, key: string | undefined): void {
-    if (key !== undefined && !this.#freed.delete(`${space}\0${key}`)) this.claims.push(['own', space, key]);
+    if (key !== undefined && !this.#freed?.delete(`${space}\0${key}`)) this.claims.push(['own', space, key]);
   }
 
   #free(space: string, key: string | undefined): void {
-    if (key !== undefined) this.#freed.add(`${space}\0${key}`);
+    if (key !== undefined) (this.#freed ??= new Set()).add(`${space}\0${key}`);
   }
 
   #requireIntact(event: { readonly network: string; readonly ip: string; readonly end_ip?: string }): void {
