@@ -9,6 +9,7 @@ export interface PendingCommit extends Requirements {
 }
 
 type SpanClaim = Extract<Requirement, readonly ['take' | typeof INTACT | 'clear' | 'freeze', ...unknown[]]>;
+type KeyClaim = Exclude<Requirement, readonly ['same' | 'count', ...unknown[]]>;
 
 /**
  * The claims of the commits in flight. A new commit conflicts with one of them if its own claims might fail once that commit has been
@@ -16,6 +17,8 @@ type SpanClaim = Extract<Requirement, readonly ['take' | typeof INTACT | 'clear'
  */
 export class PendingClaims {
   readonly #commits = new Set<PendingCommit>();
+  /** The last commit that was added. It enters the indexes below only if another one arrives while it is in flight. */
+  #unindexed: PendingCommit | undefined;
   /** The commit that changes each aspect. */
   readonly #aspects = new Map<string, PendingCommit>();
   /** The commit that takes each key or single address. The outer key is a space or a network. */
@@ -31,6 +34,7 @@ export class PendingClaims {
   /** A commit in flight that a new one conflicts with. */
   conflictWith({ claims, changes }: Requirements): PendingCommit | undefined {
     if (this.#commits.size === 0) return undefined;
+    this.#completeIndexes();
     let other: PendingCommit | undefined;
     for (const aspect of changes) other ??= this.#aspects.get(aspect);
     for (const claim of claims) other ??= this.#conflictOf(claim);
@@ -39,26 +43,38 @@ export class PendingClaims {
 
   /** Adds a commit that has no conflict. */
   add(commit: PendingCommit): void {
+    this.#completeIndexes();
     this.#commits.add(commit);
-    for (const aspect of commit.changes) this.#aspects.set(aspect, commit);
-    for (const claim of commit.claims) {
-      if (isRange(claim)) this.#ranges.set(claim, commit);
-      else if (claim[0] !== 'same' && claim[0] !== 'count') {
-        const keys = this.#keys.get(claim[1]);
-        if (keys) keys.set(claim[2], commit);
-        else this.#keys.set(claim[1], new Map<EncodedAddress, PendingCommit>().set(claim[2], commit));
-      }
-    }
+    this.#unindexed = commit;
   }
 
   delete(commit: PendingCommit): void {
     this.#commits.delete(commit);
+    if (commit === this.#unindexed) {
+      this.#unindexed = undefined;
+      return;
+    }
     for (const aspect of commit.changes) this.#aspects.delete(aspect);
     for (const claim of commit.claims) {
       if (isRange(claim)) this.#ranges.delete(claim);
-      else if (claim[0] !== 'same' && claim[0] !== 'count') {
+      else if (hasKey(claim)) {
         const keys = this.#keys.get(claim[1]);
         if (keys?.delete(claim[2]) && keys.size === 0) this.#keys.delete(claim[1]);
+      }
+    }
+  }
+
+  #completeIndexes(): void {
+    const commit = this.#unindexed;
+    if (!commit) return;
+    this.#unindexed = undefined;
+    for (const aspect of commit.changes) this.#aspects.set(aspect, commit);
+    for (const claim of commit.claims) {
+      if (isRange(claim)) this.#ranges.set(claim, commit);
+      else if (hasKey(claim)) {
+        const keys = this.#keys.get(claim[1]);
+        if (keys) keys.set(claim[2], commit);
+        else this.#keys.set(claim[1], new Map<EncodedAddress, PendingCommit>().set(claim[2], commit));
       }
     }
   }
@@ -98,6 +114,11 @@ export class PendingClaims {
 
 function isRange(claim: Requirement): claim is SpanClaim & { readonly 3: EncodedAddress } {
   return claim.length === 4;
+}
+
+/** A claim on an aspect or a counter keeps nothing from later commits. */
+function hasKey(claim: Requirement): claim is KeyClaim {
+  return claim[0] !== 'same' && claim[0] !== 'count';
 }
 
 function overlap([, network, first, last = first]: SpanClaim, [, other, from, to = from]: SpanClaim): boolean {
