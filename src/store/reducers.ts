@@ -1,5 +1,5 @@
 import type { ClaimedState, PlaceSpan, Requirements } from '../claim.ts';
-import type { Steps } from '../collections/steps.ts';
+import { finish, type Steps } from '../collections/steps.ts';
 import { unknownFormatError } from './unknown.ts';
 
 /**
@@ -170,7 +170,14 @@ export class Reducers implements ClaimedState {
   }
 
   /** Finds the first rule that the events of a commit would break if they were replayed in order. Changes nothing. */
-  *check(events: readonly DomainEvent[]): Steps<string | undefined> {
+  check(events: readonly DomainEvent[]): string | undefined {
+    // A single event has no earlier one to build on, so it needs no overlay.
+    const only = events.length === 1 ? events[0] : undefined;
+    return only ? this.violation(only) : finish(this.checkStepwise(events));
+  }
+
+  /** As {@link check}, in steps. */
+  *checkStepwise(events: readonly DomainEvent[]): Steps<string | undefined> {
     const overlays = new Map<Reducer, Overlay | undefined>();
     for (const event of events) {
       const reducer = this.#of(event);

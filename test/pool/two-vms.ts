@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { finish } from '../../src/collections/steps.ts';
 import { PoolReducer } from '../../src/pool/reducer.ts';
 import { Reducers } from '../../src/store/reducers.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
@@ -48,7 +47,7 @@ export function poolOfTwo(): AddressSpace {
 
 /** The rule that a commit breaks, as the gate finds it. */
 export function contradictionOf(pool: AddressSpace, events: readonly PoolEvent[]): string | undefined {
-  return finish(new Reducers([new PoolReducer(pool)]).check(events));
+  return new Reducers([new PoolReducer(pool)]).check(events);
 }
 
 export function without({ gateway: _, ...rest }: typeof added) {

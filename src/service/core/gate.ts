@@ -1,4 +1,4 @@
-import { finish } from '../../collections/steps.ts';
+import type { Requirements } from '../../claim.ts';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent, Reducers } from '../../store/reducers.ts';
 import type { Store } from '../../store/store.ts';
@@ -9,7 +9,7 @@ import { PendingClaims } from './pending-claims.ts';
 
 export interface GateOptions {
   readonly store: Store;
-  readonly reducers: Pick<Reducers, 'violation' | 'check' | 'requirementsOf'>;
+  readonly reducers: Pick<Reducers, 'check' | 'checkStepwise' | 'requirementsOf'>;
   /** Without it, a large commit is applied in one step. */
   readonly applier?: Pick<Applier, 'applyInSlices'> | undefined;
   readonly log?: { error(facts: object, message: string): void } | undefined;
@@ -50,22 +50,13 @@ export class Gate {
   /** Resolves when the events are durable and applied. @throws PoolError `conflict`, `internal`, and the errors of the store */
   commit(events: readonly DomainEvent[]): Promise<void> {
     if (this.#large) return conflictAfter(this.#large);
-    const { store, reducers } = this.#options;
-    const { claims, changes } = reducers.requirementsOf(events);
-    const earlier = this.#pending.conflictWith({ claims, changes });
+    const { reducers } = this.#options;
+    const requirements = reducers.requirementsOf(events);
+    const earlier = this.#pending.conflictWith(requirements);
     if (earlier) return conflictAfter(earlier.ended);
-    // A single event has no earlier one to build on, so it needs no overlay.
-    const only = events.length === 1 ? events[0] : undefined;
-    const violation = only ? reducers.violation(only) : finish(reducers.check(events));
+    const violation = reducers.check(events);
     if (violation !== undefined) return Promise.reject(this.#contradiction(violation, events));
-    const commit = { claims, changes, ended: store.commit(events) };
-    const end = (error: unknown) => {
-      this.#pending.delete(commit);
-      this.#isFull = error instanceof PoolError && error.code === 'storage_full';
-    };
-    this.#pending.add(commit);
-    commit.ended.then(end, end);
-    return commit.ended;
+    return this.#write(events, requirements);
   }
 
   /**
@@ -81,12 +72,24 @@ export class Gate {
     const { store, reducers, applier } = this.#options;
     const isOvertaken = this.#pending.any !== undefined;
     for (let other = this.#pending.any; other; other = this.#pending.any) await other.ended.catch(nothing);
-    const violation = await new TimeSlicer().run(reducers.check(events));
+    const violation = await new TimeSlicer().run(reducers.checkStepwise(events));
     if (violation !== undefined) throw isOvertaken ? new LocalConflict() : this.#contradiction(violation, events);
     await store.prepare?.(events);
     applier?.applyInSlices(events);
-    await store.commit(events);
+    await this.#write(events, { claims: [], changes: [] }); // It needs no claims, because no other commit passes.
     await store.backlog?.pending;
+  }
+
+  /** Passes checked events to the store, and keeps their claims until the commit has ended. */
+  #write(events: readonly DomainEvent[], { claims, changes }: Requirements): Promise<void> {
+    const commit = { claims, changes, ended: this.#options.store.commit(events) };
+    const end = (error: unknown) => {
+      this.#pending.delete(commit);
+      this.#isFull = error instanceof PoolError && error.code === 'storage_full';
+    };
+    this.#pending.add(commit);
+    commit.ended.then(end, end);
+    return commit.ended;
   }
 
   #contradiction(rule: string, events: readonly DomainEvent[]): PoolError {
