@@ -74,6 +74,32 @@ describe('the gate', () => {
     assert.deepEqual(await durable(Promise.all([large, later])), [undefined, ['a', 'b']]);
   });
 
+  it('makes a large commit wait for every commit in flight, and for another large one', async () => {
+    const { gate, store, commit, durable, visible } = await startService();
+    void gate.commit([allocated('10.0.0.2', 'a')]);
+    void gate.commit([allocated('10.0.0.3', 'b')]);
+    const overtaken = rejects(gate.commitLarge([allocated('10.0.0.3', 'c')]), 'conflict');
+    commit().succeed();
+    assert.deepEqual([await isPending(overtaken), store.commits.length], [true, 1]);
+    await durable(overtaken);
+    const large = gate.commitLarge([allocated('10.0.0.4', 'c')]);
+    await durable(Promise.all([large, rejects(gate.commitLarge([allocated('10.0.0.4', 'd')]), 'conflict')]));
+    assert.deepEqual(visible(), ['a', 'b', 'c']);
+  });
+
+  for (const method of ['commit', 'commitLarge'] as const) {
+    it(`${method} notes a full store until a commit succeeds`, async () => {
+      const { gate, store, commit, durable } = await startService();
+      const failed = rejects(gate[method]([allocated('10.0.0.2', 'a')]), 'storage_full');
+      while (store.commits.length === 0) await settled();
+      commit().fail();
+      await failed;
+      assert.equal(gate.isFull, true);
+      await durable(gate[method]([allocated('10.0.0.2', 'a')]));
+      assert.equal(gate.isFull, false);
+    });
+  }
+
   it('is the only code that commits to a store', () => {
     const src = new URL('../../../src/', import.meta.url);
     const files = readdirSync(src, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { INTACT, type Requirement, type Requirements } from '../../../src/claim.ts';
+import { shapeOf } from '../../../src/pool/rules/claim-keys.ts';
+import { IDS } from '../../../src/pool/rules/claimed-pool.ts';
+import { PendingClaims } from '../../../src/service/core/pending-claims.ts';
+
+const claiming = (...claims: Requirement[]): Requirements => ({ claims, changes: [] });
+const changing = (aspect: string): Requirements => ({ claims: [], changes: [aspect] });
+const commitOf = (requirements: Requirements) => ({ ...requirements, ended: Promise.resolve() });
+
+type Pairs = Record<string, [inFlight: Requirements, later: Requirements]>;
+
+const CONFLICTING: Pairs = {
+  'two changes of an aspect': [changing('a'), changing('a')],
+  'a claim on an aspect that is changing': [changing('a'), claiming(['same', 'a'])],
+  'one key twice': [claiming(['own', 'space', 'k']), claiming(['own', 'space', 'k'])],
+  'one address twice': [claiming([INTACT, 'n', 5]), claiming(['take', 'n', 5])],
+  'the first address of a range': [claiming(['take', 'n', 5, 9]), claiming(['take', 'n', 5])],
+  'a range that begins at an address': [claiming(['take', 'n', '5']), claiming(['clear', 'n', '5', '9'])],
+  'an address in a network that is being split': [changing(shapeOf('n')), claiming([INTACT, 'n', 5])],
+  'a stored ID after an allocation, whose derived ID may be equal': [
+    claiming(['take', 'n', 5]),
+    claiming(['own', IDS, 'id']),
+  ],
+  'an allocation after a stored ID': [claiming(['own', IDS, 'id']), claiming(['take', 'n', 5])],
+};
+
+const INDEPENDENT: Pairs = {
+  'two claims on an aspect that neither changes': [claiming(['same', 'a']), claiming(['same', 'a'])],
+  'one key in two spaces': [claiming(['own', 'space', 'k']), claiming(['own', 'other', 'k'])],
+  'one range in two networks': [claiming(['take', 'n', 5, 9]), claiming(['take', 'm', 5, 9])],
+  'adjacent ranges': [claiming(['take', 'n', 5, 9]), claiming(['take', 'n', 10, 12])],
+  'a stored ID after a change outside the pool': [claiming(['same', 'tokens']), claiming(['own', IDS, 'id'])],
+};
+
+describe('PendingClaims', () => {
+  for (const [name, [inFlight, later]] of Object.entries(CONFLICTING)) {
+    it(`finds a conflict until the first commit has ended: ${name}`, () => {
+      const pending = new PendingClaims();
+      const commit = commitOf(inFlight);
+      pending.add(commit);
+      pending.add(commitOf(changing('unrelated')));
+      assert.equal(pending.conflictWith(later), commit);
+      pending.delete(commit);
+      assert.equal(pending.conflictWith(later), undefined);
+    });
+  }
+
+  for (const [name, [inFlight, later]] of Object.entries(INDEPENDENT)) {
+    it(`finds no conflict: ${name}`, () => {
+      const pending = new PendingClaims();
+      pending.add(commitOf(inFlight));
+      assert.equal(pending.conflictWith(later), undefined);
+    });
+  }
+
+  it('keeps the claims of a commit when others in the same network end', () => {
+    const pending = new PendingClaims();
+    const [first, second, third] = [5, 6, 7].map((address) => commitOf(claiming(['take', 'n', address])));
+    for (const commit of [first, second, third]) pending.add(commit);
+    for (const commit of [first, third]) pending.delete(commit);
+    assert.deepEqual(
+      [first, second, third].map((commit) => pending.conflictWith(commit)),
+      [undefined, second, undefined],
+    );
+  });
+});
