@@ -54,6 +54,8 @@ export type ErrorCode =
   | 'host_mismatch'
   | 'host_not_found'
   | 'host_alive'
+  | 'host_conflict'
+  | 'stale_request'
   | 'address_taken'
   | 'address_reserved'
   | 'mac_taken'

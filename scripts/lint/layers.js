@@ -70,6 +70,7 @@ export const LAYERS = {
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
+      ...['api/limits.ts', 'api/machine.ts'],
     ],
     packages: ['async-mutex'],
   },

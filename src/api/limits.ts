@@ -23,3 +23,6 @@ export const MAX_NAMES = 10_000;
 
 /** Of a container whose free space is listed in the tree. With more, it is left out. */
 export const MAX_FREE_BLOCKS = 2500;
+
+/** The highest epoch of a VM. It has 15 digits, so it is exact in JSON. */
+export const MAX_EPOCH = 999_999_999_999_999;

@@ -57,6 +57,11 @@ export class HostsClient {
     return this.#transport.json('POST', `${pathOf(host)}/declare-dead`, { query: { force } });
   }
 
+  /** Accepts the machine that is being refused under the name of a host. Make sure first that the previous machine is off. */
+  replace(host: string, { force }: { readonly force?: boolean | undefined } = {}): Promise<Host> {
+    return this.#transport.json('POST', `${pathOf(host)}/replace`, { query: { force } });
+  }
+
   /** Takes a dead host off the list. */
   async remove(host: string): Promise<void> {
     await this.#transport.json('DELETE', pathOf(host));

@@ -23,6 +23,8 @@ export const STATUS = {
   address_mismatch: 409,
   host_mismatch: 409,
   host_alive: 409,
+  host_conflict: 409,
+  stale_request: 409,
   host_not_found: 404,
   address_taken: 409,
   address_reserved: 409,

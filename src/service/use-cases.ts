@@ -256,8 +256,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const checks = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
-  const { finder, ...vms } = vmUseCases({ ...renumbering, listing, counters });
-  const hosting = { ...renumbering, ...vms, finder, changes, feed, agents, isShared: store.isShared === true };
+  const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters });
+  const hosting = { ...renumbering, ...vms, finder, realms, changes, feed, agents, isShared: store.isShared === true };
   return {
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),

@@ -11,7 +11,7 @@ import {
   RegisteredHost,
 } from '../schemas/hosts.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
-import { FLAG, NAME, type ParameterType, path, query, VM_ID } from './parameter.ts';
+import { FLAG, header, NAME, type ParameterType, path, query, VM_ID } from './parameter.ts';
 
 const HOST_NAME: ParameterType<string> = {
   schema: { type: 'string', pattern: '^[!-~]{1,255}$' },
@@ -23,6 +23,17 @@ const HOST_NAME: ParameterType<string> = {
 
 const host = path('host', 'the name of the host', HOST_NAME);
 const vmId = path('vm_id', 'the ID of the VM', VM_ID);
+const AGENT = [
+  header('X-Agent-Version', 'the version of the agent'),
+  header(
+    'X-Machine',
+    'marks of the hardware, each KIND:HASH, separated by spaces; another machine with this host name gets 409',
+  ),
+] as const;
+const EPOCH = header(
+  'X-Epoch',
+  "the VM's epoch as the agent has seen it last; if it is out of date, respond with 409 and change nothing",
+);
 const FOR_AGENTS = { permission: 'allocate', allowsHostTokens: true, rateClass: 'read' } as const;
 
 /** Hypervisors that run `ippool agent`. */
@@ -39,7 +50,7 @@ export const HOST_OPERATIONS = {
   },
   '/api/v1/hosts/{host}': {
     get: {
-      summary: 'Get a host with the state of its DHCP and DNS',
+      summary: 'Get a host with its holds and the state of its DHCP and DNS',
       permission: 'read',
       allowsHostTokens: true,
       rateClass: 'read',
@@ -50,10 +61,11 @@ export const HOST_OPERATIONS = {
     put: {
       summary: 'For agents: register a host, report its state, and confirm removals',
       ...FOR_AGENTS,
-      parameters: [host, ACTOR],
+      parameters: [host, ...AGENT, ACTOR],
       body: HostReport,
+      bodyLimit: 2 ** 20,
       responses: { 200: RegisteredHost },
-      errors: [400, 413, 415, ...CHANGE],
+      errors: [400, 409, 413, 415, ...CHANGE],
     },
     delete: {
       summary: 'Remove a host that was declared dead from the list',
@@ -74,6 +86,16 @@ export const HOST_OPERATIONS = {
       errors: [400, 404, 409, ...CHANGE],
     },
   },
+  '/api/v1/hosts/{host}/replace': {
+    post: {
+      summary: 'Accept the machine that is being refused under the name of a host, and refuse the previous one',
+      permission: 'operate',
+      rateClass: 'network',
+      parameters: [host, query('force', 'even if the previous machine has reported recently', FLAG), ACTOR],
+      responses: { 200: Host },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
   '/api/v1/hosts/{host}/feed': {
     get: {
       summary: "For agents: stream the host's VMs and the DNS names of its networks, and then their changes",
@@ -88,32 +110,39 @@ export const HOST_OPERATIONS = {
     get: {
       summary: 'For agents: get what the host serves of a VM; nothing if the VM is not on it',
       ...FOR_AGENTS,
-      parameters: [host, vmId],
+      parameters: [host, vmId, ...AGENT],
       responses: { 200: HostVm },
-      errors: [400, 404, 503],
+      errors: [400, 404, 409, 503],
     },
     put: {
       summary: 'For agents: give addresses to a VM that starts on the host or migrates to it; nothing is released',
       ...FOR_AGENTS,
       rateClass: 'allocate',
-      parameters: [host, vmId, ACTOR],
+      parameters: [host, vmId, ...AGENT, EPOCH, ACTOR],
       body: HostVmRequest,
       responses: { 200: HostVm },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
     patch: {
-      summary: 'For agents: rename a VM, renew its leases, or end its migration to the host',
+      summary: 'For agents: rename a VM, renew its leases, end its migration to the host, or restore its holds',
       ...FOR_AGENTS,
-      parameters: [host, vmId, ACTOR],
+      parameters: [host, vmId, ...AGENT, EPOCH, ACTOR],
       body: HostVmChange,
       responses: { 200: HostVm },
-      errors: [400, 404, 413, 415, ...CHANGE],
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
     delete: {
       summary:
         'For agents: release addresses of a VM that the host has stopped serving; a migrating VM goes to its target instead',
       ...FOR_AGENTS,
-      parameters: [host, vmId, query('mac', 'only the addresses of the NIC with this MAC', NAME), ACTOR],
+      parameters: [
+        host,
+        vmId,
+        query('mac', 'only the addresses of the NIC with this MAC', NAME),
+        ...AGENT,
+        EPOCH,
+        ACTOR,
+      ],
       responses: { 200: HostVm },
       errors: [400, 404, 409, ...CHANGE],
     },

@@ -44,6 +44,15 @@ const MissingVm = Type.Object(
 );
 export type MissingVm = Static<typeof MissingVm>;
 
+const Hold = Type.Object({
+  id: Type.String(),
+  ...PLACE,
+  vm_id: Type.String(),
+  kept_by: Type.Union([KeptBy, Type.Null()], { description: 'null until the agent has reported on this hold' }),
+  snapshot: Type.Union([Type.String(), Type.Null()], { description: 'the name of the snapshot that keeps it' }),
+});
+export type Hold = Static<typeof Hold>;
+
 export const Host = Type.Object({
   name: Type.String(),
   status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
@@ -57,6 +66,13 @@ export const Host = Type.Object({
   restored_at: Type.Union([Time, Type.Null()], {
     description: 'when a backup was restored, until the agent has registered its VMs again',
   }),
+  agent_version: Type.Optional(
+    Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),
+  ),
+  holds: Type.Optional(Type.Array(Hold, { description: 'the addresses that held_addresses counts' })),
+  missing_vms: Type.Optional(
+    Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
+  ),
 });
 export type Host = Static<typeof Host>;
 export const HostList = Type.Array(Host);

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { macField, timeField } from '../../api/fields.ts';
+import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
@@ -8,6 +8,7 @@ import type { Handlers } from '../endpoints.ts';
 import { ENDLESS } from '../limits/load.ts';
 import { LINES_TYPE } from '../ndjson.ts';
 import { respondAll } from '../pagination.ts';
+import { agentOf, epochOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
@@ -25,10 +26,10 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
     },
 
     'PUT /api/v1/hosts/{host}': async (ctx, { params, body }) => {
-      const { problems = [], confirmed = [], recovered_from } = body;
+      const { problems = [], confirmed = [], kept = [], missing = [], recovered_from } = body;
       const recoveredFrom = recovered_from === undefined ? undefined : timeField('recovered_from', recovered_from);
-      const report = { bindings: body.bindings, problems, confirmed, recoveredFrom };
-      const { host, bindings } = await hosts.report(scopeOf(ctx), params.host, report);
+      const report = { bindings: body.bindings, problems, confirmed, kept, missing, recoveredFrom };
+      const { host, bindings } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
       respondJson(ctx, 200, { ...viewHost(host), bindings: bindings.map(viewBinding) } satisfies RegisteredHost);
     },
 
@@ -39,6 +40,10 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
 
     'POST /api/v1/hosts/{host}/declare-dead': async (ctx, { params, query: { force = false } }) => {
       respondJson(ctx, 200, viewHost(await hosts.declareDead(scopeOf(ctx), params.host, { force })));
+    },
+
+    'POST /api/v1/hosts/{host}/replace': async (ctx, { params, query: { force = false } }) => {
+      respondJson(ctx, 200, viewHost(await hosts.replace(scopeOf(ctx), params.host, { force })));
     },
 
     'GET /api/v1/hosts/{host}/feed': async (ctx, { params }) => {
@@ -56,7 +61,7 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
     },
 
     'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params }) => {
-      respondJson(ctx, 200, view.vm(await hostVms.get(scopeOf(ctx), params.host, params.vm_id)));
+      respondJson(ctx, 200, view.vm(await hostVms.get(scopeOf(ctx), agentOf(ctx, params.host), params.vm_id)));
     },
 
     'PUT /api/v1/hosts/{host}/vms/{vm_id}': async (
@@ -64,18 +69,34 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
       { params, body: { reason, hostname, force = false, ...body } },
     ) => {
       const nics = body.nics.map((nic, index) => ({ ...nic, mac: macField(`nics[${index}].mac`, nic.mac) }));
-      const request = { vmId: params.vm_id, reason, hostname: hostname === '' ? undefined : hostname, force, nics };
-      respondJson(ctx, 200, view.vm(await hostVms.declare(scopeOf(ctx), params.host, request)));
+      const request = {
+        vmId: params.vm_id,
+        reason,
+        hostname: hostname === '' ? undefined : hostname,
+        force,
+        nics,
+        epoch: epochOf(ctx),
+      };
+      respondJson(ctx, 200, view.vm(await hostVms.declare(scopeOf(ctx), agentOf(ctx, params.host), request)));
     },
 
-    'PATCH /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, body: { hostname, migration, renew } }) => {
-      const change = { hostname: hostname === '' ? undefined : hostname, migration, renew };
-      respondJson(ctx, 200, view.vm(await hostVms.update(scopeOf(ctx), params.host, params.vm_id, change)));
+    'PATCH /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, body: { hostname, migration, renew, hold } }) => {
+      for (const [index, { ip }] of hold?.entries() ?? []) addressField(`hold[${index}].ip`, ip);
+      const change = {
+        vmId: params.vm_id,
+        epoch: epochOf(ctx),
+        hostname: hostname === '' ? undefined : hostname,
+        migration,
+        renew,
+        hold,
+      };
+      respondJson(ctx, 200, view.vm(await hostVms.update(scopeOf(ctx), agentOf(ctx, params.host), change)));
     },
 
     'DELETE /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, query }) => {
       const mac = query.mac === undefined ? undefined : macField('mac', query.mac);
-      respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), params.host, params.vm_id, mac)));
+      const release = { vmId: params.vm_id, epoch: epochOf(ctx), mac };
+      respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), agentOf(ctx, params.host), release)));
     },
   };
 }

@@ -1,13 +1,14 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/host-feed.ts';
-import type { HostStatus } from '../../service/hosts/hosts.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
+import type { HostStatus } from '../../service/hosts/status.ts';
 import { VmViews } from './vm-view.ts';
 
 const timeOf = (time: number | undefined) => (time === undefined ? null : new Date(time).toISOString());
 
-export function viewHost({ name, status, lastSeen, networks, problems, isInStep, restoredAt, held }: HostStatus): Host {
+export function viewHost(host: HostStatus): Host {
+  const { name, status, lastSeen, version, networks, problems, isInStep, restoredAt, holds, missing } = host;
   return {
     name,
     status,
@@ -15,8 +16,18 @@ export function viewHost({ name, status, lastSeen, networks, problems, isInStep,
     in_step: isInStep,
     problems: [...problems],
     networks: networks.map(({ id, cidrText, vrf }) => ({ id, cidr: cidrText, vrf })),
-    held_addresses: held,
+    held_addresses: holds.length,
     restored_at: timeOf(restoredAt),
+    agent_version: version ?? null,
+    holds: holds.map(({ id, network, offset, owner, kept }) => ({
+      id,
+      vrf: network.vrf,
+      ip: network.ipAt(offset),
+      vm_id: owner.vm_id,
+      kept_by: kept?.by ?? null,
+      snapshot: kept?.name ?? null,
+    })),
+    missing_vms: [...missing],
   };
 }
 
@@ -42,9 +53,9 @@ export function viewBinding({ networks, problems }: ResolvedBinding): {
 export class HostVmViews {
   readonly #vms = new VmViews();
 
-  readonly vm = ({ vm, dhcp, held }: LocalVm): HostVm => ({
+  readonly vm = ({ vm, dhcp, held, epoch, awaited }: LocalVm): HostVm => ({
     vm: this.#vms.vm(vm),
-    dhcp: dhcp.map(({ network, allocation, ip, mac, name, isTemporary, renewAt }) => ({
+    dhcp: dhcp.map(({ network, allocation, ip, mac, name, isTemporary, isGuarded, renewAt }) => ({
       vrf: network.vrf,
       ip,
       network: network.cidrText,
@@ -52,10 +63,13 @@ export class HostVmViews {
       mac,
       name: name ?? null,
       temporary: isTemporary,
+      guarded: isGuarded,
       expires_at: timeOf(allocation.attributes.expires_at),
       ...(renewAt !== undefined && { renew_at: new Date(renewAt).toISOString() }),
     })),
     held: held.map(({ id, network, offset }) => ({ id, vrf: network.vrf, ip: network.ipAt(offset) })),
+    ...(epoch !== undefined && { epoch }),
+    ...(awaited && { awaited }),
   });
 
   readonly message = ({ names, vms, isComplete }: FeedMessage): HostFeedMessage => ({

@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
+import { type Agent, refuseOtherMachine } from './identity.ts';
 
 /** Only the token of a host, and a token without limits, may act for that host. @throws PoolError `forbidden` */
 export function requireAccess(scope: Scope, name: string): void {
@@ -20,9 +21,11 @@ export function requireHost(hosts: HostTable, scope: Scope, name: string): Host 
   throw new PoolError('host_not_found', text, { host: name });
 }
 
-/** For the requests of an agent. @throws PoolError `forbidden`; `host_not_found` if it has to register first */
-export function requireRegistered(hosts: HostTable, scope: Scope, name: string): Host {
+/** For the requests of an agent. @throws PoolError `forbidden`, `host_conflict`; `host_not_found` if it has to register first */
+export function requireRegistered(hosts: HostTable, scope: Scope, agent: Agent): Host {
+  const { host: name } = agent;
   const host = requireHost(hosts, scope, name);
+  refuseOtherMachine(host, agent);
   if (!host.death) return host;
   const text = `Host ${name} was declared dead: its agent must register again`;
   throw new PoolError('host_not_found', text, { host: name });

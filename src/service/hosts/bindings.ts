@@ -4,6 +4,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Network } from '../../pool/network.ts';
+import type { Host } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 
@@ -56,6 +57,11 @@ export function resolveBinding(
   }
   for (const network of wanted) if (!hasUniqueMacs(network)) problems.push(sharedMacsError(network).message);
   return { networks: [...wanted].filter(hasUniqueMacs), namedByCidr, problems };
+}
+
+/** The networks that the agent of a host has registered, as far as the scope may see them. */
+export function networksOf(visibility: Visibility, scope: Scope, { report }: Host): Network[] {
+  return report.networks.flatMap((id) => visibility.find(scope, id) ?? []);
 }
 
 export function hasUniqueMacs({ settings }: Network): boolean {

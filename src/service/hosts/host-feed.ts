@@ -1,11 +1,11 @@
 import { isOnHost } from '../../pool/decide/host.ts';
+import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import { sleep } from '../../retry.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { isHostEvent } from '../../system/hosts/reducer.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
 import type { Feed } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -31,7 +31,6 @@ export interface FeedMessage {
 }
 
 export interface HostFeedOptions extends LocalVmsOptions {
-  readonly hosts: HostTable;
   readonly feed: Feed;
   readonly transactions: Transactions;
 }
@@ -46,19 +45,23 @@ export class HostFeeds {
 
   /**
    * Yields everything, and then what changes. The messages carry state instead of events, so a slow reader only gets fewer of them.
-   * They end when the host's networks change, or the service stops.
+   * They end when the service stops, or when something changes that concerns all VMs, such as the host's networks.
    *
    * @throws PoolError as {@link requireRegistered}
    */
   async open(scope: Scope, name: string, signal: AbortSignal): Promise<AsyncGenerator<FeedMessage, void>> {
-    const { hosts, feed, transactions, visibility } = this.#options;
+    const { hosts, agents, feed, transactions, visibility } = this.#options;
     await transactions.latest();
-    const local = new LocalVms(this.#options, scope, requireRegistered(hosts, scope, name));
-    const { networks } = requireRegistered(hosts, scope, name).report;
+    const host = requireRegistered(hosts, scope, { host: name });
+    const local = new LocalVms(this.#options, scope, host);
+    const { networks } = host.report;
+    const [awaited, hasEpochs] = [local.awaited, agents.hasEpochs];
     const reader = new Reader(local);
     const isOutdatedBy = (event: DomainEvent) => {
-      if (isHostEvent(event))
+      if (isHostEvent(event)) {
+        if (local.awaited !== awaited || agents.hasEpochs !== hasEpochs) return true;
         return event.name === name && (event.type !== 'host_reported' || String(event.networks) !== String(networks));
+      }
       return networkIdsOf(event).some((id) => {
         const network = visibility.find(scope, id);
         return networks.includes(id) || (network !== undefined && hasUniqueMacs(network));
@@ -100,7 +103,11 @@ class Reader {
       if (!network || !isPoolEvent(event) || !('request_id' in event)) continue;
       const { ip, vm_id, from }: DomainEvent = event;
       if (ip !== undefined) this.#addresses.set(`${network.id} ${ip}`, { network, ip });
-      const isLocal = 'host' in event && isOnHost(event, this.#local.name);
+      const { name } = this.#local;
+      const isLocal =
+        event.type === 'reservation_added'
+          ? heldForOf(event)?.includes(name)
+          : 'host' in event && isOnHost(event, name);
       for (const id of [vm_id, from?.vm_id]) if (id && (isLocal || this.#known.has(foldVm(id)))) this.#addVm(id);
     }
     if (this.#addresses.size + this.#vms.size > 0) this.#wake.abort();

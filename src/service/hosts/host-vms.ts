@@ -1,31 +1,46 @@
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { leaseOf } from '../../pool/decide/allocate.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
-import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Assurances } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Transactions } from '../core/transactions.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
 import { requireRegistered } from './access.ts';
+import { nextEpoch, staleRequestError } from './epoch.ts';
+import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { declarationFor, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
-import { type LocalVm, LocalVms, type LocalVmsOptions, renewalOf } from './local-vm.ts';
+import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
+import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
 
-interface LocalChange {
+/** Names the VM that an agent changes. */
+interface Subject {
+  readonly vmId: string;
+  /** The epoch that the agent has seen last. Older agents and other programs send none. */
+  readonly epoch: number | undefined;
+}
+
+interface LocalChange extends Subject {
   /** Undefined: unchanged. */
   readonly hostname?: string | undefined;
   /** How a migration to this host has ended. It is ignored if none is pending. */
   readonly migration?: 'completed' | 'aborted' | undefined;
   /** Whether to renew the leases that are due; see {@link renewalOf}. */
   readonly renew?: boolean | undefined;
+  /** See {@link decideLostHolds}. */
+  readonly hold?: readonly RequestedAddress[] | undefined;
 }
 
-export interface HostVmsOptions extends LocalDeclarationOptions, LocalVmsOptions {
+interface LocalRelease extends Subject {
+  /** Only the addresses of the NIC with this MAC. */
+  readonly mac: string | undefined;
+}
+
+export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions {
   readonly vmChanges: VmChanges;
-  readonly transactions: Transactions;
 }
 
 /** The use cases with which an agent reports the VMs of its host. All throw as {@link requireRegistered}. */
@@ -36,81 +51,128 @@ export class HostVms {
     this.#options = options;
   }
 
-  async get(scope: Scope, host: string, vmId: string): Promise<LocalVm> {
-    await this.#options.transactions.latest();
-    return this.#local(scope, host).get(vmId);
+  get(scope: Scope, agent: Agent, vmId: string): Promise<LocalVm> {
+    return this.#respond(scope, agent, vmId, () => this.#options.transactions.latest());
   }
 
   /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */
-  async declare(scope: Scope, host: string, request: LocalRequest): Promise<LocalVm> {
-    const { hosts, vmChanges } = this.#options;
-    const declaration = () => declarationFor(this.#options, scope, requireRegistered(hosts, scope, host), request);
-    await vmChanges.add(scope, declaration, { isRecovery: request.reason === 'recover' });
-    return this.#local(scope, host).get(request.vmId);
-  }
-
-  update(scope: Scope, host: string, vmId: string, { hostname, migration, renew }: LocalChange): Promise<LocalVm> {
-    const changeOf = ({ floating, migrating_to }: Attributes): AttributesSpec => ({
-      hostname: floating ? undefined : hostname,
-      ...(migration && migrating_to === host && { migrating_to: null, ...(migration === 'completed' && { host }) }),
-    });
-    return this.#change(scope, host, vmId, {}, (all, origin) =>
-      all.flatMap(({ network, allocation }) => {
-        const change = {
-          ...changeOf(allocation.attributes),
-          ...(renew && renewed({ network, allocation }, origin.at)),
-        };
-        return decideUpdate(network, allocation, change, origin);
-      }),
+  declare(scope: Scope, agent: Agent, request: LocalRequest): Promise<LocalVm> {
+    const declaration = () => declarationFor(this.#options, scope, this.#local(scope, agent), request);
+    return this.#respond(scope, agent, request.vmId, () =>
+      this.#options.vmChanges.add(scope, declaration, { isRecovery: request.reason === 'recover' }),
     );
   }
 
+  /** @throws PoolError `stale_request`, `invalid_request`, and as {@link decideLostHolds} */
+  update(scope: Scope, agent: Agent, change: LocalChange): Promise<LocalVm> {
+    const { vmId, migration, hold = [] } = change;
+    // The guard accepts new holds only with this assurance, but it would then not hold what the end of a migration takes from the host.
+    const assurances = hold.length > 0 ? { withdrawnOn: agent.host } : {};
+    return this.#respond(scope, agent, vmId, () => {
+      if (hold.length > 0 && migration)
+        throw invalid('hold', 'it cannot be combined with migration; send two requests');
+      return this.#change(scope, agent, change, assurances, (all, origin, local) => [
+        ...decideChange(local, all, change, origin),
+        ...decideLostHolds(local, vmId, hold, origin),
+      ]);
+    });
+  }
+
   /**
-   * Releases the addresses that a VM has on a host, whose agent has already stopped serving them. Addresses on other hosts stay.
-   * If the VM is migrating away, the target gets it instead, and nothing is released.
+   * Releases the addresses that a VM has on a host. Addresses on other hosts stay. If the VM is migrating away, the target gets it
+   * instead, and nothing is released.
    *
-   * @param mac only those of this NIC
-   * @throws PoolError `host_mismatch` for a NIC during a migration, and on its target
+   * A request with an epoch leaves holds, which the agent then confirms, so it frees nothing even if it arrives after the VM has
+   * started again from the agent's cache. A request without one vouches that the host has stopped serving the addresses.
+   *
+   * @throws PoolError `stale_request`; `host_mismatch` for a NIC during a migration, and on its target
    */
-  release(scope: Scope, host: string, vmId: string, mac: string | undefined): Promise<LocalVm> {
-    return this.#change(scope, host, vmId, { withdrawnOn: host }, (all, origin) => {
-      const moving = all.filter(({ allocation }) => allocation.attributes.migrating_to !== undefined);
-      if (moving.some(({ allocation }) => mac !== undefined || allocation.attributes.host !== host)) {
-        const text = `Nothing was released: ${vmId} is migrating. Try again when the migration has ended`;
-        throw new PoolError('host_mismatch', text, { vm_id: vmId });
-      }
-      if (moving.length > 0)
-        return moving.flatMap(({ network, allocation }) => decideHostRelease(network, allocation, host, origin).events);
-      return all.flatMap(({ network, allocation }) => {
-        const { attributes } = allocation;
-        const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
-        return isReleased ? decideRelease(network, allocation, 'released', origin) : [];
-      });
+  release(scope: Scope, agent: Agent, release: LocalRelease): Promise<LocalVm> {
+    const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
+    return this.#respond(scope, agent, release.vmId, () =>
+      this.#change(scope, agent, release, assurances, (all, origin) => decideRemoval(agent.host, all, release, origin)),
+    );
+  }
+
+  /** Runs a request, and returns the VM as it is afterwards. */
+  #respond(scope: Scope, agent: Agent, vmId: string, request: () => Promise<unknown>): Promise<LocalVm> {
+    return recordingConflicts(this.#options, scope, agent, async () => {
+      await request();
+      return this.#local(scope, agent).get(vmId);
     });
   }
 
   async #change(
     scope: Scope,
-    host: string,
-    vmId: string,
+    agent: Agent,
+    subject: Subject,
     assurances: Assurances,
-    decide: (all: readonly LocatedAllocation[], origin: Origin) => PoolEvent[],
-  ): Promise<LocalVm> {
+    decide: (all: readonly LocatedAllocation[], origin: Origin, local: LocalVms) => PoolEvent[],
+  ): Promise<void> {
     const { transactions } = this.#options;
     const affected = () => {
-      const all = this.#local(scope, host).allocationsOf(vmId);
-      return { ...affectedOf(vmId, all, []), all };
+      const local = this.#local(scope, agent);
+      const all = local.allocationsOf(subject.vmId);
+      return { ...affectedOf(subject.vmId, all, []), all, local };
     };
     await transactions.latest();
-    await transactions.commit(scope, affected, (origin, _earmark, { all }) => {
-      return { events: decide(all, origin), assurances, result: undefined };
+    await transactions.commit(scope, affected, (origin, _earmark, { all, local }) => {
+      refuseOtherEpoch(local, subject);
+      return { events: decide(all, origin, local), assurances, result: undefined };
     });
-    return this.#local(scope, host).get(vmId);
   }
 
-  #local(scope: Scope, host: string): LocalVms {
-    return new LocalVms(this.#options, scope, requireRegistered(this.#options.hosts, scope, host));
+  #local(scope: Scope, agent: Agent): LocalVms {
+    return new LocalVms(this.#options, scope, requireRegistered(this.#options.hosts, scope, agent));
   }
+}
+
+function refuseOtherEpoch(local: LocalVms, { vmId, epoch: sent }: Subject): void {
+  const epoch = local.epochOf(vmId);
+  if (sent !== undefined && epoch !== undefined && sent !== epoch) throw staleRequestError(vmId, sent, epoch);
+}
+
+function decideChange(
+  local: LocalVms,
+  all: readonly LocatedAllocation[],
+  { vmId, hostname, migration, renew }: LocalChange,
+  origin: Origin,
+): PoolEvent[] {
+  const { name: host } = local;
+  const hasArrived =
+    migration === 'completed' && all.some(({ allocation }) => allocation.attributes.migrating_to === host);
+  const stored = hasArrived ? local.epochOf(vmId) : undefined;
+  const epoch = stored === undefined ? undefined : nextEpoch(stored, undefined, origin.at);
+  return all.flatMap(({ network, allocation }) => {
+    const { attributes } = allocation;
+    const change: AttributesSpec = {
+      hostname: attributes.floating ? undefined : hostname,
+      epoch: attributes.host === undefined ? undefined : epoch,
+      ...(migration && attributes.migrating_to === host && { migrating_to: null, ...(hasArrived && { host }) }),
+      ...(renew && renewed({ network, allocation }, origin.at)),
+    };
+    return decideUpdate(network, allocation, change, origin);
+  });
+}
+
+function decideRemoval(
+  host: string,
+  all: readonly LocatedAllocation[],
+  { vmId, mac }: LocalRelease,
+  origin: Origin,
+): PoolEvent[] {
+  const moving = all.filter(({ allocation }) => allocation.attributes.migrating_to !== undefined);
+  if (moving.some(({ allocation }) => mac !== undefined || allocation.attributes.host !== host)) {
+    const text = `Nothing was released: ${vmId} is migrating. Try again when the migration has ended`;
+    throw new PoolError('host_mismatch', text, { vm_id: vmId });
+  }
+  if (moving.length > 0)
+    return moving.flatMap(({ network, allocation }) => decideHostRelease(network, allocation, host, origin).events);
+  return all.flatMap(({ network, allocation }) => {
+    const { attributes } = allocation;
+    const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
+    return isReleased ? decideRelease(network, allocation, 'released', origin) : [];
+  });
 }
 
 /** A lease that is not due stays, or an agent whose clock is ahead would renew it again after each renewal. */

@@ -1,27 +1,20 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import { heldIn, isReservedByUser } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
-import type { Declaration, DeclaredNic } from '../vms/declaration.ts';
-import type { VmFinder } from '../vms/vm.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Declaration } from '../vms/declaration.ts';
+import { placementOf } from '../vms/placement.ts';
+import { epochOf } from '../vms/vm.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
-
-/** A NIC as a hypervisor knows it: by its MAC. */
-interface LocalNic {
-  readonly mac: string;
-  readonly networks: readonly string[];
-  readonly vrf?: string | undefined;
-  /** For a NIC that is new, if the VM does not use this name yet. */
-  readonly name?: string | undefined;
-  readonly ips?: readonly string[] | undefined;
-}
+import { nextEpoch, staleRequestError } from './epoch.ts';
+import { possiblyRunningOn } from './holds.ts';
+import { belongsTo, type LocalVms, type LocalVmsOptions } from './local-vm.ts';
+import { type LocalNic, named, type ResolvedNic } from './nic-names.ts';
 
 /** What an agent reports about a VM. */
 export interface LocalRequest {
@@ -34,74 +27,135 @@ export interface LocalRequest {
    */
   readonly reason: 'start' | 'migrate' | 'attach' | 'recover';
   readonly force: boolean;
+  /** The epoch that the agent has seen last. Older agents and other programs send none. */
+  readonly epoch: number | undefined;
 }
 
-export interface LocalDeclarationOptions {
-  readonly hosts: HostTable;
-  readonly finder: VmFinder;
-  readonly visibility: Visibility;
+export interface LocalDeclarationOptions extends LocalVmsOptions {
+  readonly transactions: Transactions;
 }
 
-/** A NIC with the networks that it names. */
-type Resolved = LocalNic & { readonly resolved: readonly Network[] };
+/** A request, and what the pool knows about its VM. */
+interface Situation {
+  readonly local: LocalVms;
+  readonly request: LocalRequest;
+  readonly nics: readonly ResolvedNic[];
+  /** The allocations of the VM in the realms of these NICs, on any host. */
+  readonly existing: readonly LocatedAllocation[];
+  /** The other hosts that have some of them. */
+  readonly holders: readonly string[];
+  /** Whether all of these hosts were declared dead. */
+  readonly isOrphan: boolean;
+  /** The epoch of the VM; undefined while the store cannot keep epochs. */
+  readonly stored: number | undefined;
+}
+
+/** What the reason of a request adds to its declaration. */
+type Terms = Pick<Declaration, 'report' | 'force' | 'epoch'>;
 
 /**
  * Turns the report of an agent into a declaration, on the current state.
  *
- * @throws PoolError `agents_pending`, `host_mismatch`, `address_reserved`, `invalid_request`, `network_not_found`
+ * @throws PoolError `agents_pending`, `host_mismatch`, `stale_request`, `address_reserved`, `invalid_request`, `network_not_found`
  */
 export function declarationFor(
-  { hosts, finder, visibility }: LocalDeclarationOptions,
+  options: LocalDeclarationOptions,
   scope: Scope,
-  { report: { name, restored_at } }: Host,
+  local: LocalVms,
   request: LocalRequest,
 ): Declaration {
+  const { hosts, agents, finder, realms, visibility } = options;
   const { vmId, hostname, reason } = request;
-  const isRestored = restored_at !== undefined;
-  if (isRestored && reason !== 'recover') {
-    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${name}`;
-    throw new PoolError('agents_pending', text, { host: name });
-  }
   const nics = request.nics.map((nic) => {
     const vrf = nic.vrf ?? DEFAULT_VRF;
     return { ...nic, vrf, resolved: nic.networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
   });
-  const lax = nics.flatMap(({ resolved }) => resolved).find((network) => !hasUniqueMacs(network));
+  const networks = nics.flatMap(({ resolved }) => resolved);
+  const lax = networks.find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
-  if (reason === 'recover' && !isRestored) nics.forEach(refuseReserved);
-  const all = finder.onAnyHost(scope, { vmId });
-  const existing = all.filter(({ network }) => nics.some(({ vrf }) => vrf === network.vrf));
+  if (reason !== 'recover' && !request.force) refuseAwaited(hosts, local.name, nics);
+  // In the networks of another tenant, the same ID is another VM, unless this host knows better.
+  const here = local.allocationsOf(vmId);
+  const tenants = [...networks, ...here.map(({ network }) => network)].map((network) => realms.tenantOf(network));
+  const all = finder.onAnyHost(scope, { vmId }).filter(({ network }) => tenants.includes(realms.tenantOf(network)));
+  const existing = all.filter(({ network }) => networks.some((each) => realms.keyOf(each) === realms.keyOf(network)));
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
-    attributes.host === undefined || isOnHost(attributes, name) ? [] : [attributes.host],
+    attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
-  if (scope.host !== undefined) refuseStranger(hosts, name, request, existing, holders);
-  if (isRestored) refuseRegistered(hosts, name, restored_at, existing);
-  // A hypervisor may report the NICs of a start, or of an incoming migration, one by one.
-  const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === name);
-  const isStart = reason === 'start' || (reason === 'attach' && !isIncoming);
-  if (isStart && !request.force) refuseSecondStart(name, vmId, nics, existing);
   const isOrphan = holders.length > 0 && holders.every((holder) => hosts.all.get(holder)?.death);
-  const force = request.force || isOrphan || (isRestored && holders.length > 0);
-  const report = { host: name, migrating: reason === 'migrate' ? true : undefined };
-  return { vmId, hostname, nics: named(nics, all, reason === 'start'), report, force };
+  const known = here.length > 0 ? (local.epochOf(vmId) ?? 0) : 0;
+  const stored = agents.hasEpochs ? Math.max(epochOf(existing), known) : undefined;
+  const situation = { local, request, nics, existing, holders, isOrphan, stored };
+  if (scope.host !== undefined) refuseStranger(hosts, situation);
+  const terms = reason === 'recover' ? termsOfRecovery(hosts, situation) : termsOfStart(options, scope, situation);
+  return { vmId, hostname, nics: named(nics, all, reason === 'start'), ...terms };
+}
+
+/** For a start, a migration, and a new NIC. */
+function termsOfStart({ hosts, transactions }: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+  const { local, request, existing, isOrphan, stored } = situation;
+  const { vmId, reason, epoch: sent } = request;
+  // A hypervisor may report the NICs of a start, or of an incoming migration, one by one.
+  const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === local.name);
+  const isStart = reason === 'start' || (reason === 'attach' && !isIncoming);
+  if (isStart && !request.force) refuseSecondStart(hosts, situation);
+  const report = { host: local.name, migrating: reason === 'migrate' ? true : undefined };
+  const terms = { report, force: request.force || isOrphan };
+  if (stored === undefined) return terms;
+  if (sent !== undefined && sent < stored) {
+    // If the request would be refused in any epoch, that refusal is the more useful one.
+    placementOf({ ...scope, host: undefined }, { vmId, nics: [], ...terms }, existing);
+    throw staleRequestError(vmId, sent, stored);
+  }
+  return { ...terms, epoch: nextEpoch(stored, sent, transactions.now()) };
+}
+
+/** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the higher epoch gets the VM. */
+function termsOfRecovery(hosts: HostTable, situation: Situation): Terms {
+  const { local, request, nics, holders, isOrphan, stored } = situation;
+  const { vmId } = request;
+  const lowest = local.requiresEpochs ? 1 : 0;
+  const sent = request.epoch === undefined ? undefined : Math.max(request.epoch, lowest);
+  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
+  const restoredAt = hosts.all.get(local.name)?.report.restored_at;
+  const [holder] = holders;
+  if (restoredAt === undefined) {
+    if (lead < 0) throw staleRequestError(vmId, request.epoch ?? 0, stored ?? 0);
+    for (const nic of nics) refuseReserved(vmId, nic);
+  } else if (lead < 0 && holder !== undefined) {
+    const text = `${vmId} has started on host ${holder} since it ran on ${local.name}: stop it on ${local.name}`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: holder });
+  } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
+  const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
+  const epoch = stored === undefined ? 0 : Math.max(stored, sent ?? lowest);
+  return { report: { host: local.name }, force, epoch: epoch === 0 ? undefined : epoch };
+}
+
+/** A host that is awaited after a restore may be running any VM, whatever the backup says. */
+function refuseAwaited(hosts: HostTable, name: string, nics: readonly ResolvedNic[]): void {
+  if (hosts.isAwaited(name)) {
+    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${name}`;
+    throw new PoolError('agents_pending', text, { host: name });
+  }
+  const network = nics.flatMap(({ resolved }) => resolved).find((each) => hosts.awaitsAnyIn([each]));
+  if (!network) return;
+  const text =
+    `A backup was restored, and this VM may be running on a host of ${network.cidrText} whose agent has not registered its VMs again. ` +
+    'See ippool host list; start the agents that are offline, or declare their hosts dead';
+  throw new PoolError('agents_pending', text, { network: network.id });
 }
 
 /**
  * The token of a host may take a VM that is not its own only if it knows both the ID and a MAC of that VM, and only from a host
- * that has an agent, too.
+ * that has an agent, too. The MACs of the host's own addresses do not count, because it may have added them itself.
  */
-function refuseStranger(
-  hosts: HostTable,
-  host: string,
-  { nics }: LocalRequest,
-  existing: readonly LocatedAllocation[],
-  holders: readonly string[],
-): void {
-  const all = existing.map(({ allocation }) => allocation.attributes);
-  if (all.length === 0 || (holders.length === 0 && all.some((attributes) => isOnHost(attributes, host)))) return;
-  const knowsMac = all.some(({ mac }) => nics.some((nic) => nic.mac === mac));
+function refuseStranger(hosts: HostTable, { local: { name }, nics, existing, holders }: Situation): void {
+  if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
+  const knowsMac = existing.some(
+    ({ allocation: { attributes } }) => !isOnHost(attributes, name) && nics.some(({ mac }) => mac === attributes.mac),
+  );
   if (knowsMac && holders.every((holder) => hosts.all.has(holder))) return;
-  const text = `This VM has addresses that the token of ${host} cannot take over: assign the VM to ${host} with a token that is not limited to a host`;
+  const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
@@ -109,36 +163,27 @@ function refuseStranger(
  * The guest may be running on a host that the pool does not name as its holder: at the other end of a migration whose outcome has
  * not been reported, or on a host for which a released address is still held.
  */
-function refuseSecondStart(
-  name: string,
-  vm_id: string,
-  nics: readonly Resolved[],
-  existing: readonly LocatedAllocation[],
-): void {
+function refuseSecondStart(hosts: HostTable, { local, request: { vmId }, nics, existing }: Situation): void {
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.migrating_to === undefined ? [] : [attributes.host, attributes.migrating_to],
   );
-  const released = nics
+  const holding = nics
     .flatMap(({ resolved }) => resolved.flatMap(heldIn))
-    .filter(({ network, offset, owner }) => isSameVm(owner.vm_id, vm_id) && !network.byOffset(offset));
-  const host = [...migrating, ...released.flatMap(({ hosts }) => hosts)].find((other) => other !== name);
+    .filter(({ network, offset, owner }) => isSameVm(owner.vm_id, vmId) && !network.byOffset(offset))
+    .flatMap((held) => possiblyRunningOn(hosts, held));
+  const host = [...migrating, ...holding].find((other) => other !== local.name);
   if (host === undefined) return;
-  const text = `${vm_id} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
-  throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+  const text = `${vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host });
 }
 
 /**
- * After a restore, a host overrules what the backup says about a VM, but not another host that has registered the VM since. Either
- * of the two may have an outdated cache.
+ * If epochs cannot decide after a restore, a host overrules what the backup says about a VM, but not another host that has
+ * registered the VM since. Either of the two may have an outdated cache.
  *
  * @param restoredAt milliseconds since 1970
  */
-function refuseRegistered(
-  hosts: HostTable,
-  name: string,
-  restoredAt: number,
-  existing: readonly LocatedAllocation[],
-): void {
+function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: Situation): void {
   for (const { network, allocation } of existing) {
     const { vm_id, allocated_at, attributes } = allocation;
     const { host } = attributes;
@@ -151,46 +196,17 @@ function refuseRegistered(
   }
 }
 
-/** The release of a reserved address leaves no hold, so it looks like a loss to the agent, which must not undo it. */
-function refuseReserved({ resolved, ips = [] }: Resolved): void {
+/**
+ * An earlier release leaves no hold when it releases a reserved address. That looks like a loss to the agent, which must not undo it.
+ */
+function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void {
   for (const network of resolved) {
     for (const ip of ips) {
       const offset = network.offsetOf(ip);
       if (offset === undefined || !isReservedByUser(network, offset)) continue;
+      const owner = network.byOffset(offset) ?? heldIn(network).find((held) => held.offset === offset)?.owner;
+      if (owner && isSameVm(owner.vm_id, vmId)) continue;
       throw new PoolError('address_reserved', `${ip} was released, and is reserved`, { ip, network: network.id });
     }
   }
-}
-
-/**
- * Names the NICs. One that the pool knows by its MAC keeps its name. Any other takes the place of a NIC in the same network that
- * has no MAC, or whose MAC the VM has lost; or else it gets the first free name.
- *
- * @param isComplete whether the VM has no other NICs in these networks
- */
-function named(nics: readonly Resolved[], all: readonly LocatedAllocation[], isComplete: boolean): DeclaredNic[] {
-  const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
-    return nic !== '' && !nic.includes('#') && size === 1n && !attributes.floating;
-  });
-  const used = new Set<string>();
-  const take = (matches: (located: LocatedAllocation) => boolean) => {
-    const found = fixed.find((located) => !used.has(located.allocation.nic) && matches(located))?.allocation;
-    if (found) used.add(found.nic);
-    return found;
-  };
-  const byMac = nics.map(({ mac }) => take(({ allocation }) => allocation.attributes.mac === mac));
-  const isFree = (name: string) => !used.has(name) && !all.some(({ allocation }) => allocation.nic === name);
-  return nics.map(({ resolved, name: wish, ...nic }, index) => {
-    const known =
-      byMac[index] ??
-      take(({ network, allocation }) => {
-        return resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined);
-      });
-    let number = 0;
-    while (!isFree(`eth${number}`)) number++;
-    const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : `eth${number}`);
-    used.add(name);
-    const position = isComplete ? index : ((known && declaredPosition(known.attributes)) ?? number);
-    return { ...nic, name, position };
-  });
 }

@@ -1,19 +1,29 @@
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
+import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import type { Host } from '../../system/hosts/table.ts';
-import { type HeldAddress, heldIn } from '../core/held-addresses.ts';
+import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { AgentGuard } from '../core/agent-guard.ts';
+import type { HeldAddress } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
-import type { Vm, VmFinder } from '../vms/vm.ts';
+import type { Realms } from '../vms/realms.ts';
+import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
+import { networksOf } from './bindings.ts';
+import { heldFor } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
 
 interface LocalAddress extends LocatedAllocation, ServedAddress {
   readonly mac: string;
+  /** See {@link AgentGuard.protects}. */
+  readonly isGuarded: boolean;
   /** See {@link renewalOf}. */
   readonly renewAt: number | undefined;
 }
+
+/** Which agents of a host's networks have yet to register their VMs after a restore. */
+type Awaited = 'this_host' | 'other_hosts';
 
 /** A VM as one host sees it. It has no NICs if the pool does not place it on that host. */
 export interface LocalVm {
@@ -21,10 +31,16 @@ export interface LocalVm {
   readonly dhcp: readonly LocalAddress[];
   /** Addresses of the VM that the pool has taken from this host. */
   readonly held: readonly HeldAddress[];
+  /** See {@link LocalVms.epochOf}. */
+  readonly epoch: number | undefined;
+  readonly awaited: Awaited | undefined;
 }
 
 export interface LocalVmsOptions {
+  readonly hosts: HostTable;
+  readonly agents: AgentGuard;
   readonly finder: VmFinder;
+  readonly realms: Realms;
   readonly visibility: Visibility;
   readonly renumberings: RenumberingTable;
 }
@@ -33,52 +49,118 @@ export interface LocalVmsOptions {
 export class LocalVms {
   readonly name: string;
   readonly served: ServedNetworks;
-  readonly #finder: VmFinder;
+  readonly #options: LocalVmsOptions;
   readonly #scope: Scope;
+  /** The tenants of the served networks. Undefined stands for the networks that belong to no tenant. */
+  readonly #tenants: ReadonlySet<string | undefined>;
 
-  constructor({ finder, visibility, renumberings }: LocalVmsOptions, scope: Scope, { report }: Host) {
-    const networks = report.networks.flatMap((id) => visibility.find(scope, id) ?? []);
-    this.name = report.name;
-    this.served = new ServedNetworks(networks, renumberings);
-    this.#finder = finder;
+  constructor(options: LocalVmsOptions, scope: Scope, host: Host) {
+    const networks = networksOf(options.visibility, scope, host);
+    this.name = host.report.name;
+    this.served = new ServedNetworks(networks, options.renumberings);
+    this.#options = options;
     this.#scope = scope;
+    this.#tenants = new Set(networks.map((network) => options.realms.tenantOf(network)));
+  }
+
+  get awaited(): Awaited | undefined {
+    const { hosts } = this.#options;
+    if (hosts.isAwaited(this.name)) return 'this_host';
+    return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
+  }
+
+  /**
+   * Any tenant can declare a VM with any ID and name this host. So if the host serves several tenants, only the epoch shows whose VM
+   * its hypervisor has: an agent has started that one, or registered it again.
+   */
+  get requiresEpochs(): boolean {
+    return this.#tenants.size > 1 && this.#options.agents.hasEpochs;
   }
 
   /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
   allocationsOf(vmId: string): LocatedAllocation[] {
-    const all = this.#finder.onAnyHost(this.#scope, { vmId });
-    const local = all.filter(({ allocation }) => isOnHost(allocation.attributes, this.name));
-    const isBeside = ({ network, allocation }: LocatedAllocation) =>
-      allocation.attributes.host === undefined &&
-      this.served.all.includes(network) &&
-      local.some((other) => other.network.vrf === network.vrf);
-    return [...local, ...all.filter(isBeside)];
+    const { finder, realms } = this.#options;
+    const all = finder.onAnyHost(this.#scope, { vmId });
+    return realms
+      .of(all)
+      .flatMap((realm) => this.#localOf(all.filter(({ network }) => realms.keyOf(network) === realm)));
+  }
+
+  /**
+   * The highest epoch that a VM has, on any host, in the realms in which this host has it or its holds. It is 0 if there is none, and
+   * undefined while the store cannot keep epochs.
+   */
+  epochOf(vmId: string): number | undefined {
+    const { agents, finder, realms } = this.#options;
+    if (!agents.hasEpochs) return undefined;
+    const allocations = this.allocationsOf(vmId);
+    const own = realms.of(allocations.length > 0 ? allocations : this.#heldOf(vmId));
+    return epochOf(
+      finder.onAnyHost(this.#scope, { vmId }).filter(({ network }) => own.includes(realms.keyOf(network))),
+    );
   }
 
   get(vmId: string): LocalVm {
+    const { agents, finder } = this.#options;
     const allocations = this.allocationsOf(vmId);
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
       if (address?.mac === undefined) return [];
-      // No hold would protect an address that names no host.
+      // Agents that do not know `guarded` assume that no hold protects an address that names no host.
       const isTemporary = address.isTemporary || allocation.attributes.host === undefined;
+      const isGuarded = agents.protects(network, allocation);
       const renewAt = renewalOf({ network, allocation });
-      return [{ network, allocation, ...address, mac: address.mac, isTemporary, renewAt }];
+      return [{ network, allocation, ...address, mac: address.mac, isTemporary, isGuarded, renewAt }];
     });
     // In a host-local network, a migrating VM has addresses that do not migrate.
     const moving = allocations.find(({ allocation }) => allocation.attributes.migrating_to !== undefined);
-    const vm = this.#finder.assemble(vmId, allocations);
+    const vm = finder.assemble(vmId, allocations);
     const { host = vm.host, migrating_to } = moving?.allocation.attributes ?? {};
     return {
       vm: { ...vm, host, migratingTo: migrating_to },
       dhcp,
-      held: this.held().filter(({ owner }) => isSameVm(owner.vm_id, vmId)),
+      held: this.#heldOf(vmId),
+      epoch: this.epochOf(vmId),
+      awaited: this.awaited,
     };
   }
 
   held(): HeldAddress[] {
-    return this.served.all.flatMap(heldIn).filter(({ hosts }) => hosts.includes(this.name));
+    return this.served.all.flatMap((network) => heldFor(this.name, network));
   }
+
+  #heldOf(vmId: string): HeldAddress[] {
+    return this.held().filter(({ owner }) => isSameVm(owner.vm_id, vmId));
+  }
+
+  /** @param all the allocations that a VM ID has in one realm */
+  #localOf(all: readonly LocatedAllocation[]): LocatedAllocation[] {
+    const local = all.filter(({ allocation }) => isOnHost(allocation.attributes, this.name));
+    const [first] = local;
+    if (!first) return [];
+    if (this.#tenants.size > 0 && !this.#tenants.has(this.#options.realms.tenantOf(first.network))) return [];
+    if (this.requiresEpochs && epochOf(local) === 0) return [];
+    const beside = all.filter(
+      ({ network, allocation }) => allocation.attributes.host === undefined && this.served.all.includes(network),
+    );
+    return belongsTo(this.name, all) ? [...local, ...beside] : local;
+  }
+}
+
+/**
+ * Whether a VM is really on a host. An address that the host's token has merely added to an existing VM does not show that: it is
+ * neither declared nor the VM's first address.
+ *
+ * @param all the allocations of the VM, on any host
+ */
+export function belongsTo(host: string, all: readonly LocatedAllocation[]): boolean {
+  const allocations = all.map(({ allocation }) => allocation);
+  const others = allocations.filter(({ attributes }) => !isOnHost(attributes, host));
+  return allocations.some(({ attributes, allocated_at }) => {
+    if (!isOnHost(attributes, host)) return false;
+    const isDeclared = attributes.epoch !== undefined || declaredPosition(attributes) !== undefined;
+    return isDeclared || others.every((other) => other.allocated_at > allocated_at);
+  });
 }
 
 /**

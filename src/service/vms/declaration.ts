@@ -12,6 +12,8 @@ export interface Declaration extends VmReference {
   readonly report?: HostReport | undefined;
   /** Takes the VM from the host that has it, without a migration. */
   readonly force?: boolean | undefined;
+  /** The new epoch of all addresses that name a host. Only the requests of agents set it. */
+  readonly epoch?: number | undefined;
   /** Starts or renews a lease for each address; seconds. Undefined: unchanged, or the default of the pool. */
   readonly ttl?: number | undefined;
   /** The labels of a listed address, given its attributes unless it is new. It may throw to refuse. Undefined: unchanged. */

@@ -80,10 +80,10 @@ export class Draft {
   #allocate({ nic, position, network, ip }: Slot, mac: string | undefined): AllocationResult {
     const { pool, random, origin, declaration, before, placement } = this.#options;
     const { hostname = before.hostname, ttl } = declaration;
-    const { host, migrating_to } = placement;
+    const { host, migrating_to, epoch } = placement;
     const spec = {
       owner: storedOwner(network, { vm_id: before.id, nic: nic.name }),
-      attributes: { hostname, mac, host, migrating_to, meta: this.#metaOf(undefined, nic.position ?? position) },
+      attributes: { hostname, mac, host, migrating_to, epoch, meta: this.#metaOf(undefined, nic.position ?? position) },
       pool: nic.pool !== undefined && network.pools?.named(nic.pool) ? nic.pool : undefined,
       ip,
       ttl,
@@ -131,8 +131,8 @@ export class Draft {
   }
 
   #hostChange(): AttributesSpec {
-    const { isReported, ...change } = this.#options.placement;
-    return isReported ? change : {};
+    const { isReported, host, migrating_to } = this.#options.placement;
+    return isReported ? { host, migrating_to, epoch: this.#options.declaration.epoch } : {};
   }
 
   #add(events: PoolEvent[]): PoolEvent[] {

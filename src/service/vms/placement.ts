@@ -5,12 +5,15 @@ import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from './declaration.ts';
+import { epochOf } from './vm.ts';
 
 /** Where a VM runs after a declaration. */
 export interface Placement {
   /** For each declared address. */
   readonly host: string | null;
   readonly migrating_to: string | null;
+  /** For each new address. It inherits the epoch of the VM, which would otherwise fall when the older addresses are released. */
+  readonly epoch: number | undefined;
   /** Whether the declaration reports a host; otherwise, existing addresses keep theirs. */
   readonly isReported: boolean;
 }
@@ -37,7 +40,8 @@ export function placementOf(
   if (report && !report.migrating && !declaration.force) refuseTakeover(declaration.vmId, report, placed);
   const before = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
   const { host = null, migrating_to = null } = merge(before, changeOf(before, report, declaration));
-  return { host, migrating_to, isReported: report !== undefined };
+  const epoch = declaration.epoch ?? epochOf(allocations);
+  return { host, migrating_to, epoch: epoch === 0 ? undefined : epoch, isReported: report !== undefined };
 }
 
 /**

@@ -18,7 +18,11 @@ export class Realms {
   }
 
   keyOf(network: Network): string {
-    return `${network.vrf} ${this.#tenants.nameOf(network) ?? ''}`;
+    return `${network.vrf} ${this.tenantOf(network) ?? ''}`;
+  }
+
+  tenantOf(network: Network): string | undefined {
+    return this.#tenants.nameOf(network);
   }
 
   /** The distinct keys. */

@@ -23,12 +23,13 @@ interface VmOptions extends AllocationsOptions {
   readonly counters: AllocationCounters;
 }
 
-export function vmUseCases(options: VmOptions): VmUseCases & { readonly finder: VmFinder } {
+export function vmUseCases(options: VmOptions): VmUseCases & { readonly finder: VmFinder; readonly realms: Realms } {
   const realms = new Realms(options.tenants);
   const shared = { ...options, realms, finder: new VmFinder({ ...options, realms }) };
   const vmChanges = new VmChanges({ ...shared, matcher: new SlotMatcher(shared) });
   return {
     finder: shared.finder,
+    realms,
     vmDirectory: new VmDirectory(shared),
     vmChanges,
     attachments: new Attachments({ ...shared, vmChanges }),

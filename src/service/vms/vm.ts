@@ -152,6 +152,11 @@ export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'ho
   };
 }
 
+/** The highest epoch of these allocations, or 0 if none has one. */
+export function epochOf(allocations: readonly LocatedAllocation[]): number {
+  return allocations.reduce((highest, { allocation }) => Math.max(highest, allocation.attributes.epoch ?? 0), 0);
+}
+
 function inOrderOfNics(allocations: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
   return allocations.length === 1 ? allocations : [...allocations].sort((a, b) => byNic(a, b) || byAddress(a, b));
 }

@@ -1,5 +1,26 @@
 import type { Origin } from '../events.ts';
 
+/** A hold that a host still needs, and what may be using its address. */
+export interface KeptHold {
+  readonly id: string;
+  readonly by: 'running' | 'migration' | 'saved' | 'snapshot' | 'unchecked';
+  /** The name of the snapshot. */
+  readonly name?: string;
+}
+
+/** A VM that its hypervisor lacks, although the agent has not seen its deletion. */
+export interface MissingVm {
+  readonly vm_id: string;
+  readonly remedy: string;
+}
+
+/** A machine that has used the name of a host which belongs to another machine. */
+export interface RefusedMachine {
+  readonly machine: readonly string[];
+  /** The time of its last stored request; milliseconds since 1970. */
+  readonly at: number;
+}
+
 /** The state of a host's agent. Written when it changes, and every few minutes as a sign of life. */
 export interface HostReported extends Origin {
   readonly type: 'host_reported';
@@ -12,6 +33,15 @@ export interface HostReported extends Origin {
   readonly problems: readonly string[];
   /** When a backup was restored, until the agent has registered its VMs again; milliseconds since 1970. */
   readonly restored_at?: number;
+  /** The version of the agent, if it has sent one. */
+  readonly version?: string;
+  /** The first marks of hardware that an agent has sent. Only an operator's command changes them. */
+  readonly machine?: readonly string[];
+  readonly refused?: RefusedMachine;
+  /** The last sign of life, if this event is not one because the host's agent has not caused it; milliseconds since 1970. */
+  readonly seen_at?: number;
+  readonly kept?: readonly KeptHold[];
+  readonly missing?: readonly MissingVm[];
 }
 
 /** An operator vouches that neither the host's guests nor its dnsmasq run. The next report revives the host. */

@@ -51,9 +51,21 @@ export class HostReducer {
       kindOf: ({ type }: HostEvent) => (type === 'host_reported' ? 'hosts' : undefined),
       afterReplay: (event: HostEvent) => event,
       afterMove: (event: HostEvent) => event,
-      notAfter: (event: HostEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
+      notAfter: (event: HostEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
       afterRestore: (restored_at: number) =>
         [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [{ ...report, restored_at }])),
     };
   }
+}
+
+/** The event without any time after this one. */
+function movedBack(event: HostEvent, time: number): HostEvent {
+  if (event.type !== 'host_reported') return { ...event, at: time };
+  const { seen_at, refused } = event;
+  return {
+    ...event,
+    at: time,
+    ...(seen_at !== undefined && { seen_at: Math.min(seen_at, time) }),
+    ...(refused && { refused: { ...refused, at: Math.min(refused.at, time) } }),
+  };
 }

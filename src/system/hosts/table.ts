@@ -29,6 +29,19 @@ export class HostTable {
     return names;
   }
 
+  /** Whether the agent of a host has yet to register its VMs after a restore. */
+  isAwaited(name: string): boolean {
+    const host = this.#hosts.get(name);
+    return host !== undefined && !host.death && host.report.restored_at !== undefined;
+  }
+
+  /** Whether a host of one of these networks is awaited. */
+  awaitsAnyIn(networks: readonly { readonly id: string }[]): boolean {
+    for (const [name, { report }] of this.#hosts)
+      if (report.restored_at !== undefined && networks.some(({ id }) => this.serves(name, id))) return true;
+    return false;
+  }
+
   apply(event: HostEvent): void {
     const known = this.#hosts.get(event.name);
     if (event.type === 'host_reported') this.#hosts.set(event.name, { report: event });

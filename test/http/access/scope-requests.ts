@@ -380,6 +380,7 @@ export const SCOPED_REQUESTS: Table = {
     networks.map((network) => ({ at: '/hosts/hv', body: { bindings: [{ networks: [network] }] } })),
   'DELETE /api/v1/hosts/{host}': one('/hosts/hv'),
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
+  'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
   'GET /api/v1/hosts/{host}/feed': one('/hosts/hv/feed'),
   'GET /api/v1/hosts/{host}/vms/{vm_id}': ({ vms }) => vms.map((vm) => at(`/hosts/hv/vms/${vm}`)),
   'PUT /api/v1/hosts/{host}/vms/{vm_id}': ({ networks }) =>

@@ -1,0 +1,36 @@
+import { MAX_EPOCH } from '../../api/limits.ts';
+import { MACHINE_MARK } from '../../api/machine.ts';
+import { invalid } from '../../errors.ts';
+import type { Agent } from '../../service/hosts/identity.ts';
+
+const MAX_MARKS = 33;
+
+interface Request {
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+}
+
+/** The agent that sends a request for a host. @throws PoolError `invalid_request` */
+export function agentOf(request: Request, host: string): Agent {
+  const version = headerOf(request, 'x-agent-version');
+  if (version !== undefined && !/^[!-~]{1,64}$/.test(version))
+    throw invalid('X-Agent-Version', 'it must be 1 to 64 ASCII characters without spaces, such as 1.2.0');
+  const machine = headerOf(request, 'x-machine')?.split(/ +/);
+  if (machine && (machine.length > MAX_MARKS || !machine.every((mark) => MACHINE_MARK.test(mark)))) {
+    const rule = `it must be 1 to ${MAX_MARKS} marks separated by spaces, each a kind and 8 to 64 hexadecimal digits, such as dmi:0123abcd`;
+    throw invalid('X-Machine', rule);
+  }
+  return { host, version, machine };
+}
+
+/** The epoch that a request sends. @throws PoolError `invalid_request` */
+export function epochOf(request: Request): number | undefined {
+  const text = headerOf(request, 'x-epoch');
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) <= MAX_EPOCH) return Number(text);
+  throw invalid('X-Epoch', `it must be a whole number from 0 to ${MAX_EPOCH}; send the epoch of the last response`);
+}
+
+/** An empty header is not taken for an absent one, which would turn its check off. */
+function headerOf({ headers }: Request, name: string): string | undefined {
+  return headers[name]?.toString();
+}

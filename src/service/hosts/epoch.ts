@@ -1,0 +1,20 @@
+import { MAX_EPOCH } from '../../api/limits.ts';
+import { PoolError } from '../../errors.ts';
+
+// The epoch of a VM rises with each start and move. An agent sends the epoch that it has seen last, so the service can recognize a
+// request that was delayed past a later start or move.
+
+/**
+ * The epoch of a start or a move. The clock makes it higher than the epochs that the VM had before all its addresses were released,
+ * or that a restored backup lacks. A wrong clock cannot make it fall.
+ *
+ * @param now milliseconds since 1970
+ */
+export function nextEpoch(stored: number, sent: number | undefined, now: number): number {
+  return Math.min(Math.max(stored + 1, (sent ?? 0) + 1, now), MAX_EPOCH);
+}
+
+export function staleRequestError(vm_id: string, sent: number, epoch: number): PoolError {
+  const text = `Nothing was changed: the request is for epoch ${sent} of ${vm_id}, which is now in epoch ${epoch}. Get the VM again, and repeat the request if it still applies`;
+  return new PoolError('stale_request', text, { vm_id, epoch });
+}

@@ -1,0 +1,95 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { decideHold, type HeldAddress, heldIn } from '../core/held-addresses.ts';
+import type { Realms } from '../vms/realms.ts';
+import { keptBy, possiblyRunningOn } from './holds.ts';
+
+export interface HoldTransfersOptions {
+  readonly pool: AddressSpace;
+  readonly hosts: HostTable;
+  readonly realms: Realms;
+}
+
+/**
+ * Takes one host off its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
+ * memory, and a guest can lease an old address from the outdated dnsmasq of its former host. So the hold passes to the hosts on which
+ * the guest may be now. It ends on the host that has the guest, which is why it cannot circulate.
+ */
+export class HoldTransfers {
+  readonly #options: HoldTransfersOptions;
+  readonly #host: string;
+  /** All holds by {@link foldVm}, collected at first use. */
+  #holds: Map<string, HeldAddress[]> | undefined;
+
+  constructor(options: HoldTransfersOptions, host: string) {
+    this.#options = options;
+    this.#host = host;
+  }
+
+  /** For a hold that the host's agent has confirmed. */
+  decideConfirmed(held: HeldAddress, origin: Origin): PoolEvent[] {
+    // Until a migration has ended, its source passes holds to its target, so the target must not pass them back.
+    const isTarget = this.#placesOf(held).places.some(({ migrating_to }) => migrating_to === this.#host);
+    return isTarget && this.#successorsOf(held).length > 0 ? [] : this.decideAbandoned(held, origin);
+  }
+
+  /** For a hold of a host that is declared dead. */
+  decideAbandoned(held: HeldAddress, origin: Origin): PoolEvent[] {
+    const others = held.hosts.filter((host) => host !== this.#host);
+    return decideHold(held, [...new Set([...others, ...this.#successorsOf(held)])], origin);
+  }
+
+  #successorsOf(held: HeldAddress): string[] {
+    const { hosts } = this.#options;
+    const { network, offset, owner } = held;
+    const allocation = network.byOffset(offset);
+    if (allocation && isSameVm(allocation.vm_id, owner.vm_id)) return [];
+    // An agent that sends no version does not know what a guest has brought along, and would confirm at once.
+    return this.#guestHostsOf(held).filter(
+      (host) => host !== this.#host && hosts.serves(host, network.id) && hosts.all.get(host)?.report.version,
+    );
+  }
+
+  /** Where the guest may be, other than on this host. */
+  #guestHostsOf(held: HeldAddress): string[] {
+    const { places, isInRealm } = this.#placesOf(held);
+    const targets = places.flatMap(({ migrating_to }) => migrating_to ?? []);
+    if (places.some(({ host }) => host === this.#host)) return targets;
+    const placed = [...places.flatMap(({ host }) => host ?? []), ...targets];
+    return isInRealm ? placed : [...placed, ...this.#otherHoldersOf(held)];
+  }
+
+  /** The allocations of the VM that name a host. If the VM has lost all NICs in the realm of the hold, those in its tenant's other VRFs. */
+  #placesOf({ network, owner }: HeldAddress): { places: Attributes[]; isInRealm: boolean } {
+    const { pool, realms } = this.#options;
+    const placed = pool.ofVm(owner.vm_id).filter(({ allocation }) => allocation.attributes.host !== undefined);
+    const ofTenant = placed.filter((each) => realms.tenantOf(each.network) === realms.tenantOf(network));
+    const inRealm = ofTenant.filter((each) => each.network.vrf === network.vrf);
+    const isInRealm = inRealm.length > 0;
+    return { places: (isInRealm ? inRealm : ofTenant).map(({ allocation }) => allocation.attributes), isInRealm };
+  }
+
+  /** Where a VM without addresses may be running, to judge by its holds. */
+  #otherHoldersOf({ network, owner }: HeldAddress): string[] {
+    const { hosts, realms } = this.#options;
+    const holds = this.#holdsOf(owner.vm_id).filter((each) => realms.keyOf(each.network) === realms.keyOf(network));
+    const isHere = holds.some((each) => ['running', 'migration'].includes(keptBy(hosts, this.#host, each) ?? ''));
+    return isHere ? [] : holds.flatMap((each) => possiblyRunningOn(hosts, each));
+  }
+
+  #holdsOf(vmId: string): HeldAddress[] {
+    if (!this.#holds) {
+      this.#holds = new Map();
+      for (const network of this.#options.pool.networks) {
+        for (const held of network.reservations.size === 0 ? [] : heldIn(network)) {
+          const key = foldVm(held.owner.vm_id);
+          this.#holds.set(key, [...(this.#holds.get(key) ?? []), held]);
+        }
+      }
+    }
+    return this.#holds.get(foldVm(vmId)) ?? [];
+  }
+}

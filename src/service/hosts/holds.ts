@@ -1,0 +1,22 @@
+import type { Network } from '../../pool/network.ts';
+import type { KeptHold } from '../../system/hosts/events.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { type HeldAddress, heldIn } from '../core/held-addresses.ts';
+
+/** The addresses of a network that are held for a host. */
+export function heldFor(host: string, network: Network): HeldAddress[] {
+  return heldIn(network).filter(({ hosts }) => hosts.includes(host));
+}
+
+/** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
+export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
+  return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
+}
+
+/** The hosts of a hold on which its guest may be running: all except those that keep it only for a saved guest or a snapshot. */
+export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[] {
+  return held.hosts.filter((host) => {
+    const by = keptBy(hosts, host, held);
+    return by !== 'saved' && by !== 'snapshot';
+  });
+}

@@ -1,0 +1,93 @@
+import { isSameMachine } from '../../api/machine.ts';
+import { PoolError } from '../../errors.ts';
+import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts';
+import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+
+/** How often the requests of a refused machine are stored; milliseconds. */
+const STORE_MS = 60_000;
+/** A refused machine is forgotten this long after its last stored request. Agents report every 30 s. Milliseconds. */
+const FORGET_MS = STORE_MS + 90_000;
+
+/** The agent that sends a request. Older agents and other programs send only the name of the host. */
+export interface Agent {
+  readonly host: string;
+  readonly version?: string | undefined;
+  /** The marks of its hardware; see {@link isSameMachine}. */
+  readonly machine?: readonly string[] | undefined;
+}
+
+export interface IdentityOptions {
+  readonly hosts: HostTable;
+  readonly changes: SerialChanges;
+}
+
+/** Call it while deciding, inside {@link recordingConflicts}. @throws PoolError `host_conflict` */
+export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
+  if (!isOtherMachine(host, agent)) return;
+  const text =
+    `Another machine is registered as host ${agent.host}. If this machine is a clone, give it its own host name and token. ` +
+    `If it replaces that machine, run ippool host replace ${agent.host}`;
+  throw new PoolError('host_conflict', text, { host: agent.host });
+}
+
+/** Runs the request of an agent. If its machine is refused, this stores the fact, so that every node can report it. */
+export async function recordingConflicts<T>(
+  { hosts, changes }: IdentityOptions,
+  scope: Scope,
+  agent: Agent,
+  request: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await request();
+  } catch (error) {
+    if (!(error instanceof PoolError) || error.code !== 'host_conflict') throw error;
+    // The agent must learn of the conflict even if the store is full or unavailable. Its next request stores it.
+    await changes.run(scope, (origin) => decideRefusal(hosts.all.get(agent.host), agent, origin)).catch(() => []);
+    throw error;
+  }
+}
+
+/** The other machine that has used the name of a host recently. @param now milliseconds since 1970 */
+export function refusedMachineOf({ report: { refused }, death }: Host, now: number): RefusedMachine | undefined {
+  return refused && !death && now - refused.at <= FORGET_MS ? refused : undefined;
+}
+
+/** The problem that an operator sees while a machine is being refused. */
+export function conflictProblem(name: string): string {
+  return (
+    `Another machine also reports as ${name}, and is refused. If it is a clone, give it its own host name and token. ` +
+    `If it replaces the registered machine, run ippool host replace ${name}`
+  );
+}
+
+/** Makes the refused machine the host. @throws PoolError `invalid_request` if there is none */
+export function decideReplacement(host: Host, origin: Origin): HostReported {
+  const { name } = host.report;
+  const refused = refusedMachineOf(host, origin.at);
+  if (!refused) {
+    const text = host.death
+      ? `Host ${name} was declared dead, so it accepts any machine: start the agent on the new one`
+      : `No other machine has reported as ${name} recently: start the agent on the new machine, and try again`;
+    throw new PoolError('invalid_request', text, { field: 'host', host: name });
+  }
+  // These fields describe the previous machine.
+  const { refused: _refused, version: _version, kept: _kept, missing: _missing, ...report } = host.report;
+  return { ...report, machine: refused.machine, seen_at: refused.at, ...origin };
+}
+
+function isOtherMachine(host: Host | undefined, { machine }: Agent): boolean {
+  const known = host?.death ? undefined : host?.report.machine;
+  return known !== undefined && machine !== undefined && !isSameMachine(known, machine);
+}
+
+function decideRefusal(host: Host | undefined, agent: Agent, origin: Origin): HostReported[] {
+  const { machine } = agent;
+  if (!host || !machine || !isOtherMachine(host, agent)) return [];
+  const { report } = host;
+  const { refused, seen_at = report.at } = report;
+  if (refused && isSameMachine(refused.machine, machine) && origin.at - refused.at < STORE_MS) return [];
+  return [{ ...report, refused: { machine, at: origin.at }, seen_at, ...origin }];
+}

@@ -1,0 +1,69 @@
+import { PoolError } from '../../errors.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm, storedOwner } from '../../pool/normalize.ts';
+import { decideHold, holdOf, reservationAt } from '../core/held-addresses.ts';
+import type { LocalVms } from './local-vm.ts';
+
+// A restored backup lacks the holds that were made after it. The agents know which addresses their guests may still use.
+
+export interface RequestedAddress {
+  readonly vrf?: string | undefined;
+  readonly ip: string;
+}
+
+interface Place {
+  readonly network: Network;
+  readonly offset: bigint;
+}
+
+/** Finds the addresses in the host's networks, each once. @throws PoolError `network_not_found` */
+function resolvePlaces({ name, served }: LocalVms, requested: readonly RequestedAddress[]): Place[] {
+  const places = requested.map(({ vrf = DEFAULT_VRF, ip }, index): [string, Place] => {
+    for (const network of served.all) {
+      const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
+      if (offset !== undefined) return [`${network.id} ${offset}`, { network, offset }];
+    }
+    const text = `${ip} is not in a network that ${name} serves in the VRF ${vrf}: add the network again if the backup lacks it`;
+    throw new PoolError('network_not_found', text, { field: `hold[${index}].ip`, ip });
+  });
+  return [...new Map(places).values()];
+}
+
+/**
+ * Holds addresses for a VM and a host that is awaited after a restore.
+ *
+ * @throws PoolError `stale_request` if the host is not awaited; `network_not_found`, `address_taken`, `address_reserved`
+ */
+export function decideLostHolds(
+  local: LocalVms,
+  vmId: string,
+  addresses: readonly RequestedAddress[],
+  origin: Origin,
+): PoolEvent[] {
+  if (addresses.length > 0 && local.awaited !== 'this_host') {
+    const text = `Nothing was changed: a host can add holds only until it has registered its VMs after a restore, and ${local.name} is not awaited`;
+    throw new PoolError('stale_request', text, { field: 'hold', host: local.name });
+  }
+  return resolvePlaces(local, addresses).flatMap((place) => decideLostHold(place, vmId, local.name, origin));
+}
+
+function decideLostHold({ network, offset }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
+  const ip = network.ipAt(offset);
+  const details = { field: 'hold', ip, network: network.id };
+  const allocation = network.within({ first: offset, last: offset });
+  if (allocation && (allocation.size > 1n || !isSameVm(allocation.vm_id, vm_id))) {
+    const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: stop one of the two guests`;
+    throw new PoolError('address_taken', text, details);
+  }
+  const reservation = reservationAt(network, offset);
+  const held = holdOf(network, reservation);
+  if (reservation && !(held && isSameVm(held.owner.vm_id, vm_id))) {
+    const text = `${ip} cannot be held for ${vm_id}, because it is held for another VM: stop one of the two guests`;
+    throw new PoolError('address_reserved', text, details);
+  }
+  if (held?.hosts.includes(host)) return [];
+  const owner = held?.owner ?? allocation ?? storedOwner(network, { vm_id, nic: '' });
+  return decideHold({ network, offset, owner, id: held?.id }, [...(held?.hosts ?? []), host], origin);
+}

@@ -1,0 +1,54 @@
+import { declaredPosition } from '../../pool/declaration.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { DeclaredNic } from '../vms/declaration.ts';
+
+/** A NIC as a hypervisor knows it: by its MAC. */
+export interface LocalNic {
+  readonly mac: string;
+  readonly networks: readonly string[];
+  readonly vrf?: string | undefined;
+  /** For a NIC that is new, if the VM does not use this name yet. */
+  readonly name?: string | undefined;
+  readonly ips?: readonly string[] | undefined;
+}
+
+/** A NIC with the networks that it names. */
+export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
+
+/**
+ * Names the NICs. One that the pool knows by its MAC keeps its name. Any other takes the place of a NIC in the same network that
+ * has no MAC, or whose MAC the VM has lost; or else it gets the first free name.
+ *
+ * @param isComplete whether the VM has no other NICs in these networks
+ */
+export function named(
+  nics: readonly ResolvedNic[],
+  all: readonly LocatedAllocation[],
+  isComplete: boolean,
+): DeclaredNic[] {
+  const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
+    return nic !== '' && !nic.includes('#') && size === 1n && !attributes.floating;
+  });
+  const used = new Set<string>();
+  const take = (matches: (located: LocatedAllocation) => boolean) => {
+    const found = fixed.find((located) => !used.has(located.allocation.nic) && matches(located))?.allocation;
+    if (found) used.add(found.nic);
+    return found;
+  };
+  const byMac = nics.map(({ mac }) => take(({ allocation }) => allocation.attributes.mac === mac));
+  const isFree = (name: string) => !used.has(name) && !all.some(({ allocation }) => allocation.nic === name);
+  return nics.map(({ resolved, name: wish, ...nic }, index) => {
+    const known =
+      byMac[index] ??
+      take(({ network, allocation }) => {
+        return resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined);
+      });
+    let number = 0;
+    while (!isFree(`eth${number}`)) number++;
+    const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : `eth${number}`);
+    used.add(name);
+    const position = isComplete ? index : ((known && declaredPosition(known.attributes)) ?? number);
+    return { ...nic, name, position };
+  });
+}

@@ -1,0 +1,60 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { HostReported, KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { BindingRequest, ResolvedBinding } from './bindings.ts';
+import { type Agent, refusedMachineOf } from './identity.ts';
+import { STORE_MS } from './status.ts';
+
+/** What an agent says about its host, every 30 s and after each change. */
+export interface AgentReport {
+  readonly bindings: readonly BindingRequest[];
+  readonly problems: readonly string[];
+  /** The IDs of the holds that the host does not need. */
+  readonly confirmed: readonly string[];
+  readonly kept: readonly KeptHold[];
+  readonly missing: readonly MissingVm[];
+  /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
+  readonly recoveredFrom: number | undefined;
+}
+
+/** Stores a report if it has news, or if the last stored one is too old to be a sign of life. */
+export function decideReport(
+  { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
+  { host: name, version, machine: marks }: Agent,
+  { problems, kept, missing, recoveredFrom }: AgentReport,
+  bindings: readonly ResolvedBinding[],
+  origin: Origin,
+): HostReported[] {
+  const known = hosts.all.get(name);
+  const before = known?.death ? undefined : known?.report;
+  const unresolved = bindings.flatMap((binding) => binding.problems);
+  // An agent keeps serving a network that it cannot find any more, for example after a rename.
+  const former = unresolved.length > 0 ? (before?.networks ?? []).filter((id) => pool.find(id)) : [];
+  const current = bindings.flatMap(({ networks }) => networks.map(({ id }) => id));
+  const named_by_cidr = [...new Set(bindings.flatMap(({ namedByCidr }) => namedByCidr))].sort();
+  const restored_at = before?.restored_at === recoveredFrom ? undefined : before?.restored_at;
+  const machine = before?.machine ?? marks;
+  const refused = known && refusedMachineOf(known, origin.at);
+  const event: HostReported = {
+    type: 'host_reported',
+    name,
+    networks: [...new Set([...current, ...former])].sort(),
+    ...(named_by_cidr.length > 0 && { named_by_cidr }),
+    problems: [...new Set([...unresolved, ...problems])],
+    ...(restored_at !== undefined && { restored_at }),
+    ...(version !== undefined && { version }),
+    ...(machine && { machine }),
+    ...(refused && { refused }),
+    ...(kept.length > 0 && { kept }),
+    ...(missing.length > 0 && { missing }),
+    ...origin,
+  };
+  const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
+  return isRecent && contentOf(before) === contentOf(event) ? [] : [event];
+}
+
+function contentOf(report: HostReported): string {
+  const { networks, named_by_cidr, problems, restored_at, version, machine, kept, missing } = report;
+  return JSON.stringify([networks, named_by_cidr, problems, restored_at, version, machine, kept, missing]);
+}

@@ -1,0 +1,70 @@
+import type { Network } from '../../pool/network.ts';
+import type { HostReported, KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { Host } from '../../system/hosts/table.ts';
+import type { HeldAddress } from '../core/held-addresses.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { networksOf } from './bindings.ts';
+import { heldFor } from './holds.ts';
+import { conflictProblem, refusedMachineOf } from './identity.ts';
+
+/** An agent reports every 30 s. Milliseconds. */
+const SILENCE_MS = 90_000;
+/** How often a report without news is stored; milliseconds. Other nodes of a cluster know only these reports. */
+export const STORE_MS = 300_000;
+
+export interface HostStatus {
+  readonly name: string;
+  readonly status: 'online' | 'offline' | 'dead';
+  /** Milliseconds since 1970. */
+  readonly lastSeen: number;
+  /** Undefined if the agent does not send its version. */
+  readonly version: string | undefined;
+  readonly networks: readonly Network[];
+  readonly problems: readonly string[];
+  /** Whether its DHCP and DNS are known to match the allocations. */
+  readonly isInStep: boolean;
+  /** See {@link HostReported.restored_at}. */
+  readonly restoredAt: number | undefined;
+  /** The holds that wait for the agent's confirmation, each with the reason if the agent has reported one. */
+  readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[];
+  readonly missing: readonly MissingVm[];
+}
+
+export interface StatusOptions {
+  readonly visibility: Visibility;
+  readonly transactions: Transactions;
+  /** Whether other nodes share the store. */
+  readonly isShared: boolean;
+}
+
+/** @param heardAt when this node last received a report of the host, stored or not; milliseconds since 1970 */
+export function statusOf(
+  { visibility, transactions, isShared }: StatusOptions,
+  scope: Scope,
+  host: Host,
+  heardAt = 0,
+): HostStatus {
+  const { report, death } = host;
+  const { name, seen_at = report.at, version, restored_at, kept = [], missing = [] } = report;
+  const now = transactions.now();
+  const lastSeen = Math.max(seen_at, heardAt);
+  const isOnline = now - lastSeen <= SILENCE_MS + (isShared ? STORE_MS : 0);
+  const networks = networksOf(visibility, scope, host);
+  const problems = refusedMachineOf(host, now) ? [conflictProblem(name), ...report.problems] : report.problems;
+  const reasons = new Map(kept.map((each) => [each.id, each]));
+  const held = networks.flatMap((network) => heldFor(name, network).sort((a, b) => Number(a.offset - b.offset)));
+  return {
+    name,
+    status: death ? 'dead' : isOnline ? 'online' : 'offline',
+    lastSeen,
+    version,
+    networks,
+    problems,
+    isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,
+    restoredAt: death ? undefined : restored_at,
+    holds: held.map((each) => ({ ...each, kept: reasons.get(each.id) })),
+    missing: death ? [] : missing,
+  };
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { ApiError } from '../../../src/client/client.ts';
+import { macOf, nicOf, startSite } from './site.ts';
+
+/** `vm1` has started on `hv1`, at 10.9.0.2. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const { epoch = 0 } = await hv1.declare(1, {}, 0);
+  return { ...site, hv1, hv2, epoch };
+}
+
+const staleFor = (epoch: number) => (error: unknown) => {
+  assert.ok(error instanceof ApiError);
+  assert.deepEqual([error.status, error.code, error.details.epoch], [409, 'stale_request', epoch]);
+  return true;
+};
+
+describe('the epoch of a VM', () => {
+  it('rises with each start, new NIC, and move, whatever the clock and the agent say', async (t) => {
+    const { app, hv1, hv2, epoch } = await start(t);
+    assert.deepEqual([epoch, (await hv2.get(1)).epoch], [app.clock.now, 0]);
+    const steps = [
+      await hv1.declare(1),
+      await hv1.declare(1, { reason: 'attach', nics: [nicOf(2)] }, epoch + 1),
+      await hv1.update(1, { hostname: 'web', migration: 'completed' }),
+      await hv2.declare(1, { reason: 'migrate', nics: [nicOf(1), nicOf(2)] }, epoch + 10),
+      await hv2.update(1, { migration: 'completed' }, epoch + 11),
+    ];
+    assert.deepEqual(
+      steps.map((view) => (view.epoch ?? 0) - epoch),
+      [1, 2, 2, 11, 12],
+    );
+  });
+
+  it('refuses a start or a migration that is older than the last one, even with force', async (t) => {
+    const { hv1, hv2, epoch } = await start(t);
+    await assert.rejects(hv2.declare(1, {}, 0), { code: 'host_mismatch' });
+    await assert.rejects(hv2.declare(1, { reason: 'migrate' }, 0), staleFor(epoch));
+    const moved = await hv2.declare(1, { force: true }, epoch);
+    await assert.rejects(hv1.declare(1, { force: true }, epoch), staleFor(epoch + 1));
+    assert.deepEqual(await hv2.get(1), moved);
+  });
+
+  it('refuses a DELETE or a PATCH that arrives after the VM has started again', async (t) => {
+    const { hv1, epoch } = await start(t);
+    const restarted = await hv1.declare(1, {}, epoch);
+    await assert.rejects(hv1.release(1, epoch), staleFor(epoch + 1));
+    await assert.rejects(hv1.update(1, { hostname: 'old' }, epoch), staleFor(epoch + 1));
+    await assert.rejects(hv1.release(1, epoch + 2), staleFor(epoch + 1));
+    assert.deepEqual(await hv1.get(1), restarted);
+  });
+
+  it('makes a DELETE leave a hold, because the VM may have started from the cache since', async (t) => {
+    const { hv1, hv2, holds, epoch } = await start(t);
+    await hv1.release(1, epoch);
+    assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
+    assert.equal((await hv2.declare(2)).dhcp[0]?.ip, '10.9.0.3');
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('lets a DELETE without an epoch free an address at once, unless it is still held', async (t) => {
+    const { admin, hv1, holds } = await start(t);
+    await admin.vms.delete('vm1');
+    await hv1.declare(1, { nics: [nicOf(1), nicOf(2)] });
+    assert.deepEqual((await hv1.release(1)).dhcp, []);
+    assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
+  });
+
+  it('stays when a user replaces all addresses of the VM', async (t) => {
+    const { admin, hv1, epoch } = await start(t);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
+    await admin.vms.set('vm1', { nics: [{ name: 'eth0', networks: ['other'] }] });
+    assert.equal((await hv1.get(1)).epoch, epoch);
+  });
+
+  it('is kept by a recovery, which may name a held address and must not be older', async (t) => {
+    const { hv1, epoch } = await start(t);
+    const recovery = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
+    await hv1.release(1, epoch, macOf(1));
+    const { dhcp, epoch: recovered } = await hv1.declare(1, recovery, epoch - 5);
+    assert.deepEqual([dhcp[0]?.ip, dhcp[0]?.guarded, recovered], ['10.9.0.2', true, epoch - 5]);
+    assert.equal((await hv1.declare(1, recovery)).epoch, epoch - 5);
+    await assert.rejects(hv1.declare(1, recovery, epoch - 6), staleFor(epoch - 5));
+  });
+});

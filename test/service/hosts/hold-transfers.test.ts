@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { machineOf, macOf, nicOf, startSite } from './site.ts';
+
+/** `vm1` runs on `hv1` at 10.9.0.2, and has lost 10.9.0.3, which is held for `hv1`. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const { epoch } = await hv1.declare(1, { nics: [nicOf(1), nicOf(2)] });
+  await hv1.release(1, epoch, macOf(2));
+  return { ...site, hv1, hv2 };
+}
+
+describe('a hold that its host lets go', () => {
+  it('ends on the host that has the VM', async (t) => {
+    const { hv1, holds } = await start(t);
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('passes to the host to which the VM has migrated, with a new ID, and ends there', async (t) => {
+    const { hv1, hv2, holds } = await start(t);
+    await hv2.declare(1, { reason: 'migrate' });
+    await hv2.update(1, { migration: 'completed' });
+    const old = await hv1.held(1);
+    await hv1.confirm(1);
+    await hv2.report({ confirmed: old });
+    assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
+    await hv2.confirm(1);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('passes to the target of a pending migration, and back only after that has failed', async (t) => {
+    const { hv1, hv2, holds } = await start(t);
+    await hv2.declare(1, { reason: 'migrate' });
+    await hv1.confirm(1);
+    await hv2.confirm(1);
+    assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
+    await hv2.update(1, { migration: 'aborted' });
+    await hv2.confirm(1);
+    assert.deepEqual(await holds(), ['10.9.0.3 hv1']);
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('passes on after a migration of a VM whose addresses were all released', async (t) => {
+    const { admin, hv1, hv2, holds } = await start(t);
+    await admin.vms.delete('vm1');
+    await hv2.declare(1, { reason: 'migrate' });
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
+  });
+
+  it('passes on when its host is declared dead', async (t) => {
+    const { admin, hv2, holds } = await start(t);
+    await hv2.declare(1, { force: true });
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
+  });
+
+  it('does not pass to an older agent, or to one that does not serve the network', async (t) => {
+    for (const options of [{}, { identity: machineOf(3), networks: ['other'] }]) {
+      const { admin, register, hv1, holds } = await start(t);
+      await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+      await (await register(3, options)).declare(1, { force: true });
+      await hv1.confirm(1);
+      assert.deepEqual(await holds(), []);
+    }
+  });
+
+  describe('if the VM has no address left', () => {
+    /** 10.9.0.2 is held for both hosts, and 10.9.0.3 for `hv1`. */
+    async function deleted(t: TestContext) {
+      const site = await start(t);
+      await site.hv2.declare(1, { force: true });
+      await site.admin.vms.delete('vm1');
+      return site;
+    }
+
+    it('passes to the other host that has a hold of it, and ends there', async (t) => {
+      const { hv1, hv2, holds } = await deleted(t);
+      await hv1.confirm(1);
+      assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv2']);
+      await hv2.confirm(1);
+      assert.deepEqual(await holds(), []);
+    });
+
+    it('does not pass to a host that only has a saved guest', async (t) => {
+      const { hv1, hv2, holds } = await deleted(t);
+      await hv2.report({ kept: (await hv2.held(1)).map((id) => ({ id, by: 'saved' })) });
+      await hv1.confirm(1);
+      assert.deepEqual(await holds(), ['10.9.0.2 hv2']);
+    });
+
+    it('does not circulate between two hosts that both keep another hold', async (t) => {
+      const { hv1, hv2, holds } = await deleted(t);
+      for (const agent of [hv1, hv2]) {
+        const { held } = await agent.get(1);
+        const idsOf = (ip: string) => held.filter((each) => each.ip === ip).map(({ id }) => id);
+        await agent.report({
+          kept: idsOf('10.9.0.2').map((id) => ({ id, by: 'running' })),
+          confirmed: idsOf('10.9.0.3'),
+        });
+      }
+      assert.deepEqual(await holds(), ['10.9.0.2 hv1 hv2']);
+    });
+  });
+
+  it('reaches the feed of a host that gains it, or whose ID for it has changed', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv2.declare(1, { force: true });
+    await admin.vms.delete('vm1');
+    const feed = hv2.feed();
+    const next = async () => {
+      for (;;) {
+        const [vm] = (await feed.next()).value?.vms ?? [];
+        if (vm) return vm.held.map(({ id }) => id);
+      }
+    };
+    const [first] = await next();
+    await hv1.confirm(1);
+    const later = await next();
+    await feed.return();
+    assert.deepEqual([later, later.length, later.includes(first ?? '')], [await hv2.held(1), 2, false]);
+  });
+});

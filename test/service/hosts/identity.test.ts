@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import request from 'supertest';
+import { machineOf, startSite } from './site.ts';
+
+const CONFLICT = { code: 'host_conflict', status: 409 };
+
+/** `hv1` runs `vm1`. Its clone has the same name and token, and has not reported yet. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const hv1 = await site.register(1);
+  await hv1.declare(1);
+  return { ...site, hv1, clone: await site.agentOf('hv1', { identity: machineOf(2) }) };
+}
+
+describe('the identity of a host', () => {
+  it('keeps a clone from starting, changing, releasing, and confirming anything', async (t) => {
+    const { admin, hv1, clone, holds } = await start(t);
+    await hv1.declare(2);
+    await admin.vms.delete('vm2');
+    const before = await hv1.get(1);
+    await assert.rejects(clone.report({ confirmed: await hv1.held(2) }), CONFLICT);
+    await assert.rejects(clone.get(1), CONFLICT);
+    await assert.rejects(clone.declare(1, { force: true }), CONFLICT);
+    await assert.rejects(clone.update(1, { hostname: 'other' }), CONFLICT);
+    await assert.rejects(clone.release(1), CONFLICT);
+    assert.deepEqual([await hv1.get(1), await holds()], [before, ['10.9.0.3 hv1']]);
+  });
+
+  it('reports a clone until it has been silent for a while, and does not take it for a sign of life', async (t) => {
+    const { app, admin, hv1, clone } = await start(t);
+    const { last_seen } = await admin.hosts.get('hv1');
+    app.pass(100_000);
+    await assert.rejects(clone.get(1), CONFLICT);
+    const offline = await admin.hosts.get('hv1');
+    assert.deepEqual([offline.status, offline.last_seen], ['offline', last_seen]);
+    assert.match(offline.problems.join(), /Another machine.*ippool host replace hv1/);
+    assert.equal((await hv1.report()).in_step, false);
+    app.pass(151_000);
+    assert.equal((await hv1.report()).in_step, true);
+  });
+
+  it('stores the requests of a clone at most once a minute', async (t) => {
+    const { app, clone } = await start(t);
+    const storedAt = async (ms: number) => {
+      app.pass(ms);
+      await assert.rejects(clone.report(), CONFLICT);
+      return [...app.reducers.snapshot().events].find(({ type }) => type === 'host_reported')?.at;
+    };
+    const first = (await storedAt(1000)) ?? 0;
+    assert.deepEqual([await storedAt(30_000), await storedAt(30_000)], [first, first + 60_000]);
+  });
+
+  it('keeps the first marks when a NIC is added, and when a request has none', async (t) => {
+    const { admin, agentOf, clone } = await start(t);
+    const withMarks = (...machine: string[]) => agentOf('hv1', { identity: { version: '2.1.0', machine } });
+    assert.equal((await (await withMarks(...machineOf(1).machine, 'mac:22222222')).report()).agent_version, '2.1.0');
+    await assert.rejects((await withMarks('dmi:00000001', 'mac:22222222')).report(), CONFLICT);
+    await (await agentOf('hv1')).report();
+    assert.equal((await admin.hosts.get('hv1')).agent_version, null);
+    await assert.rejects(clone.report(), CONFLICT);
+  });
+
+  it('passes to the refused machine when an operator replaces the host', async (t) => {
+    const { app, admin, hv1, clone } = await start(t);
+    await assert.rejects(admin.hosts.replace('hv1'), { code: 'invalid_request', message: /start the agent/ });
+    await assert.rejects(clone.report(), CONFLICT);
+    await assert.rejects(clone.client.hosts.replace('hv1', { force: true }), { code: 'forbidden' });
+    await assert.rejects(admin.hosts.replace('hv1'), { code: 'host_alive' });
+    assert.deepEqual((await admin.hosts.replace('hv1', { force: true })).problems, []);
+    assert.equal((await clone.get(1)).dhcp.length, 1);
+    await assert.rejects(hv1.report(), CONFLICT);
+    app.pass(91_000);
+    await admin.hosts.replace('hv1');
+    await hv1.report();
+  });
+
+  it('passes to any machine after the host was declared dead', async (t) => {
+    const { admin, hv1, clone } = await start(t);
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.equal((await clone.report()).in_step, true);
+    await assert.rejects(hv1.report(), CONFLICT);
+  });
+
+  it('refuses malformed headers, and names them', async (t) => {
+    const { app, hv1 } = await start(t);
+    const cases = [
+      ['X-Machine', ''],
+      ['X-Machine', 'dmi:XYZ'],
+      ['X-Machine', Array.from({ length: 34 }, () => 'mac:11111111').join(' ')],
+      ['X-Agent-Version', '2 0'],
+      ['X-Epoch', ''],
+      ['X-Epoch', '-1'],
+      ['X-Epoch', '1e3'],
+      ['X-Epoch', '1000000000000000'],
+    ] as const;
+    for (const [name, value] of cases) {
+      const call = request(app.handler).delete('/api/v1/hosts/hv1/vms/vm1').auth(hv1.token, { type: 'bearer' });
+      const { status, text } = await call.set(name, value);
+      assert.deepEqual([status, text.includes(`${name} is invalid: it must be`)], [400, true], `${name}: ${value}`);
+    }
+    assert.equal((await hv1.get(1)).dhcp.length, 1);
+  });
+});

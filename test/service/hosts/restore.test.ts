@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { machineOf, nicOf, startSite } from './site.ts';
+
+const RECOVERY = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
+
+/** The restored backup has `vm1` on `hv1`, at 10.9.0.2. Both hosts are awaited. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const { epoch = 0 } = await hv1.declare(1);
+  return { ...site, hv1, hv2, epoch, done: site.restore() };
+}
+
+describe('after a restore', () => {
+  it('no host starts a VM without force until all hosts of its network have registered', async (t) => {
+    const { admin, register, hv1, hv2, done } = await start(t);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    const hv3 = await register(3, { identity: machineOf(3), networks: ['other'] });
+    assert.equal((await hv3.declare(3, { nics: [nicOf(3, 'other')] })).awaited, undefined);
+    assert.equal((await hv1.get(1)).awaited, 'this_host');
+    await hv1.report(done);
+    for (const reason of ['start', 'attach', 'migrate'] as const)
+      await assert.rejects(hv1.declare(1, { reason }), { code: 'agents_pending' }, reason);
+    assert.equal((await hv1.declare(1, { force: true })).awaited, 'other_hosts');
+    await hv2.report(done);
+    assert.equal((await hv1.declare(1)).awaited, undefined);
+  });
+
+  it('a feed ends whenever the hosts that it awaits change', async (t) => {
+    const { hv1, hv2, done } = await start(t);
+    const seen = [];
+    for (const agent of [hv1, hv2]) {
+      for await (const { vms, complete } of hv1.feed()) {
+        if (complete) assert.equal(vms.length, 1, 'the feed has gone on until its heartbeat');
+        seen.push(...vms.map(({ awaited }) => awaited));
+        if (complete) await agent.report(done);
+      }
+    }
+    assert.deepEqual(seen, ['this_host', 'other_hosts']);
+  });
+
+  it('the host with the higher epoch gets a VM, even from one that has registered it', async (t) => {
+    const { admin, hv1, hv2, epoch, done } = await start(t);
+    await admin.vms.delete('vm1');
+    await hv1.declare(1, RECOVERY, epoch);
+    await hv1.report(done);
+    for (const sent of [epoch - 1, epoch, undefined])
+      await assert.rejects(hv2.declare(1, RECOVERY, sent), { code: 'host_mismatch', message: /hv1/ });
+    const { vm, epoch: stored } = await hv2.declare(1, RECOVERY, epoch + 7);
+    assert.deepEqual([vm.host, stored, (await hv1.held(1)).length], ['hv2', epoch + 7, 1]);
+    await assert.rejects(hv1.declare(1, RECOVERY, epoch), { code: 'stale_request' });
+  });
+
+  it('a host with a lower epoch does not overrule the backup, but one with the same epoch does', async (t) => {
+    const { hv2, epoch } = await start(t);
+    const details = { field: 'host', vm_id: 'vm1', host: 'hv1' };
+    await assert.rejects(hv2.declare(1, RECOVERY, epoch - 1), { code: 'host_mismatch', details });
+    assert.equal((await hv2.declare(1, RECOVERY, epoch)).vm.host, 'hv2');
+  });
+
+  it('an awaited host gets back the holds that the backup lacks', async (t) => {
+    const { hv1, hv2, holds, done } = await start(t);
+    const hold = [{ vrf: 'default', ip: '10.9.0.3' }];
+    const { held } = await hv1.update(2, { hold: [...hold, ...hold] }, 0);
+    assert.deepEqual((await hv1.update(2, { hold }, 0)).held, held);
+    await hv2.update(2, { hold });
+    await hv2.update(1, { hold: [{ vrf: 'default', ip: '10.9.0.2' }] }, 0);
+    assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv1 hv2']);
+    await hv1.report(done);
+    await hv2.report(done);
+    assert.equal((await hv1.declare(3)).dhcp[0]?.ip, '10.9.0.4');
+    await assert.rejects(hv1.update(4, { hold: [{ vrf: 'default', ip: '10.9.0.5' }] }), { code: 'stale_request' });
+  });
+
+  it('a host gets no hold on an address of another VM or outside its networks, and then none at all', async (t) => {
+    const { hv1, holds } = await start(t);
+    const hold = (vm: number, ...ips: string[]) => hv1.update(vm, { hold: ips.map((ip) => ({ vrf: 'default', ip })) });
+    await hold(2, '10.9.0.3');
+    await assert.rejects(hold(3, '10.9.0.4', '10.9.0.2'), { code: 'address_taken' });
+    await assert.rejects(hold(3, '10.9.0.4', '10.9.0.3'), { code: 'address_reserved' });
+    await assert.rejects(hold(3, '10.9.0.4', '10.7.0.1'), { code: 'network_not_found' });
+    await assert.rejects(hold(3, '10.9.0.4', 'ten'), { code: 'invalid_request', message: /hold\[1]/ });
+    const both = { hold: [{ vrf: 'default', ip: '10.9.0.4' }], migration: 'aborted' as const };
+    await assert.rejects(hv1.update(3, both), { code: 'invalid_request' });
+    assert.deepEqual(await holds(), ['10.9.0.3 hv1']);
+  });
+});
