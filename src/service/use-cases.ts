@@ -197,10 +197,11 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const agents = new AgentGuard({ pool, hosts, store });
   const { heapShare, onCommit, applier, log } = options;
   const gate = new Gate({ store: options.store, reducers, applier, log });
+  const checks = new DecisionChecks({ pool, visibility, tenants: tokens.tenants, quotas, mirror, guard, agents, heapShare });
   const transactions = new Transactions({
     pool,
     visibility,
-    checks: new DecisionChecks({ pool, visibility, tenants: tokens.tenants, quotas, mirror, guard, agents, heapShare }),
+    checks,
     gate,
     store,
     clock,
@@ -246,14 +247,14 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hasSignIn: options.hasSignIn ?? true,
     findWait: (proposal) => executing.executor.findWait(proposal),
   });
-  const comparing = { ...allocating, observed, records, changes, quotas, guard, destructions, keepDeletedMs, position };
+  const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
   const { options: drift, occupancy, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });
   const realizing = realizationUseCases(
-    { ...drift, ...proposing, observed, table, renumberings, connections },
+    { ...drift, ...proposing, observed, table, renumberings, connections, guard },
     drifting.drifts,
   );
   const advising = { occupancy, realized: table.realizations.all };
-  const checks = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
+  const health = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters });
@@ -294,14 +295,14 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     }),
     renumberings: new Renumberings(renumbering),
     renumberingJob: new RenumberingJob(renumbering, batch),
-    reshaping: new Reshaping({ ...renumbering, guard, agents, defaultGateway }),
+    reshaping: new Reshaping({ ...renumbering, checks, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,
     forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
-    checks,
-    recommendations: new Recommendations({ ...renumbering, ...advising, system, checks, changes }),
+    checks: health,
+    recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: health, changes }),
     ...drifting,
     ...realizing,
     verification,

@@ -11,13 +11,12 @@ import { decideSplit, type SplitSpec } from '../../pool/decide/split.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { AgentGuard } from '../core/agent-guard.ts';
+import type { DecisionChecks } from '../core/checks.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Quotas } from '../core/quotas.ts';
 import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
-import type { RealizationGuard } from '../cloud/realization/guard.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -43,8 +42,7 @@ export interface ReshapingOptions {
   readonly pool: AddressSpace;
   readonly tokens: TokenTable;
   readonly quotas: Quotas;
-  readonly guard: RealizationGuard;
-  readonly agents: AgentGuard;
+  readonly checks: DecisionChecks;
   readonly renumberings: RenumberingTable;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
@@ -129,7 +127,7 @@ export class Reshaping {
     alone?: typeof ALL,
     draft = decide,
   ): Promise<ReshapedNetworks> {
-    const { pool, transactions, visibility, renumberings, guard, agents } = this.#options;
+    const { pool, transactions, visibility, renumberings, checks } = this.#options;
     const find = () => visibility.resolveNetwork(scope, text, vrf);
     const permitted = (by: typeof decide, origin: Origin) => {
       const network = find();
@@ -140,8 +138,6 @@ export class Reshaping {
         refuseRenumbering(renumberings, ids);
         refuseForwardedTo(renumberings, ids);
       }
-      guard.check(scope, events);
-      agents.protect(events, origin); // a commit does that too, but only after the preparation
       return events;
     };
     return transactions.commitExclusive(
@@ -149,10 +145,13 @@ export class Reshaping {
       () => alone ?? find().id,
       (origin) => {
         const events = permitted(decide, origin);
-        return { events: isDryRun ? [] : events, result: reshapedBy(pool, find(), events[0]) };
+        return { events, isDryRun, result: reshapedBy(pool, find(), events[0]) };
       },
       (origin) => {
-        const [event] = permitted(draft, origin);
+        const events = permitted(draft, origin);
+        // The preparation makes allocations wait, so a change that will be refused must not get that far.
+        checks.run(scope, { events, isDryRun: true, result: undefined }, origin);
+        const [event] = events;
         // Of the dry runs, only that of a merge has work to do: it compares the owners.
         return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },

@@ -1,9 +1,8 @@
 import type { DriftRecords } from '../../../drift/records/records.ts';
 import type { ObservedState } from '../../../drift/resource.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
+import type { DecisionChecks } from '../../core/checks.ts';
 import type { Destructions } from '../../core/destructions.ts';
-import type { Quotas } from '../../core/quotas.ts';
-import type { RealizationGuard } from '../realization/guard.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import type { Visibility } from '../../core/visibility.ts';
@@ -20,9 +19,8 @@ export interface DriftOptions {
   readonly transactions: Transactions;
   readonly changes: SerialChanges;
   readonly visibility: Visibility;
-  readonly quotas: Quotas;
+  readonly checks: DecisionChecks;
   readonly destructions: Destructions;
-  readonly guard: RealizationGuard;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */

@@ -119,14 +119,13 @@ export class Remedies {
 
   /** @param onDecided gets the events, which are not committed */
   #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyResult {
-    const { transactions, visibility, quotas, guard } = this.#options;
+    const { transactions, visibility, checks } = this.#options;
     try {
       const origin = { at: transactions.now(), actor: scope.actor, request_id: scope.requestId };
-      const { events, result } = this.#decide(scope, remedy, drift, origin);
-      quotas.charge(scope, visibility.requireAccounts(scope, events));
-      guard.check(scope, events);
-      onDecided?.(events);
-      return result;
+      const decision = this.#decide(scope, remedy, drift, origin);
+      checks.run(scope, { ...decision, isDryRun: true }, origin);
+      onDecided?.(decision.events);
+      return decision.result;
     } catch (error) {
       return failure(drift, visibility.conceal(scope, error));
     }

@@ -56,7 +56,7 @@ export class RealizationGuard implements NetworkGuard {
     return ended.length === 0 ? decision : { ...decision, also: [...also, ...ended] };
   }
 
-  /** For a dry run. @throws PoolError `network_realized` for events that a subnet cannot follow */
+  /** @throws PoolError `network_realized` for events that a subnet cannot follow */
   check(scope: Scope, events: readonly PoolEvent[]): void {
     const { pool, table } = this.#options;
     for (const event of events) {

@@ -5,6 +5,7 @@ import type { Connections } from '../discovery/connections.ts';
 import type { DriftOptions } from '../drift/options.ts';
 import type { Proposals } from '../proposals/proposals.ts';
 import type { Scope } from '../../core/scope.ts';
+import type { RealizationGuard } from './guard.ts';
 
 /** The service itself, which sees everything. */
 export const SELF: Scope = { actor: 'ippool', requestId: 'realization' };
@@ -16,4 +17,5 @@ export interface RealizationOptions extends DriftOptions {
   readonly renumberings: RenumberingTable;
   readonly proposals: Proposals;
   readonly connections: Connections;
+  readonly guard: RealizationGuard;
 }

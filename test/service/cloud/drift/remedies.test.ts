@@ -60,6 +60,21 @@ describe('the remedies of networks', () => {
     );
   });
 
+  it('a preview fails as the remedy itself does when an agent depends on the network', async () => {
+    const site = await imported();
+    await site.patch('/networks/web', { unique_mac: true });
+    const reported = await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
+    assert.equal(reported.status, 200, reported.text);
+    await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
+    for (const dry_run of [true, false]) {
+      const { results } = await site.remedy({ remedy: 'correct', dry_run });
+      assert.deepEqual(
+        results.map(({ code }) => code),
+        ['network_in_use'],
+      );
+    }
+  });
+
   it('correct follows a subnet into another account', async () => {
     const site = await imported();
     await site.miss(WEB);
