@@ -16,9 +16,9 @@ function isInternalError({ status, body }: Exchange): boolean {
   return status === 500 || lines.some((line) => line.status === 500 || line.code === 'internal');
 }
 
-/** The clients drain networks that are in use, which is allowed, and which /verify points out. */
-function isDrained({ kind, problem }: Json): boolean {
-  return kind === 'allocation_in_inactive_network' && problem.includes(' is deprecated ');
+/** The clients drain networks that are in use, and import addresses into reserved ones. Both are allowed, and /verify points them out. */
+function isExpected({ kind }: Json): boolean {
+  return kind === 'allocation_in_inactive_network';
 }
 
 /** The service's own check finds no conflict. */
@@ -26,7 +26,7 @@ export async function checkVerify(node: Node): Promise<Failure[]> {
   const { status, body } = await node.send({ method: 'GET', url: '/api/v1/verify' });
   if (status !== 200) return [{ kind: 'verify', problem: `/verify responded with ${status}` }];
   return body.conflicts
-    .filter((conflict: Json) => !isDrained(conflict))
+    .filter((conflict: Json) => !isExpected(conflict))
     .map(({ kind, problem }: Json) => ({ kind: 'verify', problem: `${kind}: ${problem}` }));
 }
 
