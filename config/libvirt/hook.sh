@@ -103,7 +103,7 @@ load_settings
 input=$(cat)
 
 if [ "$2" = release ]; then
-  post release 5 && [ "$status" = 200 ] || note_stop
+  if ! post release 5 || [ "$status" != 200 ]; then note_stop; fi
   exit 0
 elif is_bound; then
   require "$2"

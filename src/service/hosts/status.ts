@@ -1,5 +1,5 @@
 import type { Network } from '../../pool/network.ts';
-import type { HostReported, KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { HeldAddress } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
