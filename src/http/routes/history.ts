@@ -135,9 +135,10 @@ function viewEntry({ id, event }: Recorded): AuditEntry {
   };
 }
 
-/** Formats the times, including those among the old values of an update. */
+/** Formats the times, including those among the old values of an update, and omits the epoch, which concerns only agents. */
 function viewDetails(details: object): AuditEntry['details'] {
-  const entries = Object.entries(details).map(([name, value]: [string, unknown]) => {
+  const shown = Object.entries(details).filter(([name]) => name !== 'epoch');
+  const entries = shown.map(([name, value]: [string, unknown]) => {
     if (name === 'before' && typeof value === 'object' && value !== null) return [name, viewDetails(value)] as const;
     return [name, TIMES.has(name) && typeof value === 'number' ? time(value) : value] as const;
   });
