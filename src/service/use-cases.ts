@@ -66,6 +66,7 @@ import { Tokens } from './access/tokens.ts';
 import { Usage } from './reports/usage.ts';
 import { VmAddresses } from './allocations/vm-addresses.ts';
 import { type VmUseCases, vmUseCases } from './vms/use-cases.ts';
+import { Realms } from './vms/realms.ts';
 import { AgentGuard } from './core/agent-guard.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';
 import { HostTable } from '../system/hosts/table.ts';
@@ -194,10 +195,19 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const guard = new RealizationGuard({ pool, table, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const { hosts = new HostTable() } = options;
-  const agents = new AgentGuard({ pool, hosts, store });
+  const agents = new AgentGuard({ pool, hosts, store, realms: new Realms(tokens.tenants) });
   const { heapShare, onCommit, applier, log } = options;
   const gate = new Gate({ store: options.store, reducers, applier, log });
-  const checks = new DecisionChecks({ pool, visibility, tenants: tokens.tenants, quotas, mirror, guard, agents, heapShare });
+  const checks = new DecisionChecks({
+    pool,
+    visibility,
+    tenants: tokens.tenants,
+    quotas,
+    mirror,
+    guard,
+    agents,
+    heapShare,
+  });
   const transactions = new Transactions({
     pool,
     visibility,

@@ -5,6 +5,8 @@ import type { Owner } from '../events.ts';
 import type { AssignableTo } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
+import { isSameVm } from '../normalize.ts';
+import type { ReservedSpan } from '../reservation.ts';
 import type { NetworkPool, Region } from '../space/network-pools.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
@@ -35,8 +37,8 @@ export interface Placement {
 /** Finds a place, in this order: the requested one, a reserved one, the previous one, and what the strategy chooses. */
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
+  if (ip !== undefined) return named(network, ip, need);
   const assignable = network.assignable.to(owner);
-  if (ip !== undefined) return named(network, assignable, ip, need);
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
   const isNear = previous !== undefined && isIn(region, { first: previous, last: previous + size - 1n });
@@ -91,14 +93,9 @@ function isIn(region: Region | undefined, { first, last }: Span): boolean {
   return span !== undefined && span.last >= last;
 }
 
-function named(
-  network: Network,
-  assignable: AssignableTo,
-  ip: string,
-  { owner, size, isPrefix, pool, isFloating }: Need,
-): Placement {
+function named(network: Network, ip: string, { owner, size, isPrefix, pool, isFloating }: Need): Placement {
   const first = network.offsetOf(ip);
-  if (first === undefined || first + size - 1n > assignable.space.last) {
+  if (first === undefined || first + size - 1n > network.assignable.space.last) {
     const text = `ip ${ip.slice(0, 64)} ${size === 1n ? 'is' : `and the ${size - 1n} addresses after it are`} not in network ${network.cidrText}`;
     throw new PoolError('invalid_address', text, { field: 'ip', ip: ip.slice(0, 64), network: network.id });
   }
@@ -115,7 +112,8 @@ function named(
       vm_id: other.vm_id,
     });
   }
-  for (const cooling of network.cooldown.from(first)) {
+  const held = size === 1n ? heldForVm(network, first, owner) : undefined;
+  for (const cooling of held ? [] : network.cooldown.from(first)) {
     if (cooling.offset > last) break;
     // A failover must not wait because the hook of the stopped VM has released the address.
     if (sameOwner(cooling, owner) || (isFloating && cooling.nic === owner.nic)) continue;
@@ -126,8 +124,16 @@ function named(
   }
   if (network.freeSpace.isEarmarked({ first, last }))
     throw new PoolError('conflict', `ip ${ip} is being allocated to another owner`, { field: 'ip' });
+  const assignable = held ? network.assignable.including([held]) : network.assignable.to(owner);
   refuseUnassignable(network, assignable, { first, last }, isPrefix);
   return { offset: first, last, requested: true };
+}
+
+/** A guest may still be using an address that is held for its VM, so any NIC of that VM may ask for it. */
+function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): ReservedSpan | undefined {
+  const span = network.assignable.reservedAt(offset);
+  const { held_for, owner } = span?.reservation ?? {};
+  return held_for && owner && isSameVm(owner.vm_id, vm_id) ? span : undefined;
 }
 
 /** A requested address is in the requested pool, and a range in one pool: it counts against the quota of that one. */

@@ -6,7 +6,7 @@ import { PoolError } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { Reservation } from '../reservation.ts';
-import { storedOwner } from '../normalize.ts';
+import { isSameVm, storedOwner } from '../normalize.ts';
 
 export interface ReservationSpec {
   readonly range: Range;
@@ -18,7 +18,7 @@ export interface ReservationSpec {
 }
 
 /**
- * Reserves addresses for one owner, or for nobody.
+ * Reserves addresses for one owner, or for nobody. They may include addresses that are held for the owner's VM.
  *
  * @throws PoolError `invalid_address` outside the network, `reservation_overlap`, `address_taken` when another owner has one
  */
@@ -34,6 +34,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   const last = range.last - network.origin;
   for (const other of network.reservations.values()) {
     if (other.first > last || other.last < first) continue;
+    if (other.held_for && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',
       reservation: other.id,

@@ -14,6 +14,7 @@ import type {
   Owner,
   ReservationAdded,
 } from '../events.ts';
+import { heldForOf } from '../hold.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import { settingsOf } from '../network-settings.ts';
@@ -97,15 +98,7 @@ export function restoreReservation(
     throw outsideError('range', text, network);
   }
   const [first, last] = [range.first - base, range.last - base];
-  for (const other of network.reservations.values()) {
-    if (other.id === id && other.first === first && other.last === last) return undefined;
-    if (other.id !== id && (other.first > last || other.last < first)) continue;
-    throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
-      field: 'range',
-      reservation: other.id,
-    });
-  }
-  return {
+  const event: ReservationAdded = {
     type: 'reservation_added',
     network: network.id,
     ...network.vrfField,
@@ -117,6 +110,18 @@ export function restoreReservation(
     created_at,
     ...origin,
   };
+  const isHold = heldForOf(event) !== undefined;
+  for (const other of network.reservations.values()) {
+    if (other.id === id && other.first === first && other.last === last) return undefined;
+    // A hold may lie inside the reservation of a user.
+    const mayOverlap = isHold !== (other.held_for !== undefined);
+    if (other.id !== id && (mayOverlap || other.first > last || other.last < first)) continue;
+    throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
+      field: 'range',
+      reservation: other.id,
+    });
+  }
+  return event;
 }
 
 /** @throws PoolError `invalid_address`, `address_taken`, `address_mismatch` when the owner has another address */

@@ -4,7 +4,7 @@ import { ownerKey } from '../allocation.ts';
 import type { Owner } from '../events.ts';
 import { announcedBy } from '../metadata.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import type { Reservation } from '../reservation.ts';
+import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation.ts';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Why an address is not assignable to every owner, whether or not it is allocated. */
@@ -36,9 +36,9 @@ export class Assignable {
   readonly #excluded: readonly Span[];
   /** Routers and DNS servers of the network. Only an owner that names such an address, or has it reserved, gets it. */
   readonly #announced: readonly Span[];
-  readonly #reservations: readonly Reservation[];
-  #owned: Map<string, Reservation[]> | undefined;
-  /** Reservations never overlap, except in a journal that was edited by hand. */
+  readonly #reservations: readonly ReservedSpan[];
+  #owned: Map<string, ReservedSpan[]> | undefined;
+  /** The reservations of users never overlap, except in a journal that was edited by hand. */
   readonly #isDisjoint: boolean;
   readonly #cidr: Cidr;
   readonly #settings: Settings;
@@ -66,14 +66,15 @@ export class Assignable {
     this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges) : [this.space];
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
-    this.#reservations = trimmed([...reservations].sort((a, b) => (a.first < b.first ? -1 : 1)));
-    for (const reservation of this.#reservations) {
-      const key = reservation.owner && ownerKey(reservation.owner);
+    this.#reservations = trimmed(reservedSpansOf(reservations));
+    for (const span of this.#reservations) {
+      const { owner } = span.reservation;
+      const key = owner && ownerKey(owner);
       if (key === undefined) continue;
-      this.#owned ??= new Map<string, Reservation[]>();
+      this.#owned ??= new Map<string, ReservedSpan[]>();
       const owned = this.#owned.get(key);
-      if (owned) owned.push(reservation);
-      else this.#owned.set(key, [reservation]);
+      if (owned) owned.push(span);
+      else this.#owned.set(key, [span]);
     }
     this.#isDisjoint = this.#reservations.every(({ first }, at, all) => first > (all[at - 1]?.last ?? first - 1n));
     this.#cidr = cidr;
@@ -85,21 +86,32 @@ export class Assignable {
     this.spans = trimmed(subtractSpans(allowed, joinSpans(others)));
   }
 
-  #omitting(own: readonly Reservation[]): Assignable {
-    const others = this.#reservations.filter((reservation) => !own.includes(reservation));
+  #omitting(own: readonly ReservedSpan[]): Assignable {
+    const others = this.#reservations
+      .filter((span) => !own.includes(span))
+      .map(({ reservation, first, last }) => ({ ...reservation, first, last }));
     const gateway = this.#gateway === undefined ? undefined : this.#origin + this.#gateway;
     return new Assignable(this.#cidr, gateway, { ...this.#settings, meta: {} }, others, this.#origin);
   }
 
-  /** The reservations for an owner, in order. */
-  reservedFor(owner: Owner): readonly Reservation[] {
+  /** The addresses that are reserved or held for an owner, in order. */
+  reservedFor(owner: Owner): readonly ReservedSpan[] {
     const key = this.#owned && ownerKey(owner);
     return (key === undefined ? undefined : this.#owned?.get(key)) ?? NONE;
   }
 
+  /** What reserves or holds an offset. */
+  reservedAt(offset: bigint): ReservedSpan | undefined {
+    return this.#reservations.find(({ first, last }) => offset >= first && offset <= last);
+  }
+
   /** The assignable addresses as an owner sees them: including those that are reserved for it. */
   to(owner: Owner): AssignableTo {
-    const own = this.reservedFor(owner);
+    return this.including(this.reservedFor(owner));
+  }
+
+  /** The assignable addresses, including some that are reserved. @param own in order */
+  including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
     const { first } = this.space;
     // Rare: a reservation that includes the network address, for a prefix, and reservations that overlap.
@@ -155,7 +167,7 @@ export class Assignable {
     if (offset > this.#hosts.last) return 'broadcast address';
     if (spanAt(this.#excluded, offset)) return 'excluded';
     if (!spanAt(this.#ranges, offset)) return 'outside the ranges';
-    return this.#reservations.find(({ first, last }) => offset >= first && offset <= last) ?? 'announced';
+    return this.reservedAt(offset)?.reservation ?? 'announced';
   }
 
   /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one. */

@@ -1,30 +1,20 @@
 import { PoolError } from '../../errors.ts';
-import type { Allocation } from '../../pool/allocation.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type {
-  Attributes,
-  IpAdopted,
-  IpAllocated,
-  IpReleased,
-  IpUpdated,
-  Origin,
-  PoolEvent,
-  ReservationAdded,
-} from '../../pool/events.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Origin, PoolEvent, ReservationAdded } from '../../pool/events.ts';
 import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
+import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from './decision.ts';
-import { decideHold, type HeldAddress, heldIn, holdOf, reservationAt } from './held-addresses.ts';
+import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
+import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
 
-/** The first format of a cluster's log that has epochs. */
-const EPOCH_FORMAT = 7;
+/** From this format of a cluster's log on, all nodes keep epochs and make the same holds. */
+const GUARDED_FORMAT = 7;
 
-export interface AgentGuardOptions {
-  readonly pool: AddressSpace;
-  readonly hosts: HostTable;
+export interface AgentGuardOptions extends ServingHostsOptions {
   readonly store: Pick<Store, 'sharedFormat'>;
 }
 
@@ -36,22 +26,28 @@ export class AgentGuard {
   readonly #pool: AddressSpace;
   readonly #hosts: HostTable;
   readonly #store: AgentGuardOptions['store'];
+  readonly #serving: ServingHosts;
 
-  constructor({ pool, hosts, store }: AgentGuardOptions) {
-    this.#pool = pool;
-    this.#hosts = hosts;
-    this.#store = store;
+  constructor(options: AgentGuardOptions) {
+    this.#pool = options.pool;
+    this.#hosts = options.hosts;
+    this.#store = options.store;
+    this.#serving = new ServingHosts(options);
   }
 
   /** Whether the store can keep epochs. It cannot while a cluster has a node of an earlier release, which would drop them. */
   get hasEpochs(): boolean {
-    return (this.#store.sharedFormat ?? Infinity) >= EPOCH_FORMAT;
+    return !this.#hasEarlierNode;
   }
 
-  /** Whether the address would be held if it were released or if it expired. */
-  protects(network: Network, { size, vm_id, attributes }: Allocation): boolean {
-    if (size > 1n || vm_id === '' || attributes.expires_at !== undefined) return false;
-    return this.#serving(network, attributes).length > 0;
+  get #hasEarlierNode(): boolean {
+    return (this.#store.sharedFormat ?? Infinity) < GUARDED_FORMAT;
+  }
+
+  /** Whether an address would be held if it were released or if it expired, whichever node of a cluster decided that. */
+  protects(network: Network, allocation: Allocation): boolean {
+    if (this.#hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
+    return this.#serving.of(network, allocation).length > 0;
   }
 
   /**
@@ -64,58 +60,20 @@ export class AgentGuard {
     // A large network is emptied in several commits, so the first of them must already be refused.
     const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
-    const held = new Map<Network, HeldAddress[]>();
-    const holds = events.flatMap((event) => {
+    const { withdrawnOn, isRecovery } = assurances;
+    const holds = new CommitHolds({ serving: this.#serving, withdrawnOn, hasUnguardedExpiry: this.#hasEarlierNode });
+    for (const event of events) {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
-      if (!network) return [];
-      if (event.type === 'ip_allocated' && !assurances.isRecovery) this.#refuseAwaited(network);
-      if (event.type === 'ip_allocated' && event.requested) {
-        if (!held.has(network)) held.set(network, heldIn(network));
-        refuseHeld(event, held.get(network) ?? []);
-      }
-      if (event.type === 'reservation_removed' && assurances.withdrawnOn === undefined)
+      if (!network) continue;
+      if (event.type === 'ip_allocated' && !isRecovery) this.#refuseAwaited(network);
+      if (event.type === 'reservation_removed' && withdrawnOn === undefined)
         this.#refuseRemoval(holdOf(network, network.reservations.get(event.reservation)));
-      if (event.type === 'reservation_added' && assurances.withdrawnOn === undefined)
-        this.#refuseImportedHold(network, event);
+      if (event.type === 'reservation_added' && withdrawnOn === undefined) this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
-      const isTaken = event.type === 'ip_updated' || event.type === 'ip_adopted' || event.type === 'ip_released';
-      return isTaken ? this.#holdFor(network, event, origin, assurances) : [];
-    });
-    return holds.length === 0 ? events : [...events, ...holds];
-  }
-
-  #holdFor(
-    network: Network,
-    event: IpUpdated | IpAdopted | IpReleased,
-    origin: Origin,
-    { withdrawnOn }: Assurances,
-  ): PoolEvent[] {
-    const offset = network.offsetOf(event.ip);
-    const before = offset === undefined ? undefined : network.byOffset(offset);
-    if (!before || before.size > 1n || before.vm_id === '') return [];
-    if (event.type === 'ip_released' && event.reason === 'network_removed') return [];
-    const serving = this.#serving(network, before.attributes);
-    // An agent that is offline serves an address until the end that it has heard of.
-    const isCutShort = event.type === 'ip_released' || endOf(event) < endOf(before.attributes);
-    const staying = isCutShort ? [] : this.#serving(network, event);
-    const leaving = serving.filter((host) => !staying.includes(host) && host !== withdrawnOn);
-    const isHandedOver = !isSameVm(before.vm_id, event.vm_id);
-    if (leaving.length === 0 && !isHandedOver) return [];
-    const reservation = reservationAt(network, before.offset);
-    const held = holdOf(network, reservation);
-    if (isHandedOver) refuseHandOver(event, [...serving, ...(held?.hosts ?? [])]);
-    // Reservations cannot overlap, and that of a user already keeps the address from other VMs.
-    if (leaving.length === 0 || (reservation && !held)) return [];
-    const hosts = [...new Set([...(held?.hosts ?? []), ...leaving])];
-    return decideHold({ network, offset: before.offset, owner: event, id: held?.id }, hosts, origin);
-  }
-
-  /** The hosts that may be serving an address. One that floats does not count: a failover cannot wait for a host that has failed. */
-  #serving(network: Network, { mac, floating, host, migrating_to }: Attributes): string[] {
-    if (mac === undefined || floating) return [];
-    return [host, migrating_to].filter(
-      (name): name is string => name !== undefined && this.#hosts.serves(name, network.id),
-    );
+      holds.add(network, event);
+    }
+    const added = holds.decide(origin);
+    return added.length === 0 ? events : [...events, ...added];
   }
 
   /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */
@@ -179,9 +137,9 @@ export class AgentGuard {
   }
 
   #anyServing(network: Network): string | undefined {
-    if (![...this.#hosts.all.keys()].some((host) => this.#hosts.serves(host, network.id))) return undefined;
-    for (const { attributes } of network.allocations()) {
-      const [host] = this.#serving(network, attributes);
+    if (!this.#serving.isServed(network)) return undefined;
+    for (const allocation of network.allocations()) {
+      const [host] = this.#serving.of(network, allocation);
       if (host !== undefined) return host;
     }
     return heldIn(network)
@@ -190,25 +148,8 @@ export class AgentGuard {
   }
 }
 
-function endOf({ expires_at = Infinity }: Attributes): number {
-  return expires_at;
-}
-
-/** An import of an export ignores reservations when it adds allocations, so holds need a check of their own. */
-function refuseHeld({ ip, end_ip = ip, vm_id }: IpAllocated, holds: readonly HeldAddress[]): void {
-  for (const { network, offset, owner, hosts } of holds) {
-    const [first, last] = [network.offsetOf(ip), network.offsetOf(end_ip)];
-    if (first === undefined || last === undefined || offset < first || offset > last) continue;
-    if (isSameVm(owner.vm_id, vm_id)) continue;
-    const held = network.ipAt(offset);
-    const text = `${held} is held for another VM: wait until ${hosts.join(' and ')} no longer serves it. See ippool host list`;
-    throw new PoolError('address_reserved', text, { ip: held, network: network.id });
-  }
-}
-
-function refuseHandOver({ ip, network }: IpUpdated | IpAdopted | IpReleased, hosts: readonly string[]): void {
-  const [host] = hosts;
-  if (host === undefined) return;
-  const text = `The agent on ${host} may be serving ${ip} to another VM: release the address, and allocate it when that agent has confirmed the release`;
-  throw new PoolError('address_taken', text, { field: 'vm_id', ip, network, host });
+/** Earlier releases hold no lease that expires, no address that names no host, and none inside the reservation of a user. */
+function isHeldByEarlierNodes(network: Network, allocation: Allocation): boolean {
+  const isLease = allocation.attributes.expires_at !== undefined;
+  return !isLease && !isHostless(allocation) && !isReservedByUser(network, allocation.offset);
 }

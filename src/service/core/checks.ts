@@ -1,6 +1,6 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { Origin } from '../../pool/events.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AgentGuard } from './agent-guard.ts';
 import { type Affected, type Decision, hasEvents } from './decision.ts';
 import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
@@ -42,6 +42,11 @@ export class DecisionChecks {
     const affected = this.#options.mirror.withPartners(own);
     const quotas = this.#options.quotas.lockKeysOf(scope, affected.networks);
     return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
+  }
+
+  /** Returns the releases of expired leases as they are committed. No policy can refuse them, but an agent may still serve an address. */
+  runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    return this.#options.agents.protect(releases, origin);
   }
 
   /** Returns the decision as it is committed, with the events that the policies add. @throws PoolError if a policy refuses it */

@@ -4,6 +4,7 @@ import type { Origin } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { retryConflicts } from './attempts.ts';
+import type { DecisionChecks } from './checks.ts';
 import type { Gate } from './gate.ts';
 import { type Affected, allocationsOf, type InFlight, ownerLockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
@@ -13,6 +14,7 @@ const SWEEPER: Scope = { actor: 'ippool', requestId: 'expiry' };
 export interface ExpiryOptions {
   readonly pool: AddressSpace;
   readonly inFlight: InFlight;
+  readonly checks: Pick<DecisionChecks, 'runExpiry'>;
   readonly gate: Gate;
   readonly originOf: (scope: Scope) => Origin;
   /** Milliseconds since 1970. */
@@ -61,10 +63,10 @@ export class Expiry {
 
   /** Releases expired allocations in one commit, under some locks. @throws PoolError the errors of the gate */
   release(expired: readonly LocatedAllocation[], locked: Affected): Promise<void> {
-    const { inFlight, gate, originOf } = this.#options;
+    const { inFlight, checks, gate, originOf } = this.#options;
     const origin = originOf(SWEEPER);
     const events = expired.flatMap(({ network, allocation }) => decideRelease(network, allocation, 'expired', origin));
-    return inFlight.track(locked, gate.commit(events));
+    return inFlight.track(locked, gate.commit(checks.runExpiry(events, origin)));
   }
 
   /** Releases everything in a network that has expired by now. Concurrent calls share one sweep. @throws PoolError as {@link release} */

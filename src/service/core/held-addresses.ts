@@ -1,5 +1,4 @@
 import { invalid } from '../../errors.ts';
-import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { HOLD_REASON, holdFields } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
@@ -8,7 +7,7 @@ import { newId, numbersFrom } from './id.ts';
 
 /**
  * An address that hosts may still serve by DHCP, although the pool has taken it from them. It is stored as a reservation for its
- * previous owner, so no other VM can get it.
+ * previous owner, so no other VM can get it. It may lie inside the reservation of a user, and then takes precedence.
  */
 export interface HeldAddress {
   readonly network: Network;
@@ -30,16 +29,19 @@ export function heldIn(network: Network): HeldAddress[] {
   return [...network.reservations.values()].flatMap((reservation) => holdOf(network, reservation) ?? []);
 }
 
-/** The reservation or hold that includes an address. They cannot overlap. */
+/** The hold on an address, or else the reservation of a user that includes it. */
 export function reservationAt(network: Network, offset: bigint): Reservation | undefined {
-  for (const each of network.reservations.values()) if (each.first <= offset && offset <= each.last) return each;
-  return undefined;
+  const all = reservationsAt(network, offset);
+  return all.find((each) => holdOf(network, each)) ?? all[0];
 }
 
-/** Whether a reservation other than a hold includes an address. */
+/** Whether a reservation other than a hold includes an address, which may be held as well. */
 export function isReservedByUser(network: Network, offset: bigint): boolean {
-  const reservation = reservationAt(network, offset);
-  return reservation !== undefined && !holdOf(network, reservation);
+  return reservationsAt(network, offset).some((each) => !holdOf(network, each));
+}
+
+function reservationsAt(network: Network, offset: bigint): Reservation[] {
+  return [...network.reservations.values()].filter(({ first, last }) => first <= offset && offset <= last);
 }
 
 /**
@@ -58,13 +60,17 @@ export function decideHold(
   hosts: readonly string[],
   origin: Origin,
 ): PoolEvent[] {
-  const ended = id === undefined ? [] : decideUnreserve(network, id, 'removed', origin);
-  if (hosts.length === 0) return ended;
   const range = network.ipAt(offset);
+  const where = { network: network.id, ...network.vrfField };
+  // The hold may be one that the same commit adds, so it is not looked up.
+  const ended: PoolEvent[] =
+    id === undefined
+      ? []
+      : [{ type: 'reservation_removed', ...where, reservation: id, range, reason: 'removed', ...origin }];
+  if (hosts.length === 0) return ended;
   const added: PoolEvent = {
     type: 'reservation_added',
-    network: network.id,
-    ...network.vrfField,
+    ...where,
     reservation: newId('res', numbersFrom(`${range} ${id ?? ''} ${origin.at} ${origin.request_id}`)),
     range,
     ...holdFields(hosts),

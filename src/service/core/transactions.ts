@@ -63,6 +63,7 @@ export class Transactions {
     this.#expiry = new Expiry({
       pool: options.pool,
       inFlight: this.#inFlight,
+      checks: options.checks,
       gate: options.gate,
       originOf: (scope) => this.#origin(scope),
       now: () => this.now(),

@@ -1,7 +1,7 @@
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Reservation } from '../../pool/reservation.ts';
+import { type Reservation, type ReservedSpan, reservedSpansOf } from '../../pool/reservation.ts';
 import type { Unassignable } from '../../pool/space/assignable.ts';
 import type { CoolingSpan } from '../../pool/space/cooling-span.ts';
 import type { RecordPredicate } from '../../pool/table/record-cursor.ts';
@@ -35,12 +35,12 @@ export function runsIn(network: Network, span: Span): Runs {
  * @param predicate passes at least the allocations that mention it
  */
 export function* runsMentioning(network: Network, span: Span, text: string, predicate: RecordPredicate): Runs {
-  const reservations = [...network.reservations.values()]
-    .filter(({ reason, owner }) => `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text))
-    .sort((a, b) => Number(a.first - b.first));
+  const spans = reservedSpansOf(network.reservations.values()).filter(({ reservation: { reason, owner } }) =>
+    `${reason}\n${owner?.vm_id ?? ''}`.toLowerCase().includes(text),
+  );
   function* reservedIn({ first, last }: Span): Generator<AddressRun> {
-    for (const part of clipSpans(reservations, first, last)) {
-      const reservation = spanAt(reservations, part.first) as Reservation;
+    for (const part of clipSpans(spans, first, last)) {
+      const { reservation } = spanAt(spans, part.first) as ReservedSpan;
       yield { ...part, state: 'reserved', reservation };
     }
   }

@@ -11,7 +11,7 @@ import type { Document } from './engine.ts';
  *   4  the same; events of providers and of what they report, and of drift
  *   5  the same; events of proposals, their policies, and their calls
  *   6  the same; events of hosts
- *   7  the same; allocations may have `epoch`, and a hold may lie inside the reservation of a user
+ *   7  the same; allocations may have `epoch`. Every node holds a served address that expires, names no host, or is reserved
  */
 export const FORMAT = 7;
 

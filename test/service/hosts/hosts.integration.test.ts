@@ -105,7 +105,7 @@ describe('hosts', () => {
     const other = { id: 'res-forged', range: '10.9.0.5', vm_id: 'vm5' };
     await assert.rejects(importWith(other), { code: 'invalid_request', message: /would hold 10.9.0.5 for hv1/ });
     await assert.rejects(importWith({ ...other, reason: 'mine', held_for: ['hv1'] }), { message: /1 row is refused/ });
-    await assert.rejects(importWith({ id: 'res-mine', reason: 'mine' }), { message: /1 row is refused/ });
+    await assert.rejects(importWith({ id: 'res-second', vm_id: 'vm5' }), { message: /1 row is refused/ });
     await importWith({ reason: 'mine' }); // the same ID and range, so the row counts as present
     assert.deepEqual(await admin.networks.reservations('lan'), before);
     assert.equal((await hv1.held('vm1')).length, 1);

@@ -1,0 +1,224 @@
+import { PoolError } from '../../errors.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { updateOf } from '../../pool/decide/update.ts';
+import { allocationAt, allocationOf, reservationOf } from '../../pool/event-records.ts';
+import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import { decideHold, type HeldAddress, heldIn, holdOf } from './held-addresses.ts';
+import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
+
+/** What a whole commit does to one address. */
+interface Change {
+  readonly network: Network;
+  readonly offset: bigint;
+  readonly before: Allocation | undefined;
+  readonly after: Allocation | undefined;
+}
+
+/** An address that a commit takes from some hosts. */
+interface Loss extends LocatedAllocation {
+  readonly hosts: Set<string>;
+}
+
+export interface CommitHoldsOptions {
+  readonly serving: ServingHosts;
+  /** A host that needs no hold, because it has already stopped serving the addresses. */
+  readonly withdrawnOn: string | undefined;
+  /** Whether a lease may expire without a hold, as it does on a node of an earlier release. */
+  readonly hasUnguardedExpiry: boolean;
+}
+
+/** Works out the holds that one commit needs. It compares the state before the commit with the state after all of its events. */
+export class CommitHolds {
+  readonly #options: CommitHoldsOptions;
+  readonly #changes = new Map<string, Change>();
+  readonly #losses = new Map<string, Loss>();
+  /** The allocations that must not change while the commit is in flight. */
+  readonly #pinned = new Map<string, LocatedAllocation>();
+  /** The holds of each network by offset, after the events that have been added. */
+  readonly #holds = new Map<Network, Map<bigint, HeldAddress>>();
+
+  constructor(options: CommitHoldsOptions) {
+    this.#options = options;
+  }
+
+  add(network: Network, event: PoolEvent): void {
+    switch (event.type) {
+      case 'ip_allocated':
+      case 'ip_updated':
+      case 'ip_adopted':
+      case 'ip_released':
+        this.#addChange(network, event);
+        return;
+      case 'reservation_added': {
+        const held = holdOf(network, reservationOf(network, event));
+        if (held) this.#holdsIn(network).set(held.offset, held);
+        return;
+      }
+      case 'reservation_removed': {
+        const held = holdOf(network, network.reservations.get(event.reservation));
+        if (held) this.#holdsIn(network).delete(held.offset);
+        return;
+      }
+      default:
+    }
+  }
+
+  /**
+   * The events that must follow those of the commit.
+   *
+   * @throws PoolError `address_taken` or `address_reserved` if the commit gives a served or held address to another VM
+   */
+  decide(origin: Origin): PoolEvent[] {
+    for (const change of this.#changes.values()) {
+      this.#refuseHandOver(change);
+      this.#noteOwnLoss(change);
+      this.#noteLossesOfSiblings(change);
+      this.#pinSiblings(change);
+    }
+    const holds = [...this.#losses.values()].flatMap((loss) => this.#hold(loss, origin));
+    for (const change of this.#changes.values()) this.#refuseHeld(change);
+    const pins = [...this.#pinned.values()].map(({ network, allocation }) =>
+      updateOf(network, allocation, allocation.attributes, origin),
+    );
+    return [...pins, ...holds];
+  }
+
+  #addChange(network: Network, event: IpAllocated | IpUpdated | IpAdopted | IpReleased): void {
+    // An import may allocate very many addresses that concern no agent.
+    const isNew = event.type === 'ip_allocated';
+    const mayConcernAgent = this.#changes.size > 0 || network.reservations.size > 0 || (event.mac ?? event.host);
+    if (isNew && !mayConcernAgent) return;
+    const offset = network.offsetOf(event.ip);
+    if (offset === undefined) return;
+    const key = keyOf(network, offset);
+    const earlier = this.#changes.get(key);
+    const before = earlier || isNew ? earlier?.before : allocationAt(network, event);
+    const current = earlier ? earlier.after : before;
+    const after = isNew ? allocationOf(network, event) : current?.with(event, event);
+    this.#changes.set(key, { network, offset, before, after: event.type === 'ip_released' ? undefined : after });
+  }
+
+  #noteOwnLoss({ network, before, after }: Change): void {
+    if (!before) return;
+    const serving = this.#options.serving.of(network, before);
+    const staying = serving.length > 0 && after ? this.#staying(before, after, serving) : [];
+    this.#lose({ network, allocation: after ?? before }, without(serving, staying));
+  }
+
+  /** The hosts that go on serving an address to the same interface. */
+  #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
+    if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
+    // An agent that is offline serves an address until the end that it has heard of.
+    if (this.#options.hasUnguardedExpiry && endOf(after) < endOf(before)) return [];
+    return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
+  }
+
+  /**
+   * When a host loses an address of a VM, it may lose those that name no host, too. They are held even if the VM has another address
+   * on that host, because a concurrent commit may be removing that one.
+   */
+  #noteLossesOfSiblings({ network, before, after }: Change): void {
+    const departed = hostsOnlyOf(before, after);
+    if (!before || departed.length === 0) return;
+    const { serving } = this.#options;
+    for (const sibling of serving.siblingsOf(network, before.vm_id)) {
+      if (!isHostless(sibling.allocation)) continue;
+      const allocation = this.#changeOf(sibling)?.after ?? sibling.allocation;
+      this.#lose({ network: sibling.network, allocation }, serving.among(departed, sibling.network));
+    }
+  }
+
+  /**
+   * A host begins to serve an address that names no host because of two allocations. A commit that brings this about also updates the
+   * other one, without changing it. A concurrent release of that one, which saw no need for a hold, then conflicts and is decided again.
+   */
+  #pinSiblings({ network, before, after }: Change): void {
+    if (!after) return;
+    const { serving } = this.#options;
+    const arrived = hostsOnlyOf(after, before);
+    const wasHostless = before !== undefined && isHostless(before) && isSameVm(before.vm_id, after.vm_id);
+    const becomesHostless = !wasHostless && isHostless(after) && serving.isServed(network);
+    if (arrived.length === 0 && !becomesHostless) return;
+    for (const sibling of serving.siblingsOf(network, after.vm_id)) {
+      const hosts = isHostless(sibling.allocation)
+        ? serving.among(arrived, sibling.network)
+        : serving.among(becomesHostless ? placedOn(sibling.allocation.attributes) : [], network);
+      if (hosts.length > 0 && !this.#changeOf(sibling))
+        this.#pinned.set(keyOf(sibling.network, sibling.allocation.offset), sibling);
+    }
+  }
+
+  #lose({ network, allocation }: LocatedAllocation, hosts: readonly string[]): void {
+    const leaving = hosts.filter((host) => host !== this.#options.withdrawnOn);
+    if (leaving.length === 0) return;
+    const key = keyOf(network, allocation.offset);
+    const earlier = this.#losses.get(key)?.hosts ?? [];
+    this.#losses.set(key, { network, allocation, hosts: new Set([...earlier, ...leaving]) });
+  }
+
+  /** An existing hold is replaced even if it has these hosts, so that a confirmation which is under way cannot end it. */
+  #hold({ network, allocation, hosts }: Loss, origin: Origin): PoolEvent[] {
+    const { offset } = allocation;
+    const held = this.#holdsIn(network).get(offset);
+    const all = [...new Set([...(held?.hosts ?? []), ...hosts])];
+    const events = decideHold({ network, offset, owner: allocation, id: held?.id }, all, origin);
+    for (const event of events) this.add(network, event);
+    return events;
+  }
+
+  #refuseHandOver({ network, offset, before, after }: Change): void {
+    if (!before || !after || isSameVm(before.vm_id, after.vm_id)) return;
+    const held = this.#holdsIn(network).get(offset);
+    const holding = held && !isSameVm(held.owner.vm_id, after.vm_id) ? held.hosts : [];
+    const [host] = [...this.#options.serving.of(network, before), ...holding];
+    if (host === undefined) return;
+    const ip = network.ipAt(offset);
+    const text = `The agent on ${host} may be serving ${ip} to another VM: release the address, and allocate it when that agent has confirmed the release`;
+    throw new PoolError('address_taken', text, { field: 'vm_id', ip, network: network.id, host });
+  }
+
+  /** An import of an export ignores reservations when it adds allocations, and no decision knows the holds of its own commit. */
+  #refuseHeld({ network, offset, before, after }: Change): void {
+    if (!after || (before && before.last >= after.last)) return;
+    const holds = this.#holdsIn(network);
+    for (const held of after.size === 1n ? [holds.get(offset)] : holds.values()) {
+      if (!held || held.offset < offset || held.offset > after.last) continue;
+      if (isSameVm(held.owner.vm_id, after.vm_id)) continue;
+      const ip = network.ipAt(held.offset);
+      const text = `${ip} is held for another VM: wait until ${held.hosts.join(' and ')} no longer serves it. See ippool host list`;
+      throw new PoolError('address_reserved', text, { ip, network: network.id });
+    }
+  }
+
+  #changeOf({ network, allocation }: LocatedAllocation): Change | undefined {
+    return this.#changes.get(keyOf(network, allocation.offset));
+  }
+
+  #holdsIn(network: Network): Map<bigint, HeldAddress> {
+    const holds = this.#holds.get(network) ?? new Map(heldIn(network).map((held) => [held.offset, held]));
+    this.#holds.set(network, holds);
+    return holds;
+  }
+}
+
+/** The hosts on which one state of an address places its VM, and the other state does not. */
+function hostsOnlyOf(one: Allocation | undefined, other: Allocation | undefined): string[] {
+  if (!one || one.vm_id === '') return [];
+  const shared = other && isSameVm(one.vm_id, other.vm_id) ? placedOn(other.attributes) : [];
+  return without(placedOn(one.attributes), shared);
+}
+
+function without(names: readonly string[], others: readonly string[]): string[] {
+  return names.filter((name) => !others.includes(name));
+}
+
+function keyOf(network: Network, offset: bigint): string {
+  return `${network.id} ${offset}`;
+}
+
+function endOf({ attributes: { expires_at = Infinity } }: Allocation): number {
+  return expires_at;
+}

@@ -1,0 +1,67 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Attributes } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+
+export interface ServingHostsOptions {
+  readonly pool: AddressSpace;
+  readonly hosts: HostTable;
+  /** Networks with the same key share their VM IDs. */
+  readonly realms: { keyOf(network: Network): string };
+}
+
+/** Knows which agents may have given an address to a guest. */
+export class ServingHosts {
+  readonly #options: ServingHostsOptions;
+
+  constructor(options: ServingHostsOptions) {
+    this.#options = options;
+  }
+
+  /** The hosts that serve an address by DHCP. One that names no host is served wherever the other addresses of its VM are. */
+  of(network: Network, allocation: Allocation): string[] {
+    if (!isGuardable(allocation)) return [];
+    const { vm_id, attributes } = allocation;
+    if (attributes.host !== undefined) return this.among(placedOn(attributes), network);
+    if (!this.isServed(network)) return [];
+    const names = this.siblingsOf(network, vm_id).flatMap((sibling) => placedOn(sibling.allocation.attributes));
+    return this.among([...new Set(names)], network);
+  }
+
+  /** Those of some hosts whose agents serve a network. */
+  among(names: readonly string[], network: Network): string[] {
+    return names.filter((name) => this.#options.hosts.serves(name, network.id));
+  }
+
+  /** Whether any agent serves a network. */
+  isServed(network: Network): boolean {
+    const { hosts } = this.#options;
+    for (const name of hosts.all.keys()) if (hosts.serves(name, network.id)) return true;
+    return false;
+  }
+
+  /** The allocations of a VM in the realm of a network. */
+  siblingsOf(network: Network, vmId: string): LocatedAllocation[] {
+    const { pool, realms } = this.#options;
+    const realm = realms.keyOf(network);
+    // eslint-disable-next-line ippool/no-unfiltered-lookup -- a guest uses an address whether or not the caller may see it
+    return pool.ofVm(vmId).filter((sibling) => realms.keyOf(sibling.network) === realm);
+  }
+}
+
+/** The host of an allocation, and the target of its migration. */
+export function placedOn({ host, migrating_to }: Attributes): string[] {
+  return [host, migrating_to].filter((name) => name !== undefined);
+}
+
+/** Whether DHCP can serve an address that may be held. A floating one is never held, because a failover cannot wait for a failed host. */
+export function isGuardable({ size, vm_id, attributes: { mac, floating } }: Allocation): boolean {
+  return size === 1n && vm_id !== '' && mac !== undefined && !floating;
+}
+
+/** Whether an address is served only because of where the other addresses of its VM are. */
+export function isHostless(allocation: Allocation): boolean {
+  return allocation.attributes.host === undefined && isGuardable(allocation);
+}

@@ -1,0 +1,340 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { AgentGuard } from '../../../src/service/core/agent-guard.ts';
+import { decideLetGo, heldIn } from '../../../src/service/core/held-addresses.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { HostTable } from '../../../src/system/hosts/table.ts';
+import { type AppOptions, NOW } from '../../support/app.ts';
+import { ManualStore, settled } from '../../support/manual-store.ts';
+import { SCOPE, startService } from '../../support/service.ts';
+import { startSite } from '../../support/site.ts';
+
+const LAN = { cidr: '10.9.0.0/28', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
+const ORIGIN = { at: NOW, actor: 'test', request_id: 'r-0' };
+const [IP, SECOND, THIRD] = ['10.9.0.2', '10.9.0.3', '10.9.0.4'];
+const [MAC, OTHER_MAC] = ['52:54:00:00:00:01', '52:54:00:00:00:02'];
+const PLACED = { vm_id: 'web', nic: 'eth0', mac: MAC, host: 'hv1' };
+const HOSTLESS = { vm_id: 'web', nic: 'eth1', mac: OTHER_MAC };
+const REPORTS = ['hv1', 'hv2'].map(
+  (name) => ({ type: 'host_reported', name, networks: ['default'], problems: [], ...ORIGIN }) as const,
+);
+
+/** A store that behaves like that of a cluster in which a node of an earlier release runs. */
+const withEarlierNode = () => Object.assign(new MemoryStore(), { sharedFormat: 6 });
+
+/** The network `default`, which the agents on `hv1` and `hv2` serve. */
+async function start(options: AppOptions = {}) {
+  const { store = new MemoryStore() } = options;
+  const site = await startSite({ ...LAN, ...options, store });
+  const hosts = new HostTable();
+  for (const report of REPORTS) {
+    site.reducers.apply(report);
+    hosts.apply(report);
+  }
+  const network = site.pool.network('default');
+  const guard = new AgentGuard({ pool: site.pool, hosts, store, realms: { keyOf: ({ vrf }) => vrf } });
+  const give = (body: object) => site.give({ network: 'default', ...body });
+  return {
+    ...site,
+    give,
+    /** Changes an allocation by asking for it again. */
+    repeat: async (body: object) => {
+      const response = await site.post('/allocations', { network: 'default', ...body });
+      assert.equal(response.status, 200, response.text);
+    },
+    holds: () => heldIn(network).map(({ offset, owner, hosts }) => [network.ipAt(offset), owner.vm_id, ...hosts]),
+    protects: (ip: string) => guard.protects(network, network.byOffset(network.offsetOf(ip)!)!),
+    /** Lets all hosts confirm all their holds. */
+    confirm: () => {
+      for (const held of heldIn(network))
+        for (const event of decideLetGo({ ...held, hosts: ['hv1'] }, 'hv1', ORIGIN)) site.pool.apply(event);
+    },
+    release: async ({ id }: { id: string }) => {
+      const response = await site.post(`/allocations/${id}/release`);
+      assert.ok(response.ok, response.text);
+    },
+    change: async ({ id }: { id: string }, body: object) => {
+      const response = await site.patch(`/allocations/${id}`, body);
+      assert.equal(response.status, 200, response.text);
+    },
+    reserve: async (body: object) => {
+      const response = await site.post<{ id: string }>('/networks/default/reservations', { reason: 'mine', ...body });
+      assert.equal(response.status, 201, response.text);
+      return response.body.id;
+    },
+    refusal: async (body: object) =>
+      (await site.post<{ code?: string }>('/allocations', { network: 'default', ...body })).body.code,
+  };
+}
+
+describe('a lease that an agent serves', () => {
+  it('is held when the sweep releases it, until the agent confirms', async () => {
+    const { give, pass, networks, holds, refusal, confirm } = await start();
+    await give({ ...PLACED, ttl: 6 });
+    await give({ vm_id: 'unserved', ttl: 6 });
+    pass(7000);
+    await networks.sweep(SCOPE);
+    assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
+    assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_reserved');
+    confirm();
+    assert.equal((await give({ vm_id: 'db' })).ip, IP);
+  });
+
+  it('is held when the request of another VM finds it expired', async () => {
+    const { give, pass, refusal } = await start();
+    await give({ ...PLACED, ttl: 6 });
+    pass(7000);
+    assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_reserved');
+  });
+
+  it('goes back to its own VM after it has expired', async () => {
+    const { give, pass, holds } = await start({ strategy: 'round-robin' });
+    await give({ ...PLACED, ttl: 6 });
+    pass(7000);
+    assert.equal((await give(PLACED)).ip, IP);
+    assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
+  });
+
+  it('is held as soon as it is shortened only if an earlier node could let it expire', async () => {
+    for (const [store, expected] of [
+      [new MemoryStore(), []],
+      [withEarlierNode(), [[IP, 'web', 'hv1']]],
+    ] as const) {
+      const { give, repeat, holds } = await start({ store });
+      await give({ ...PLACED, ttl: 600 });
+      await repeat({ ...PLACED, ttl: 6 });
+      assert.deepEqual(holds(), expected);
+    }
+  });
+});
+
+describe('an address that names no host', () => {
+  it('is held for the hosts of the other addresses of its VM', async () => {
+    const { give, repeat, release, holds } = await start();
+    await give(PLACED);
+    await repeat({ ...PLACED, host: 'hv2', migrating: true });
+    await release(await give(HOSTLESS));
+    assert.deepEqual(holds(), [[SECOND, 'web', 'hv1', 'hv2']]);
+  });
+
+  it('is held when its host loses another address of the VM, and stays held after its own release', async () => {
+    const { give, release, holds } = await start();
+    const [placed, hostless] = [await give(PLACED), await give(HOSTLESS)];
+    await release(placed);
+    await release(hostless);
+    assert.deepEqual(holds().sort(), [
+      [IP, 'web', 'hv1'],
+      [SECOND, 'web', 'hv1'],
+    ]);
+  });
+
+  it('is held once when the whole VM is deleted', async () => {
+    const { give, remove, holds } = await start();
+    await give(PLACED);
+    await give(HOSTLESS);
+    await give({ ...PLACED, nic: 'eth2', mac: '52:54:00:00:00:03', host: 'hv2' });
+    assert.equal((await remove('/vms/web')).status, 200);
+    assert.deepEqual(holds().sort(), [
+      [IP, 'web', 'hv1'],
+      [SECOND, 'web', 'hv1', 'hv2'],
+      [THIRD, 'web', 'hv2'],
+    ]);
+  });
+
+  it('is not given to another VM by force', async () => {
+    const { give, patch } = await start();
+    await give(PLACED);
+    const { id } = await give(HOSTLESS);
+    const { body } = await patch<{ code: string }>(`/allocations/${id}`, { vm_id: 'db', force: true });
+    assert.equal(body.code, 'address_taken');
+  });
+
+  it("is not held because of another tenant's VM with the same ID", async () => {
+    const { add, give, tokens, release, holds } = await start();
+    const { id } = await add('10.8.0.0/24');
+    await tokens.setTenant(SCOPE, { name: 'other', vrfs: [], networks: [id] });
+    const foreign = await give({ ...PLACED, network: id });
+    const hostless = await give(HOSTLESS);
+    await release(foreign);
+    await give({ ...PLACED, network: id });
+    await release(hostless);
+    assert.deepEqual(holds(), []);
+  });
+
+  for (const [title, first, inFlight] of [
+    ['while its VM gets a host', HOSTLESS, PLACED],
+    ['when it is added while its VM loses the host', PLACED, HOSTLESS],
+  ] as const) {
+    it(`is held ${title}`, async () => {
+      const { ask, durable, reducers, allocations, network, store } = await startService(LAN.cidr, LAN);
+      for (const report of REPORTS) reducers.apply(report);
+      const allocate = ({ vm_id, nic, mac, host }: typeof HOSTLESS & { host?: string }) =>
+        ask(vm_id, { owner: { vm_id, nic }, attributes: { mac }, report: host === undefined ? undefined : { host } });
+      await durable(allocate(first));
+      const allocated = allocate(inFlight);
+      await settled();
+      assert.equal(store.commits.length, 1);
+      await durable(Promise.all([allocated, allocations.release(SCOPE, { network: 'default', owner: first })]));
+      const held = heldIn(network).find(({ owner }) => owner.nic === HOSTLESS.nic);
+      assert.deepEqual(held?.hosts, ['hv1']);
+    });
+  }
+});
+
+describe('an address inside the reservation of a user', () => {
+  const RANGE = '10.9.0.2-10.9.0.5';
+
+  it('stays held when that reservation is removed or expires', async () => {
+    for (const ttl of [undefined, 6]) {
+      const { give, reserve, release, remove, pass, networks, pool, refusal } = await start();
+      const id = await reserve({ range: RANGE, vm_id: 'web', nic: 'eth0', ttl });
+      await release(await give(PLACED));
+      if (ttl === undefined) await remove(`/networks/default/reservations/${id}`);
+      pass(7000);
+      await networks.sweep(SCOPE);
+      assert.equal(pool.network('default').reservations.has(id), false);
+      assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_reserved');
+      assert.equal((await give({ vm_id: 'db' })).ip, SECOND);
+    }
+  });
+
+  /** `web` has had the second address of a range that is reserved for `db`. */
+  async function startInsideOther() {
+    const site = await start();
+    const reservation = await site.reserve({ range: RANGE, vm_id: 'db' });
+    const allocation = await site.give({ vm_id: 'db', ip: SECOND });
+    await site.change(allocation, { vm_id: 'web', nic: 'eth0', force: true });
+    await site.repeat(PLACED);
+    await site.release(allocation);
+    return { ...site, reservation };
+  }
+
+  it('goes to the owner of that reservation only when the hold has ended', async () => {
+    const { give, refusal, confirm } = await startInsideOther();
+    assert.equal(await refusal({ vm_id: 'db', ip: SECOND }), 'address_reserved');
+    assert.equal(await refusal({ vm_id: 'db', ip: IP, count: 2 }), 'address_reserved');
+    confirm();
+    assert.equal((await give({ vm_id: 'db', ip: SECOND })).ip, SECOND);
+  });
+
+  it('goes back to the VM for which it is held', async () => {
+    const { give } = await startInsideOther();
+    assert.equal((await give(PLACED)).ip, SECOND);
+  });
+
+  it('is listed as held, between the parts of that reservation', async () => {
+    const { get } = await startInsideOther();
+    type Run = { ip: string; reservation: { vm_id: string; range: string } | null };
+    for (const query of ['', '?q=in']) {
+      const { body, status, text } = await get<Run[]>(`/networks/default/addresses${query}`);
+      assert.equal(status, 200, text);
+      assert.deepEqual(
+        body.flatMap(({ ip, reservation }) => (reservation ? [[ip, reservation.vm_id, reservation.range]] : [])),
+        [
+          [IP, 'db', RANGE],
+          [SECOND, 'web', SECOND],
+          [THIRD, 'db', RANGE],
+        ],
+      );
+    }
+  });
+
+  it('is exported and imported with both', async () => {
+    const { get, holds, post } = await startInsideOther();
+    const exported = (await get<{ reservations: object[] }>('/export')).body;
+    assert.equal((await post('/import', exported)).status, 200);
+    for (const reservations of [exported.reservations, exported.reservations.toReversed()]) {
+      const next = await startSite({ cidr: '10.1.0.0/24' });
+      const response = await next.post('/import', { ...exported, reservations });
+      assert.equal(response.status, 200, response.text);
+      const [network] = next.pool.networksAt(IP);
+      assert.deepEqual([network!.reservations.size, heldIn(network!).length], [2, holds().length]);
+    }
+  });
+
+  it('can be reserved again for its own VM while it is held, but for no other', async () => {
+    const { give, release, reserve, post } = await start();
+    await release(await give(PLACED));
+    const other = { range: RANGE, vm_id: 'db', reason: 'mine' };
+    const { body } = await post<{ code: string }>('/networks/default/reservations', other);
+    assert.equal(body.code, 'reservation_overlap');
+    await reserve({ range: RANGE, vm_id: 'web', nic: 'eth0' });
+  });
+});
+
+describe('a served address that is cut loose', () => {
+  for (const [title, body] of [
+    ['left without a MAC', { mac: null }],
+    ['given another MAC', { mac: OTHER_MAC }],
+  ] as const) {
+    it(`is held when it is ${title}`, async () => {
+      const { give, change, holds } = await start();
+      await change(await give(PLACED), body);
+      assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
+    });
+  }
+
+  it('is not held for a change that its guest does not notice', async () => {
+    const { give, change, holds } = await start();
+    await change(await give(PLACED), { description: 'front end' });
+    await change(await give(HOSTLESS), { description: 'back end' });
+    assert.deepEqual(holds(), []);
+  });
+
+  it('fails over only when the hold has ended that it got when it was made floating', async () => {
+    const { give, repeat, refusal, confirm } = await start();
+    await give(PLACED);
+    await repeat({ ...PLACED, ip: IP, floating: true });
+    const takeover = { vm_id: 'db', nic: 'eth0', ip: IP, floating: true };
+    assert.equal(await refusal(takeover), 'address_reserved');
+    confirm();
+    assert.equal(await refusal(takeover), undefined);
+  });
+
+  it('goes back to another NIC of its VM that asks for it, even while it cools', async () => {
+    const { give, release, refusal } = await start({ cooldown_seconds: 60 });
+    await release(await give(PLACED));
+    assert.equal(await refusal({ vm_id: 'db', ip: IP }), 'address_taken');
+    assert.equal((await give({ ...PLACED, nic: 'eth7', ip: IP })).ip, IP);
+  });
+
+  it('is not released and given to another VM in one commit', async () => {
+    const { give, pool } = await start();
+    await give(PLACED);
+    const hosts = new HostTable();
+    hosts.apply(REPORTS[0]!);
+    const guard = new AgentGuard({ pool, hosts, store: new ManualStore() as object, realms: { keyOf: () => '' } });
+    const released = { type: 'ip_released', network: 'default', ip: IP, ...PLACED, ...ORIGIN } as const;
+    const taken = { type: 'ip_allocated', network: 'default', vm_id: 'db', nic: '', ...ORIGIN } as const;
+    assert.throws(() => guard.protect([released, { ...taken, ip: IP }], ORIGIN), { code: 'address_taken' });
+    const range = { ...taken, ip: '10.9.0.1', end_ip: SECOND };
+    assert.throws(() => guard.protect([released, range], ORIGIN), { code: 'address_reserved' });
+  });
+});
+
+describe('AgentGuard.protects', () => {
+  const CASES = [
+    { title: 'an address on a host with an agent', request: {}, now: true, besideEarlierNode: true },
+    { title: 'a lease', request: { ttl: 60 }, now: true, besideEarlierNode: false },
+    { title: 'an address without a host', request: { host: undefined }, now: true, besideEarlierNode: false },
+    { title: 'a reserved address', request: { ip: '10.9.0.9' }, now: true, besideEarlierNode: false },
+    { title: 'a floating address', request: { ip: THIRD, floating: true }, now: false, besideEarlierNode: false },
+    { title: 'an address without a MAC', request: { mac: undefined }, now: false, besideEarlierNode: false },
+    { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false, besideEarlierNode: false },
+  ];
+  for (const { title, request, now, besideEarlierNode } of CASES) {
+    it(`says whether the release of ${title} is held`, async () => {
+      const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
+      const { give, reserve, protects, release, holds } = await start({ store });
+      await give(PLACED);
+      const second = { ...HOSTLESS, host: 'hv1', ...request };
+      if (second.ip === '10.9.0.9') await reserve({ range: second.ip, vm_id: 'web', nic: 'eth1' });
+      const allocation = await give(second);
+      assert.equal(protects(allocation.ip), besideEarlierNode);
+      store.sharedFormat = 7;
+      assert.equal(protects(allocation.ip), now);
+      await release(allocation);
+      assert.equal(holds().length, now ? 1 : 0);
+    });
+  }
+});
