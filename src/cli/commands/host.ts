@@ -1,3 +1,4 @@
+import { describeHold } from '../../api/hold-words.ts';
 import type { Host } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
 import type { Listed } from '../output/table.ts';
@@ -5,6 +6,7 @@ import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 
 const networksOf = ({ networks }: Host) => networks.map(({ cidr }) => cidr).join(', ');
+const versionOf = ({ agent_version }: Host) => agent_version ?? 'unknown';
 
 function stepOf({ status, in_step, restored_at }: Host): string {
   if (restored_at !== null) return 'awaited after restore';
@@ -21,18 +23,23 @@ const HOSTS: Listed<Host> = {
     { name: 'in_step', head: 'DHCP and DNS', rank: 3, cell: stepOf },
     { name: 'last_seen', head: 'Last seen', rank: 4, cell: ({ last_seen }) => last_seen.replace(/\.\d+Z$/, 'Z') },
     { name: 'held_addresses', head: 'Held', rank: 5, cell: ({ held_addresses }) => String(held_addresses) },
-    { name: 'networks', head: 'Networks', rank: 6, shrinksTo: 18, cell: networksOf },
+    { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf },
+    { name: 'agent_version', head: 'Agent', rank: 6, cell: versionOf },
   ],
 };
 
 function show({ out }: Context, host: Host, title: string): Promise<void> {
+  const { problems, holds = [], missing_vms = [] } = host;
   return out.value(host, title, [
     ['Status', host.status],
     ['DHCP and DNS', stepOf(host)],
     ['Last seen', host.last_seen],
     ['Networks', networksOf(host)],
     ['Held addresses', String(host.held_addresses)],
-    ...host.problems.map((problem): [string, string] => ['Problem', problem]),
+    ['Agent version', versionOf(host)],
+    ...problems.map((problem) => ['Problem', problem] as const),
+    ...holds.map((hold) => ['Hold', `${hold.ip} ${describeHold(hold)}`] as const),
+    ...missing_vms.map(({ vm_id, remedy }) => ['Missing VM', `${vm_id}: ${remedy}`] as const),
   ]);
 }
 
@@ -53,7 +60,7 @@ const get: Command = {
   words: 'host show',
   group: 'Addresses',
   operand: '<name>',
-  help: 'Show a host, and what keeps its DHCP and DNS from being in step',
+  help: 'Show a host with its problems, held addresses, and missing VMs',
   flags: [],
   run: async (context) => {
     const host = await (await context.client()).hosts.get(context.input.operand ?? '');
@@ -77,6 +84,21 @@ const declareDead: Command = {
   },
 };
 
+const replace: Command = {
+  words: 'host replace',
+  group: 'Addresses',
+  operand: '<name>',
+  help: 'Accept the new machine that reports under the name of a host',
+  flags: [{ name: 'force', kind: 'switch', help: 'Even if the previous machine has reported recently' }],
+  examples: ['host replace hv7'],
+  run: async (context) => {
+    const { input, client } = context;
+    const host = await (await client()).hosts.replace(input.operand ?? '', { force: input.on('force') });
+    await show(context, host, `Host ${host.name} replaced`);
+    return 0;
+  },
+};
+
 const remove: Command = {
   words: 'host delete',
   aliases: ['host rm'],
@@ -92,4 +114,4 @@ const remove: Command = {
   },
 };
 
-export const HOST_COMMANDS: readonly Command[] = [list, get, declareDead, remove];
+export const HOST_COMMANDS: readonly Command[] = [list, get, declareDead, replace, remove];
