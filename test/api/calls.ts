@@ -21,8 +21,14 @@ const allocationIdOf = (ip: string, allocated_at: number) =>
 
 // A call for every status of every operation. Responses that all operations share are tested in responses.test.ts.
 
-/** Operation, status, where (the path of the operation with {@link NAMES}, and what is added), body. */
-export type Call = readonly [operation: string, status: number, where?: string, body?: object | undefined];
+/** Operation, status, where (the path of the operation with {@link NAMES}, and what is added), body, headers. */
+export type Call = readonly [
+  operation: string,
+  status: number,
+  where?: string,
+  body?: object | undefined,
+  headers?: Record<string, string>,
+];
 
 const id = allocationIdOf('10.0.0.2', NOW);
 

@@ -10,6 +10,7 @@ const origin = { at: NOW, actor: 'test', request_id: 'start' };
 const reported = { type: 'host_reported', networks: ['net-dhcp'], problems: [], ...origin } as const;
 const bindings = [{ networks: ['net-dhcp'] }];
 const declared = (reason: string) => ({ reason, nics: [{ mac: '52:54:00:00:77:01', networks: ['net-dhcp'] }] });
+const CLONE = { 'X-Machine': 'dmi:22222222' };
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
 export const HOST_STATE: readonly (HostEvent | PoolEvent)[] = [
@@ -18,7 +19,8 @@ export const HOST_STATE: readonly (HostEvent | PoolEvent)[] = [
     ...{ unique_mac: true, ...origin },
   },
   { type: 'ip_allocated', ...guest, ...origin },
-  ...['hv-7', 'hv-8', 'hv-9'].map((name) => ({ ...reported, name })),
+  ...['hv-8', 'hv-9'].map((name) => ({ ...reported, name })),
+  { ...reported, name: 'hv-7', machine: ['dmi:11111111'], refused: { machine: [CLONE['X-Machine']], at: NOW } },
   { type: 'host_declared_dead', name: 'hv-9', ...origin },
 ];
 
@@ -39,6 +41,12 @@ export const HOST_CALLS: readonly Call[] = [
   [`get ${VM}`, 404, 'nobody guest'],
   [`delete ${VM}`, 200, 'hv-8 guest'],
   [`delete ${VM}`, 404, 'nobody guest'],
+  [`put ${HOST}`, 409, '', { bindings }, CLONE],
+  [`get ${VM}`, 409, 'guest', undefined, CLONE],
+  [`patch ${VM}`, 409, 'guest', {}, CLONE],
+  [`post ${HOST}/replace`, 409],
+  [`post ${HOST}/replace`, 200, '?force=true'],
+  [`post ${HOST}/replace`, 404, 'nobody'],
   [`post ${HOST}/declare-dead`, 409],
   [`post ${HOST}/declare-dead`, 200, '?force=true'],
   [`post ${HOST}/declare-dead`, 404, 'nobody'],
@@ -52,6 +60,7 @@ export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
   [`put ${VM}`, 507, 'guest', declared('start')],
   [`patch ${VM}`, 507, 'resident', { hostname: 'other' }],
   [`delete ${VM}`, 507, 'resident'],
+  [`post ${HOST}/replace`, 507, '?force=true'],
   [`post ${HOST}/declare-dead`, 507, '?force=true'],
   [`delete ${HOST}`, 507, 'hv-9'],
 ];

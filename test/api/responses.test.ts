@@ -58,9 +58,9 @@ function ask(api: Api, operation: string, where = '') {
 async function made(document: Document, api: Api, calls: readonly Call[]): Promise<string[]> {
   const described = new Map(operationsOf(document).map(({ name, operation }) => [name, operation]));
   const given: string[] = [];
-  for (const [name, status, where, body] of calls) {
+  for (const [name, status, where, body, headers = {}] of calls) {
     const what = `${name} ${status}`;
-    const answer = await ask(api, name, where).send(body);
+    const answer = await ask(api, name, where).set(headers).send(body);
     assert.equal(answer.status, status, `${what}: ${answer.text}`);
     // Lines are those of a backup, which only ippool reads.
     if (answer.type !== 'application/x-ndjson') {
@@ -121,6 +121,7 @@ const LARGE = new Set([
   'post /api/v1/import',
   'post /api/v1/plans',
   'post /api/v1/discovery/observations',
+  'put /api/v1/hosts/{host}',
 ]);
 
 describe('every response', () => {

@@ -69,6 +69,7 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'GET /api/v1/hosts/{host}',
   'DELETE /api/v1/hosts/{host}',
   'POST /api/v1/hosts/{host}/declare-dead',
+  'POST /api/v1/hosts/{host}/replace',
   'GET /api/v1/hosts/{host}/feed',
   'GET /api/v1/hosts/{host}/vms/{vm_id}',
   'PATCH /api/v1/hosts/{host}/vms/{vm_id}',
