@@ -93,7 +93,10 @@ describe('the page of hypervisors', () => {
     await client.hosts.report('hv-well', { bindings });
     await client.hosts.report('hv-ill', { bindings, problems: [MARKUP] });
     assert.match(await row('hv-ill').innerText(), /Online.*Out of step.*<img/s);
-    assert.match(await row('hv-well').innerText(), /Online\s+(just now|1 minute ago)\s+In step\s+10\.181\.1\.0\/28/);
+    assert.match(
+      await row('hv-well').innerText(),
+      /Online\s+Unknown\s+(just now|1 minute ago)\s+In step\s+10\.181\.1\.0\/28/,
+    );
     assert.equal(await countImages(), 0);
     await assertAccessible(page);
     assert.deepEqual(problems, []);
@@ -112,5 +115,32 @@ describe('the page of hypervisors', () => {
     await row('hv-ill').waitFor({ state: 'detached' });
     await link('hv-well').click();
     await row('hosted').waitFor();
+  });
+
+  it('shows the version of an agent, what keeps its holds, and its missing VMs', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.181.2.0/28', unique_mac: true, strategy: 'lowest' });
+    const agent = client.hosts.as({ version: '2.3.4', machine: [] });
+    const bindings = [{ networks: [id] }];
+    await agent.report('hv-keeping', { bindings });
+    const nics = [{ mac: '52:54:00:18:12:01', networks: [id] }];
+    const { epoch } = await agent.declareVm('hv-keeping', 'archive', { reason: 'start', nics });
+    const { held } = await agent.releaseVm('hv-keeping', 'archive', undefined, { epoch });
+    const kept = held.map((hold) => ({ id: hold.id, by: 'snapshot' as const, name: 'monday' }));
+    await agent.report('hv-keeping', {
+      bindings,
+      kept,
+      missing: [{ vm_id: 'lost', remedy: 'Run ippool vm delete lost' }],
+    });
+    const { page, problems } = await open('#/hypervisors');
+    const row = tablePage(page).row('hv-keeping');
+    await row.getByText('1 address is held').click();
+    await row.getByText('1 VM is missing').click();
+    assert.match(
+      await row.innerText(),
+      /2\.3\.4.*10\.181\.2\.\d for archive: kept by the snapshot monday.*lost: Run ippool vm delete/s,
+    );
+    await assertAccessible(page);
+    assert.deepEqual(problems, []);
   });
 });

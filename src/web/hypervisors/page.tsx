@@ -3,13 +3,14 @@ import type { Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
+import { CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 import { DeclareDead, RemoveHost } from './forms.tsx';
+import { Holds, MissingVms } from './kept.tsx';
 
 /** An agent that falls silent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
@@ -40,6 +41,14 @@ const COLUMNS: readonly Column<Host>[] = [
     canSort: true,
     value: ({ status }) => status,
     cell: ({ status }) => <small class={`pill ${STATUSES[status][1]}`}>{STATUSES[status][0]}</small>,
+  },
+  {
+    name: 'agent_version',
+    title: 'Version',
+    look: 'wide',
+    canSort: true,
+    value: ({ agent_version }) => agent_version ?? '',
+    cell: ({ agent_version }) => agent_version ?? 'Unknown',
   },
   {
     name: 'last_seen',
@@ -76,13 +85,11 @@ const COLUMNS: readonly Column<Host>[] = [
 ];
 
 /** Whether the DHCP and DNS of a hypervisor match the allocations, and if not, why. */
-function Step({ host: { status, in_step, problems, restored_at, held_addresses: held } }: { readonly host: Host }) {
+function Step({ host }: { readonly host: Host }) {
+  const { status, in_step, problems, restored_at, holds = [], missing_vms = [] } = host;
   const notes = [
     ...problems,
     ...(restored_at === null ? [] : ['A backup was restored, and the agent has not registered its VMs again yet.']),
-    ...(held === 0
-      ? []
-      : [`${amount(held)} ${held === 1 ? 'address is' : 'addresses are'} held until the agent confirms the release.`]),
   ];
   return (
     <>
@@ -94,6 +101,8 @@ function Step({ host: { status, in_step, problems, restored_at, held_addresses: 
       {notes.map((note) => (
         <small class="below">{note}</small>
       ))}
+      {holds.length > 0 && <Holds holds={holds} />}
+      {missing_vms.length > 0 && <MissingVms vms={missing_vms} />}
     </>
   );
 }

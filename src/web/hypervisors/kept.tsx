@@ -1,0 +1,40 @@
+import { describeHold } from '../../api/hold-words.ts';
+import type { Hold, MissingVm } from '../../api/schemas/hosts.ts';
+import { amount } from '../parts.tsx';
+
+/** The held addresses of a hypervisor, each with what keeps it. */
+export function Holds({ holds }: { readonly holds: readonly Hold[] }) {
+  return (
+    <details class="below">
+      <summary>
+        <small>
+          {amount(holds.length)} {holds.length === 1 ? 'address is' : 'addresses are'} held until the agent confirms the
+          release.
+        </small>
+      </summary>
+      {holds.map((hold) => (
+        <small key={hold.id} class="below">
+          <span class="address">{hold.ip}</span> {describeHold(hold)}
+        </small>
+      ))}
+    </details>
+  );
+}
+
+/** The VMs that keep their addresses although the hypervisor lacks them. */
+export function MissingVms({ vms }: { readonly vms: readonly MissingVm[] }) {
+  return (
+    <details class="below">
+      <summary>
+        <small>
+          {amount(vms.length)} {vms.length === 1 ? 'VM is' : 'VMs are'} missing from the hypervisor.
+        </small>
+      </summary>
+      {vms.map(({ vm_id, remedy }) => (
+        <small key={vm_id} class="below">
+          {vm_id}: {remedy}
+        </small>
+      ))}
+    </details>
+  );
+}
