@@ -45,32 +45,64 @@ export const VMS: readonly Operation[] = [
   }),
 ];
 
+/** The headers of an agent. Some requests come from one of two machines that have the same host name. */
+function identity(draw: Draw): Record<string, string> {
+  const machine = draw.chance(0.4) && { 'x-machine': draw.pick(['dmi:11111111', 'dmi:22222222']) };
+  return { 'x-agent-version': '2', ...machine };
+}
+
+/** The headers of a request about a VM: none, as from an older agent, or those with the epoch that the agent has read. */
+async function headersOf(draw: Draw, host: string, vm: string): Promise<Record<string, string>> {
+  if (draw.chance(0.5)) return {};
+  const view = await draw.read(`/api/v1/hosts/${host}/vms/${vm}`);
+  return { ...identity(draw), 'x-epoch': String(view?.epoch ?? 0) };
+}
+
 /** What agents send. An agent has a token with the name of its host. */
 export const HOSTS: readonly Operation[] = [
   api('PUT /hosts/{host}', 4, async (draw) => {
     const host = draw.host();
     const vm = await draw.read(`/api/v1/hosts/${host}/vms/${draw.vm()}`);
     const bindings = draw.world.networks.slice(0, draw.pick([1, 2, 2, 3])).map(({ id }) => ({ networks: [id] }));
-    return { path: [host], token: host, body: { bindings, confirmed: vm?.held.map(({ id }: Json) => id) } };
+    const ids: string[] = vm?.held.map(({ id }: Json) => id) ?? [];
+    const kept = ids.map((id) => ({ id, by: draw.pick(['running', 'saved', 'snapshot']) }));
+    const missing = draw.maybe(0.1, [{ vm_id: draw.vm(), remedy: 'Delete it' }]);
+    const body = { bindings, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
+    return { path: [host], token: host, headers: identity(draw), body };
   }),
-  api('PUT /hosts/{host}/vms/{vm_id}', 8, (draw) => {
+  api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
     const [host, vm] = [draw.host(), draw.vm()];
     const reason = draw.pick(['start', 'start', 'migrate', 'attach', 'recover']);
     return {
       path: [host, vm],
       token: draw.maybe(0.5, host),
+      headers: await headersOf(draw, host, vm),
       body: { reason, nics: nics(draw, vm), force: draw.maybe(0.3, true) },
       granted: (body) => addressesOf(body.vm),
     };
   }),
-  api('PATCH /hosts/{host}/vms/{vm_id}', 3, (draw) => ({
-    path: [draw.host(), draw.vm()],
-    body: draw.pick([{ migration: 'completed' }, { migration: 'aborted' }, { renew: true }, { hostname: 'delta' }]),
-  })),
-  api('DELETE /hosts/{host}/vms/{vm_id}', 3, (draw) => {
+  api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
     const [host, vm] = [draw.host(), draw.vm()];
-    return { path: [host, vm], token: host, query: { mac: draw.maybe(0.3, draw.mac(vm)) }, onlyOf: vm };
+    const network = draw.network();
+    const body = draw.pick([
+      { migration: 'completed' },
+      { migration: 'aborted' },
+      { renew: true },
+      { hostname: 'delta' },
+      // The service accepts this only after a restore, so here it must refuse it and change nothing.
+      { hold: [{ vrf: network.vrf, ip: draw.ip(network) }] },
+    ]);
+    return { path: [host, vm], headers: await headersOf(draw, host, vm), body };
+  }),
+  api('DELETE /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
+    const [host, vm] = [draw.host(), draw.vm()];
+    const headers = await headersOf(draw, host, vm);
+    return { path: [host, vm], token: host, headers, query: { mac: draw.maybe(0.3, draw.mac(vm)) }, onlyOf: vm };
   }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
+  api('POST /hosts/{host}/replace', 2, async (draw) => {
+    const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);
+    return { path: [cloned?.name ?? draw.host()], query: { force: draw.chance(0.8) } };
+  }),
   api('DELETE /hosts/{host}', 0.7, (draw) => ({ path: [draw.host()] })),
 ];
