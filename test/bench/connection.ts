@@ -38,10 +38,11 @@ export class Door {
   }
 
   /** @returns the body. @throws Error for another status than 2xx */
-  call(method: string, path: string, body?: string): Promise<Buffer> {
+  call(method: string, path: string, body?: string, more: Record<string, string> = {}): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const { token } = this.#server;
       const headers = {
+        ...more,
         ...(token !== undefined && { Authorization: `Bearer ${token}` }),
         ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
       };

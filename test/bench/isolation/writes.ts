@@ -236,9 +236,18 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     await call(door, 'POST', `/hosts/${values.host}/declare-dead?force=true`);
     return values;
   };
+  const cloned = async (door: Door) => {
+    const values = await started(door);
+    const reportFrom = (machine: string) =>
+      door.call('PUT', `/hosts/${values.host}`, JSON.stringify(bindings()), { 'X-Machine': machine });
+    await reportFrom('dmi:11111111');
+    await reportFrom('dmi:22222222').catch(() => undefined); // the service refuses the second machine
+    return values;
+  };
   return {
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
     'POST /api/v1/hosts/{host}/declare-dead': [{ prepare: started, query: 'force=true' }],
+    'POST /api/v1/hosts/{host}/replace': [{ prepare: cloned, query: 'force=true' }],
     'DELETE /api/v1/hosts/{host}': [{ prepare: dead }],
     'PUT /api/v1/hosts/{host}/vms/{vm_id}': [{ prepare: registered, body: declaration }],
     'PATCH /api/v1/hosts/{host}/vms/{vm_id}': [{ prepare: started, body: () => ({ hostname: 'renamed' }) }],
