@@ -25,7 +25,8 @@ describe('a forced deletion in several commits', () => {
 
   it('releases nothing if an agent serves one of the addresses', async () => {
     const { drain, remove, durable, hosts, hostVms, network } = await start();
-    await durable(hosts.report(SCOPE, 'hv1', { bindings: [{ networks: ['default'] }], problems: [], confirmed: [] }));
+    const report = { bindings: [{ networks: ['default'] }], problems: [], confirmed: [], kept: [], missing: [] };
+    await durable(hosts.report(SCOPE, { host: 'hv1' }, report));
     const nics = [{ mac: '52:54:00:00:00:01', networks: ['default'] }];
     await durable(hostVms.declare(SCOPE, 'hv1', { vmId: 'served', nics, reason: 'start', force: false }));
     await drain();
