@@ -29,19 +29,11 @@ export function heldIn(network: Network): HeldAddress[] {
   return [...network.reservations.values()].flatMap((reservation) => holdOf(network, reservation) ?? []);
 }
 
-/** The hold on an address, or else the reservation of a user that includes it. */
-export function reservationAt(network: Network, offset: bigint): Reservation | undefined {
-  const all = reservationsAt(network, offset);
-  return all.find((each) => holdOf(network, each)) ?? all[0];
-}
-
 /** Whether a reservation other than a hold includes an address, which may be held as well. */
 export function isReservedByUser(network: Network, offset: bigint): boolean {
-  return reservationsAt(network, offset).some((each) => !holdOf(network, each));
-}
-
-function reservationsAt(network: Network, offset: bigint): Reservation[] {
-  return [...network.reservations.values()].filter(({ first, last }) => first <= offset && offset <= last);
+  for (const each of network.reservations.values())
+    if (each.first <= offset && offset <= each.last && !holdOf(network, each)) return true;
+  return false;
 }
 
 /**

@@ -73,6 +73,13 @@ describe('after a restore', () => {
     await assert.rejects(hv1.update(4, { hold: [{ vrf: 'default', ip: '10.9.0.5' }] }), { code: 'stale_request' });
   });
 
+  it('an awaited host gets back a hold inside the reservation of a user', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await admin.networks.reserve('lan', { range: '10.9.0.3-10.9.0.4', reason: 'mail', vm_id: 'vm2' });
+    const { held } = await hv1.update(2, { hold: [{ vrf: 'default', ip: '10.9.0.4' }] });
+    assert.equal(held[0]?.ip, '10.9.0.4');
+  });
+
   it('a host gets no hold on an address of another VM or outside its networks, and then none at all', async (t) => {
     const { hv1, holds } = await start(t);
     const hold = (vm: number, ...ips: string[]) => hv1.update(vm, { hold: ips.map((ip) => ({ vrf: 'default', ip })) });
