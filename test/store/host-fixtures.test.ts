@@ -1,10 +1,7 @@
-/*
- * The first release with agents wrote these files, in format 5, and they must never be regenerated. Three hosts registered in the network
- * `default`. `hv1` reported a problem and started two VMs, of which `vm2` was deleted. `hv2` was declared dead, and `hv3` was removed.
- */
+// The files that these tests read must never be regenerated.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { describe, it } from 'node:test';
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import { heldIn } from '../../src/service/core/held-addresses.ts';
@@ -13,10 +10,42 @@ import type { Reducers } from '../../src/store/reducers.ts';
 import { reducersOf } from '../support/reducers.ts';
 import { Place } from './journal/place.ts';
 
-const JOURNAL = fileURLToPath(new URL('journal/fixture-v5-hosts/journal-0.jsonl', import.meta.url));
-const BACKUP = fileURLToPath(new URL('backup/fixture-v1-hosts.gz', import.meta.url));
+interface State {
+  readonly pool: AddressSpace;
+  readonly reducers: Reducers;
+}
 
-function assertState(pool: AddressSpace, reducers: Reducers): void {
+const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+
+async function fromJournal(t: TestContext, name: string): Promise<State> {
+  const pool = new AddressSpace();
+  const reducers = reducersOf(pool);
+  const folder = pathOf(`journal/${name}/`);
+  const place = await Place.make(t);
+  await place.restore(new Map(readdirSync(folder).map((file) => [file, readFileSync(folder + file)])));
+  await place.journal({ reducers }).open(({ events }) => {
+    for (const event of events) reducers.apply(event);
+  });
+  return { pool, reducers };
+}
+
+async function fromBackup(name: string): Promise<State> {
+  const pool = new AddressSpace();
+  const reducers = reducersOf(pool);
+  const { head } = await readBackup(pathOf(`backup/${name}`), {
+    head: ({ families }) => reducers.requireKnown(families),
+    state: (events) => events.forEach((event) => assert.equal(reducers.admit(event), undefined)),
+    history: () => undefined,
+  });
+  assert.ok(head.families.includes('hosts'), 'a release without agents must refuse the backup');
+  return { pool, reducers };
+}
+
+/**
+ * Three hosts registered in the network `default`. `hv1` reported a problem and started two VMs, of which `vm2` was deleted. `hv2` was
+ * declared dead, and `hv3` was removed. Only the reason of a reservation marks it as a hold.
+ */
+function assertFormat5({ pool, reducers }: State): void {
   const hosts = [...reducers.snapshot().events].flatMap((event): unknown[] => {
     if (event.type === 'host_reported') return [[event.name, event.networks, event.named_by_cidr, event.problems]];
     return event.type === 'host_declared_dead' ? [[event.name, 'dead']] : [];
@@ -33,27 +62,31 @@ function assertState(pool: AddressSpace, reducers: Reducers): void {
   );
 }
 
-describe('stored hosts and their held addresses', () => {
-  it('are read from a journal', async (t) => {
-    const pool = new AddressSpace();
-    const reducers = reducersOf(pool);
-    const place = await Place.make(t);
-    await place.restore(new Map([['journal-0.jsonl', readFileSync(JOURNAL)]]));
-    await place.journal({ reducers }).open(({ events }) => {
-      for (const event of events) reducers.apply(event);
-    });
-    assertState(pool, reducers);
-  });
+/**
+ * `vm1` and `vm3` run on `hv1` and `hv2`. `vm2` had an address from its reservation, and was deleted while `hv1` has a snapshot of it. A
+ * second machine has used the name `hv2`.
+ */
+function assertFormat6({ pool, reducers }: State): void {
+  const [hv1, hv2] = [...reducers.snapshot().events].filter((event) => event.type === 'host_reported');
+  assert.deepEqual([hv1?.version, hv1?.machine], ['0.1.0', ['dmi:00000001', 'mac:11111111']]);
+  assert.deepEqual(hv1?.kept, [{ id: 'res-rubjktr5', by: 'snapshot', name: 'monday' }]);
+  assert.equal(hv1.missing?.[0]?.vm_id, 'vm1');
+  assert.deepEqual(hv2?.refused?.machine, ['dmi:00000003', 'mac:11111113']);
+  assert.deepEqual(
+    ['vm1', 'vm3'].map((vm) => pool.ofVm(vm)[0]?.allocation.attributes.epoch),
+    [1_798_345_576_653, 1_798_345_577_181],
+  );
+  const network = pool.network('net-qd3uvh5j');
+  assert.deepEqual(
+    heldIn(network).map(({ offset, owner, hosts }) => [network.ipAt(offset), owner.vm_id, hosts]),
+    [['10.9.0.10', 'vm2', ['hv1']]],
+  );
+  assert.equal(network.reservations.get('res-gimhq4qf')?.reason, 'mail');
+}
 
-  it('are read from a backup, which names their family so that earlier releases refuse it', async () => {
-    const pool = new AddressSpace();
-    const reducers = reducersOf(pool);
-    const { head } = await readBackup(BACKUP, {
-      head: ({ families }) => reducers.requireKnown(families),
-      state: (events) => events.forEach((event) => assert.equal(reducers.admit(event), undefined)),
-      history: () => undefined,
-    });
-    assert.ok(head.families.includes('hosts'));
-    assertState(pool, reducers);
-  });
+describe('stored hosts and their held addresses', () => {
+  it('are read from a journal of format 5', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
+  it('are read from a backup of format 5', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
+  it('are read from a journal of format 6', async (t) => assertFormat6(await fromJournal(t, 'fixture-v6')));
+  it('are read from a backup of format 6', async () => assertFormat6(await fromBackup('fixture-v6.gz')));
 });

@@ -5,7 +5,7 @@ import type { DomainEvent } from '../reducers.ts';
 /*
  * A backup is a text with one JSON object per line, compressed with gzip (RFC 1952), so that zcat, jq, and grep read it:
  *
- *   {"v":1,"backup":"ippool","events":5,"position":"0000000000004711","created":"2026-…","application":"0.1.0",
+ *   {"v":1,"backup":"ippool","events":6,"position":"0000000000004711","created":"2026-…","application":"0.1.0",
  *    "families":["pool","access"],"crc":"5f1c…"}
  *   {"state":[{"type":"network_added",…},{"type":"ip_allocated",…}],"crc":"8d02…"}
  *   {"history":[["0000000000000001",[{"type":"network_added",…}]],…],"crc":"…"}

@@ -96,18 +96,27 @@ export class Compaction {
    *
    * @throws PoolError `storage_full` when there is no room for the new one
    */
-  async renew(before: Log, { base, prev }: Tail): Promise<Log> {
-    const { dir, now } = this.#options;
-    if (before.seq === base) {
-      // A journal is named after the record before it: without records, the new one replaces the old one.
-      const after = await Log.create(dir, base, prev, new Date(now()).toISOString());
-      await before.close();
-      return after;
-    }
+  async renew(before: Log, tail: Tail): Promise<Log> {
+    if (before.seq === tail.base) return this.renewWithoutSnapshot(before, tail);
     const after = await this.rotate(before);
     if (after !== before) return after;
     await before.close();
-    throw new PoolError('storage_full', `Not enough disk space to open ${dir}: free up space and start again`, { dir });
+    throw noRoomError(this.#options.dir);
+  }
+
+  /** The same as {@link renew}, but the next start reads the older journal again. */
+  async renewWithoutSnapshot(before: Log, { base, prev }: Tail): Promise<Log> {
+    const { dir, now } = this.#options;
+    // A journal is named after the record before it: without records, the new one replaces the old one.
+    const isReplaced = before.seq === base;
+    if (!isReplaced) this.#olderBytes += before.bytes;
+    try {
+      return await Log.create(dir, before.seq, isReplaced ? prev : before.crc, new Date(now()).toISOString());
+    } catch (error) {
+      throw isFull(error) ? noRoomError(dir) : error;
+    } finally {
+      await before.close();
+    }
   }
 
   /** Aborts a running compaction: the journal is complete without it, and the next start deletes its files. */
@@ -151,6 +160,10 @@ export class Compaction {
       if (!(left instanceof PoolError && isOutOfDescriptors(left.cause))) throw left; // the next start deletes the rest
     }
   }
+}
+
+function noRoomError(dir: string): PoolError {
+  return new PoolError('storage_full', `Not enough disk space to open ${dir}: free up space and start again`, { dir });
 }
 
 function* until(signal: AbortSignal, events: Iterable<DomainEvent>): Generator<DomainEvent> {

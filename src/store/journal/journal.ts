@@ -155,7 +155,10 @@ export class Journal implements Store {
     await signLock(lock, process.pid);
     this.#compaction = new Compaction(this.#options, found, (error) => this.#die(error));
     if (found.last && found.last.v < FORMAT_VERSION) {
-      this.#log = await this.#compaction.renew(this.#log, found.last);
+      // A snapshot would hide the contradictions from the next start, and their corrections are not stored yet.
+      this.#log = await (replay.tolerated.length === 0
+        ? this.#compaction.renew(this.#log, found.last)
+        : this.#compaction.renewWithoutSnapshot(this.#log, found.last));
       log('info', { dir, from: found.last.v, to: FORMAT_VERSION }, 'converted the journal to a newer format');
     }
     await storeCorrections(replay, this.#log, this.#options);

@@ -151,6 +151,17 @@ describe('a folder with a contradiction of an earlier release', () => {
     assert.match(corrections.join(), /^ip_allocated 10\.1\.0\.5 for lb2 /);
   });
 
+  it('is corrected again if the start that converted it crashed before it had stored the corrections', async (t) => {
+    const fixture = named('takeover-beside-delete');
+    const { data } = copyOf(t, fixture);
+    const before = readdirSync(data);
+    await serving(data, stateOf);
+    const added = readdirSync(data).find((name) => /^journal-\d+\.jsonl$/.test(name) && !before.includes(name));
+    const [header] = readFileSync(join(data, added!), 'utf8').split('\n');
+    writeFileSync(join(data, added!), `${header}\n`);
+    assertKept(fixture, await serving(data, stateOf));
+  });
+
   it('has the takeover and its correction in the history', async (t) => {
     const { data } = copyOf(t, named('takeover-beside-delete'));
     const text = await serving(data, (url) => succeeds('history', '10.1.0.5', '--server', url));

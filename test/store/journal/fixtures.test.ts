@@ -15,7 +15,7 @@ import { Place, type Session } from './place.ts';
  * four IPv4 and IPv6 networks, ranges, exclusions, reservations, leases, delegated prefixes, a key instead of a VM, tags,
  * MACs, cooling and sticky addresses, a removed network, and three generations; fixture-v3/ in format 3, with two VRFs;
  * fixture-v4/ in format 4, with an import, an adoption, and a live migration; fixture-v5/ in format 5, with networks whose MACs
- * are unique, before and after a snapshot. They must never be regenerated.
+ * are unique, before and after a snapshot; fixture-v6/ in format 6, see ../host-fixtures.test.ts. They must never be regenerated.
  *
  * The checksums were computed by the release before the next format, from its own reading of the folders. Each is the SHA-256 of
  * lines joined by newlines, a line being the JSON of the entries of an event, sorted by name: for the state, the sorted
@@ -63,6 +63,13 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     allocations: '3ebfbebdb3d0a95ebfff9e5c86837a2da4211c5edd17527bc86011d650fb09cf',
     cooling: 'a9820656a0cf1d71f542d8ec20be33c925a6a71a3982cba4246a149e179c313d',
     history: '9af3494a641b23f246f8ae8462a20feb8802e821fb97a7ab0d5c15a3e732e726',
+  },
+  'fixture-v6': {
+    networks: '6c71f5ae67277a0aa353c232be7c76fa9d33df140c2e2a2a363076446d1c7769',
+    reservations: '5db7e79255b9db584dfe5b981e4f8228db9c147d40be7fee590fbf540b2fd3c5',
+    allocations: '8085c5c3fa756fdf17b6732a2681afc9778dbc313c8742aac5cf95e23dde3b00',
+    cooling: NOTHING,
+    history: 'eb646a64b691278e982b8763be41767cbca420a264877a210c323e323333d10e',
   },
 };
 

@@ -76,14 +76,15 @@ export class Place {
   ): Promise<Session> {
     const session = new Session();
     const { pool } = session;
+    const reducers = reducersOf(pool);
     session.journal = this.journal({
-      reducers: snapshot ? acceptingReducers(() => snapshot(pool)) : reducersOf(pool),
+      reducers: snapshot ? acceptingReducers(() => snapshot(pool)) : reducers,
       fatal: (error) => session.fatal.push(error),
       log: (_level, _facts, message) => session.note(message),
       ...options,
     });
     await session.journal.open((batch) => {
-      for (const event of poolEvents(batch.events)) session.pool.apply(event);
+      for (const event of batch.events) reducers.apply(event);
     });
     return session;
   }

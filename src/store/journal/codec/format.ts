@@ -7,7 +7,7 @@ import { FastEncoder } from './fast-encode.ts';
 /*
  * A journal is a text file with one JSON object per line:
  *
- *   {"v":5,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
+ *   {"v":6,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
  *   {"seq":1,"event":{"type":"network_added",…},"g":99,"crc":"8d02…"}                           record
  *   {"seq":2,"event":{…},"more":true,"g":231,"crc":"…"}                                         first of a commit of two
  *   {"seq":3,"event":{…},"g":231,"crc":"…"}                                                     last of that commit
@@ -25,6 +25,9 @@ import { FastEncoder } from './fast-encode.ts';
  *           5  the same lines. Networks may have `unique_mac`: without it, a second VM would get the MAC of the first.
  *              They may have metadata (`meta`) and `pools`, which a change by an earlier program would remove, and a `status` beside `drain`.
  *              Allocations may have `allocated_by`, for the quotas of tokens: a program that ignores it refuses tokens too
+ *           6  the same lines. Allocations may have `epoch`, and hosts the marks of their machine: a program for format 5 would
+ *              drop both, and then accept late requests and clones. A hold may lie inside the reservation of a user, where that
+ *              program would overlook it
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps
@@ -37,7 +40,7 @@ import { FastEncoder } from './fast-encode.ts';
  */
 
 /** The newest format that this program reads, and the one that it writes. */
-export const FORMAT_VERSION = 5;
+export const FORMAT_VERSION = 6;
 /** The first format in which a snapshot names its families. */
 export const FAMILIES_VERSION = 3;
 
