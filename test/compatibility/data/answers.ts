@@ -19,9 +19,20 @@ export async function assertSameAnswers({ at, answers }: Recorded, args: readonl
     assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');
     assert.equal((await allocate({ vm_id: 'returning' })).ip, '10.1.0.100');
     assert.equal((await allocate({ vm_id: 'mail' })).ip, '10.1.0.30');
+    if ((answers['/networks'] as { name: unknown }[]).some(({ name }) => name === 'lan')) await assertHeld(url);
   } finally {
     await server.stop();
   }
+}
+
+/** Release 568267cc marks a hold only by the reason of its reservation. Only the agent can end that hold. */
+async function assertHeld(url: string): Promise<void> {
+  const held = async () => (await call(url, 'GET', '/hosts/hv1/vms/held')).body.held as { id: string }[];
+  const ids = (await held()).map(({ id }) => id);
+  assert.equal(ids.length, 1);
+  assert.equal((await call(url, 'DELETE', `/networks/lan/reservations/${ids.join()}`)).body.code, 'address_reserved');
+  await call(url, 'PUT', '/hosts/hv1', { bindings: [{ networks: ['lan'] }], confirmed: ids });
+  assert.deepEqual(await held(), []);
 }
 
 /** A cluster records that its nodes come and go. */

@@ -67,6 +67,15 @@ export async function fill(url: string): Promise<void> {
   await must('POST', '/networks', { name: 'site', cidr: '10.8.0.0/16', vrf: 'blue', kind: 'container' });
   await must('POST', '/networks/site/children', { name: 'blue-web', prefix_length: 24 });
   await allocate({ network: 'blue-web', vm_id: 'blue-1' });
+
+  if ((await call(url, 'GET', '/hosts')).status === 404) return;
+  await must('POST', '/networks', { name: 'lan', cidr: '10.9.0.0/24', strategy: 'lowest', unique_mac: true });
+  await must('PUT', '/hosts/hv1', { bindings: [{ networks: ['lan'] }] });
+  for (const [index, vm] of ['served', 'held'].entries()) {
+    const nics = [{ mac: `52:54:00:00:09:0${index}`, networks: ['lan'] }];
+    await must('PUT', `/hosts/hv1/vms/${vm}`, { reason: 'start', nics });
+  }
+  await must('DELETE', '/vms/held');
 }
 
 /** The answers of a server, by path. */
