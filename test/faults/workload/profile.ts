@@ -26,6 +26,8 @@ export interface Profile {
   readonly hasUsers: boolean;
   /** Whether a renumbering of the first network into the second begins early in the run. */
   readonly isRenumbering: boolean;
+  /** Whether the hosts register before the first request. Otherwise some do so by chance. */
+  readonly hasAgents?: boolean;
   /** The probability that a request has each feature. */
   readonly odds: Readonly<Record<Feature, number>>;
   /** Routes that are drawn much more often than usual. */
@@ -51,6 +53,13 @@ const THEMES: readonly Theme[] = [
     turnMs: 150,
     odds: { ip: 0.95, floating: 0, lease: 0.9, ownerless: 0.4, nic: 0, token: 0 },
     favorites: /v1\/allocations(?:\/\{id\})?$/,
+  },
+  // Leases that agents serve expire into holds, some of them inside reservations, while other VMs want the addresses.
+  {
+    hasAgents: true,
+    turnMs: 150,
+    odds: { lease: 0.8, mac: 0.9, host: 0.7, nic: 0.3, ownerless: 0, token: 0 },
+    favorites: /v1\/allocations(?:\/\{id\})?$|PUT .*(?:vms|hosts)|reservations/,
   },
   // Imports meet changes of their networks.
   { favorites: /import|split|merge|move|restore|DELETE .*\{network\}$/ },

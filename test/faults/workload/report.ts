@@ -1,3 +1,4 @@
+import { Holds } from './checks/holds.ts';
 import type { Failure } from './failure.ts';
 import { type Exchange, isSuccess } from './history.ts';
 import type { Json } from './node.ts';
@@ -41,7 +42,7 @@ export function describeEvent({ request_id, type, actor, ...rest }: Json): strin
 export class Summary {
   readonly #routes: Map<string, { sent: number; succeeded: number }>;
   readonly #seedsByKind = new Map<string, Set<number>>();
-  readonly #totals = { seeds: 0, failed: 0, requests: 0, events: 0 };
+  readonly #totals = { seeds: 0, failed: 0, requests: 0, events: 0, expiries: 0 };
 
   constructor(store: StoreName) {
     this.#routes = new Map(operationsOn(store).map(({ route }) => [route, { sent: 0, succeeded: 0 }]));
@@ -53,6 +54,7 @@ export class Summary {
     if (failures.length > 0) totals.failed++;
     totals.requests += exchanges.length;
     totals.events += log.length;
+    totals.expiries += new Holds(log).expiries;
     for (const { kind } of failures) this.#seedsByKind.set(kind, (this.#seedsByKind.get(kind) ?? new Set()).add(seed));
     for (const exchange of exchanges) {
       const counts = this.#routes.get(exchange.route ?? '');
@@ -66,6 +68,11 @@ export class Summary {
     return this.#totals.failed > 0;
   }
 
+  /** How many leases have expired while an agent served them. */
+  get servedExpiries(): number {
+    return this.#totals.expiries;
+  }
+
   /** The routes that were always refused, or never drawn. */
   get neverSucceeded(): string[] {
     return [...this.#routes].filter(([, { succeeded }]) => succeeded === 0).map(([route]) => route);
@@ -77,8 +84,8 @@ export class Summary {
   }
 
   describeTotals(): string {
-    const { seeds, failed, requests, events } = this.#totals;
-    return `${seeds} seeds, ${failed} failed; ${requests} requests, ${events} events`;
+    const { seeds, failed, requests, events, expiries } = this.#totals;
+    return `${seeds} seeds, ${failed} failed; ${requests} requests, ${events} events, ${expiries} expiries of served leases`;
   }
 
   describe(): string {

@@ -4,6 +4,7 @@ import { within } from '../../../src/retry.ts';
 import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { Random } from '../random.ts';
 import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
+import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
 import { checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
@@ -15,7 +16,7 @@ import { Mix } from './operations/mix.ts';
 import { START_RENUMBERING } from './operations/planning.ts';
 import { Patches } from './patches.ts';
 import { type Profile, profileOf } from './profile.ts';
-import { setUp } from './setup.ts';
+import { registerHosts, setUp } from './setup.ts';
 import type { Site } from './site.ts';
 import { REAL_TIME, type Time, VirtualTime } from './time.ts';
 import { type Users, usersOf } from './users.ts';
@@ -98,7 +99,10 @@ class Run {
     await this.#start();
     await this.#work();
     await this.#check('before the restart');
-    this.#failures.push(...checkPromises(this.#history.exchanges, this.#stored!));
+    this.#failures.push(
+      ...checkPromises(this.#history.exchanges, this.#stored!),
+      ...new Holds(this.#stored!.log).failures,
+    );
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');
@@ -113,6 +117,7 @@ class Run {
       (_, index) => new Client(random.below(2 ** 32), nodes[index % nodes.length]!, world, this.#history),
     );
     await setUp(nodes[0]!, this.#history, random);
+    if (profile.hasAgents) await registerHosts(nodes[0]!, this.#history);
     await clients[0]!.learnNetworks();
     const mix = new Mix(random, site.store, profile.favorites);
     const run = (count: number) => Promise.all(clients.map((client) => client.run(mix, count).catch(this.#crashed)));

@@ -34,3 +34,9 @@ export async function setUp(node: Node, history: History, random: Random): Promi
     post('/providers', LAB).then(() => post('/providers/lab/sync', {})),
   ]);
 }
+
+/** Lets the agent of each host report that it serves the first two networks. */
+export async function registerHosts(node: Node, history: History): Promise<void> {
+  const body = { bindings: CIDRS.slice(0, 2).map((cidr) => ({ networks: [cidr] })) };
+  for (const host of HOSTS) await history.send(node, { method: 'PUT', url: `/api/v1/hosts/${host}`, body });
+}

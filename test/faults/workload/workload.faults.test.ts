@@ -6,7 +6,9 @@ const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 1000);
 
 describe('many seeds of the workload', () => {
   it('pass on the journal, and every route succeeds in some of them', async () => {
-    assert.deepEqual((await runSeeds('journal', ROUNDS)).neverSucceeded, []);
+    const { neverSucceeded, servedExpiries } = await runSeeds('journal', ROUNDS);
+    assert.deepEqual(neverSucceeded, []);
+    assert.ok(servedExpiries > 0, 'no lease expired while an agent served it');
   });
   it('pass on PostgreSQL', () => runSeeds('postgres', Math.ceil(ROUNDS / 20)));
   it('pass on etcd', () => runSeeds('etcd', Math.ceil(ROUNDS / 20)));
