@@ -19,7 +19,11 @@ async function start(t: TestContext) {
   const large = app.pool.network(added.body.id);
   for (const [host, network] of Object.entries({ hv1: 'default', hv2: 'large' })) {
     const bindings = [{ networks: [network] }];
-    await app.hosts.report(SCOPE, host, { bindings, problems: [], confirmed: [], recoveredFrom: undefined });
+    await app.hosts.report(
+      SCOPE,
+      { host },
+      { bindings, problems: [], confirmed: [], kept: [], missing: [], recoveredFrom: undefined },
+    );
   }
   let isStopped = true;
   t.after(() => (isStopped = false));
@@ -71,7 +75,7 @@ describe('while half of a large commit is applied', () => {
     const owner = { vm_id: `vm-${MANY - 1}`, nic: '' };
     const last = listing.get(SCOPE, { network: 'large', owner });
     const unknown = assert.rejects(listing.get(SCOPE, { network: 'unknown', owner }), { code: 'network_not_found' });
-    const all = [last, unknown, vmDirectory.get(SCOPE, { vmId: 'vm-0' }), hostVms.get(SCOPE, 'hv2', 'web')];
+    const all = [last, unknown, vmDirectory.get(SCOPE, { vmId: 'vm-0' }), hostVms.get(SCOPE, { host: 'hv2' }, 'web')];
     assert.ok(await isPending(Promise.race(all)));
     const ips = (await applyRest()).map(ipOf);
     await Promise.all(all);

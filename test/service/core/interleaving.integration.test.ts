@@ -56,12 +56,18 @@ async function start(random: Random) {
     return app.networks.add(SCOPE, { cidr, unique_mac: true, cooldown_seconds: id === 'n1' ? 5 : 0 }, id);
   };
   const report = (host: string, problems: string[] = []) =>
-    app.hosts.report(SCOPE, host, {
-      bindings: [{ networks: ['n0', 'n1'] }],
-      problems,
-      confirmed: [],
-      recoveredFrom: undefined,
-    });
+    app.hosts.report(
+      SCOPE,
+      { host },
+      {
+        kept: [],
+        missing: [],
+        bindings: [{ networks: ['n0', 'n1'] }],
+        problems,
+        confirmed: [],
+        recoveredFrom: undefined,
+      },
+    );
   // With more than eight networks, VMs are found through an index.
   for (let number = 0; number < 9; number++) await finish(add(`n${number}`));
   for (const host of HOSTS) await finish(report(host));
@@ -115,9 +121,13 @@ function smallRequests(service: Service, random: Random): Request[] {
     () => vmChanges.declare(SCOPE, { vmId: vmId(), nics: [{ name: 'eth0', networks: [network()] }] }),
     () => {
       const nics = [{ mac: mac(), networks: [random.pick(['n0', 'n1'])] }];
-      return hostVms.declare(SCOPE, random.pick(HOSTS), { vmId: vmId(), nics, reason: 'start', force: false });
+      return hostVms.declare(
+        SCOPE,
+        { host: random.pick(HOSTS) },
+        { vmId: vmId(), nics, reason: 'start', force: false },
+      );
     },
-    () => hostVms.release(SCOPE, random.pick(HOSTS), vmId(), undefined),
+    () => hostVms.release(SCOPE, { host: random.pick(HOSTS) }, { vmId: vmId(), mac: undefined }),
     () => service.report(random.pick(HOSTS), [`problem ${random.below(3)}`]),
     () => tokens.setTenant(SCOPE, { name: 'other', vrfs: ['blue'], networks: [], addresses: random.below(9) }),
     () => networks.sweep(SCOPE),
