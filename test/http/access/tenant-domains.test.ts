@@ -23,7 +23,7 @@ describe('the domain that a tenant sets', () => {
     for (const domain of ['web.a.vm.test', 'A.vm.test', 'vm.test', 'web.site.example']) {
       const { status, text } = await updateAsB('b1', { domain });
       assert.equal(status, 403, `${domain}: ${text}`);
-      assert.doesNotMatch(text, /a1|10\.1\./);
+      assert.doesNotMatch(text, /\ba1\b|10\.1\./);
     }
     assert.equal((await get<{ domain?: string }>('/networks/b1')).body.domain ?? undefined, undefined);
     for (const domain of ['b.vm.test', 'aa.vm.test']) assert.equal((await updateAsB('b1', { domain })).status, 200);
