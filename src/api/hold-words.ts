@@ -5,7 +5,7 @@ const REASONS: Readonly<Record<KeptBy, string>> = {
   migration: 'kept by a migration',
   saved: 'kept by the saved guest',
   snapshot: 'kept by a snapshot',
-  unchecked: 'the agent has not been able to ask its hypervisor',
+  unchecked: 'the agent has not asked its hypervisor yet',
 };
 
 /** What the command line and the console say after a held address: its VM, and what keeps the hold. */

@@ -95,7 +95,7 @@ export const HostReport = Type.Object(
     confirmed: Type.Optional(
       Type.Array(Type.String({ maxLength: 64 }), {
         maxItems: 100,
-        description: 'a list of at most 100 IDs of holds whose addresses the host has stopped serving',
+        description: 'a list of at most 100 IDs of holds whose addresses no guest on the host can still use',
       }),
     ),
     kept: Type.Optional(
