@@ -28,7 +28,7 @@ describe('a forced deletion in several commits', () => {
     const report = { bindings: [{ networks: ['default'] }], problems: [], confirmed: [], kept: [], missing: [] };
     await durable(hosts.report(SCOPE, { host: 'hv1' }, report));
     const nics = [{ mac: '52:54:00:00:00:01', networks: ['default'] }];
-    await durable(hostVms.declare(SCOPE, 'hv1', { vmId: 'served', nics, reason: 'start', force: false }));
+    await durable(hostVms.declare(SCOPE, { host: 'hv1' }, { vmId: 'served', nics, reason: 'start', force: false }));
     await drain();
     await rejects(durable(remove()), 'network_in_use');
     assert.equal(network.count, 4);
