@@ -28,6 +28,8 @@ export interface CommitHoldsOptions {
   readonly withdrawnOn: string | undefined;
   /** Whether a lease may expire without a hold, as it does on a node of an earlier release. */
   readonly hasUnguardedExpiry: boolean;
+  /** Whether the store can keep epochs. */
+  readonly hasEpochs: boolean;
 }
 
 /** Works out the holds that one commit needs. It compares the state before the commit with the state after all of its events. */
@@ -83,7 +85,18 @@ export class CommitHolds {
     const pins = [...this.#pinned.values()].map(({ network, allocation }) =>
       updateOf(network, allocation, allocation.attributes, origin),
     );
-    return [...pins, ...holds];
+    const returns = [...this.#changes.values()].flatMap((change) => this.#markReturn(change, origin));
+    return [...pins, ...returns, ...holds];
+  }
+
+  /**
+   * A user can give a VM its held address again while the old guest still runs on the host of the hold. The epoch 0 tells that from a
+   * move, which also leaves a hold on an allocated address, so that the VM does not start on another host meanwhile.
+   */
+  #markReturn({ network, offset, before, after }: Change, origin: Origin): PoolEvent[] {
+    if (before || !after || after.attributes.epoch !== undefined || !this.#options.hasEpochs) return [];
+    if (!this.#holdsIn(network).has(offset)) return [];
+    return [updateOf(network, after, { ...after.attributes, epoch: 0 }, origin)];
   }
 
   #addChange(network: Network, event: IpAllocated | IpUpdated | IpAdopted | IpReleased): void {

@@ -1,4 +1,5 @@
 import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldIn } from '../core/held-addresses.ts';
@@ -19,4 +20,17 @@ export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[]
     const by = keptBy(hosts, host, held);
     return by !== 'saved' && by !== 'snapshot';
   });
+}
+
+/**
+ * The hosts on which a VM may still be running although the pool has released it there. That includes an address which a user has
+ * given to the VM again, until an agent starts the VM with it.
+ */
+export function formerHostsOf(hosts: HostTable, vmId: string, networks: readonly Network[]): string[] {
+  const held = networks.flatMap(heldIn).filter(({ network, offset, owner }) => {
+    if (!isSameVm(owner.vm_id, vmId)) return false;
+    const allocation = network.byOffset(offset);
+    return !allocation || allocation.attributes.epoch === 0;
+  });
+  return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each)))];
 }

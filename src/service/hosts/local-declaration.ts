@@ -12,7 +12,7 @@ import { placementOf } from '../vms/placement.ts';
 import { epochOf } from '../vms/vm.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
-import { possiblyRunningOn } from './holds.ts';
+import { formerHostsOf } from './holds.ts';
 import { belongsTo, type LocalVms, type LocalVmsOptions } from './local-vm.ts';
 import { type LocalNic, named, type ResolvedNic } from './nic-names.ts';
 
@@ -51,7 +51,7 @@ interface Situation {
 }
 
 /** What the reason of a request adds to its declaration. */
-type Terms = Pick<Declaration, 'report' | 'force' | 'epoch'>;
+type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch'>;
 
 /**
  * Turns the report of an agent into a declaration, on the current state.
@@ -100,7 +100,8 @@ function termsOfStart({ hosts, transactions }: LocalDeclarationOptions, scope: S
   const isStart = reason === 'start' || (reason === 'attach' && !isIncoming);
   if (isStart && !request.force) refuseSecondStart(hosts, situation);
   const report = { host: local.name, migrating: reason === 'migrate' ? true : undefined };
-  const terms = { report, force: request.force || isOrphan };
+  const source = reason === 'migrate' && !request.force ? sourceOfMigration(hosts, situation) : undefined;
+  const terms = { report, source, force: request.force || isOrphan };
   if (stored === undefined) return terms;
   if (sent !== undefined && sent < stored) {
     // If the request would be refused in any epoch, that refusal is the more useful one.
@@ -163,18 +164,36 @@ function refuseStranger(hosts: HostTable, { local: { name }, nics, existing, hol
  * The guest may be running on a host that the pool does not name as its holder: at the other end of a migration whose outcome has
  * not been reported, or on a host for which a released address is still held.
  */
-function refuseSecondStart(hosts: HostTable, { local, request: { vmId }, nics, existing }: Situation): void {
+function refuseSecondStart(hosts: HostTable, situation: Situation): void {
+  const { local, request, existing } = situation;
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.migrating_to === undefined ? [] : [attributes.host, attributes.migrating_to],
   );
-  const holding = nics
-    .flatMap(({ resolved }) => resolved.flatMap(heldIn))
-    .filter(({ network, offset, owner }) => isSameVm(owner.vm_id, vmId) && !network.byOffset(offset))
-    .flatMap((held) => possiblyRunningOn(hosts, held));
-  const host = [...migrating, ...holding].find((other) => other !== local.name);
+  const host = [...migrating, ...rivalsOf(hosts, situation)].find((other) => other !== local.name);
   if (host === undefined) return;
-  const text = `${vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
-  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host });
+  const text = `${request.vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, host });
+}
+
+/**
+ * A migration that fails returns the VM to its source, so the pool must know that host. Older agents are not refused, because they
+ * would not wait.
+ *
+ * @returns the source, unless the addresses of the VM name it
+ */
+function sourceOfMigration(hosts: HostTable, situation: Situation): string | undefined {
+  const { local, request, existing, stored } = situation;
+  const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
+  const rivals = targets.length > 0 || stored !== 0 ? [] : rivalsOf(hosts, situation);
+  const awaited = rivals.length > 1 ? rivals : targets.filter((target) => target !== local.name);
+  if (awaited.length === 0 || request.epoch === undefined) return rivals[0];
+  const text = `It is not known yet on which host ${request.vmId} runs: wait until the agent on ${awaited.join(' and ')} has reported, or declare a host dead that is off`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, awaited });
+}
+
+function rivalsOf(hosts: HostTable, { local, request, nics }: Situation): string[] {
+  const networks = nics.flatMap(({ resolved }) => resolved);
+  return formerHostsOf(hosts, request.vmId, networks).filter((host) => host !== local.name);
 }
 
 /**

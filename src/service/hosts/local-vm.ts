@@ -11,7 +11,7 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from '../vms/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
 import { networksOf } from './bindings.ts';
-import { heldFor } from './holds.ts';
+import { formerHostsOf, heldFor } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
 
 interface LocalAddress extends LocatedAllocation, ServedAddress {
@@ -115,7 +115,7 @@ export class LocalVms {
     // In a host-local network, a migrating VM has addresses that do not migrate.
     const moving = allocations.find(({ allocation }) => allocation.attributes.migrating_to !== undefined);
     const vm = finder.assemble(vmId, allocations);
-    const { host = vm.host, migrating_to } = moving?.allocation.attributes ?? {};
+    const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
     return {
       vm: { ...vm, host, migratingTo: migrating_to },
       dhcp,
@@ -127,6 +127,12 @@ export class LocalVms {
 
   held(): HeldAddress[] {
     return this.served.all.flatMap((network) => heldFor(this.name, network));
+  }
+
+  /** Another host that may be running a VM which a user has assigned to this one. It counts as its host, so that no cache starts it. */
+  #rivalOf(vmId: string, allocations: readonly LocatedAllocation[]): string | undefined {
+    if (allocations.length === 0 || epochOf(allocations) > 0 || !this.#options.agents.hasEpochs) return undefined;
+    return formerHostsOf(this.#options.hosts, vmId, this.served.all).find((host) => host !== this.name);
   }
 
   #heldOf(vmId: string): HeldAddress[] {

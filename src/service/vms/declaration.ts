@@ -10,6 +10,8 @@ export interface Declaration extends VmReference {
   readonly hostname?: string | null | undefined;
   /** Where the VM runs; undefined: unchanged. */
   readonly report?: HostReport | undefined;
+  /** The host from which the VM migrates, if its addresses do not name that host. Only the requests of agents set it. */
+  readonly source?: string | undefined;
   /** Takes the VM from the host that has it, without a migration. */
   readonly force?: boolean | undefined;
   /** The new epoch of all addresses that name a host. Only the requests of agents set it. */

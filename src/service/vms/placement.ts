@@ -38,7 +38,8 @@ export function placementOf(
   }
   const placed = all.filter(({ host }) => host !== undefined);
   if (report && !report.migrating && !declaration.force) refuseTakeover(declaration.vmId, report, placed);
-  const before = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
+  const current = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
+  const before = declaration.source === undefined ? current : { host: declaration.source };
   const { host = null, migrating_to = null } = merge(before, changeOf(before, report, declaration));
   const epoch = declaration.epoch ?? epochOf(allocations);
   return { host, migrating_to, epoch: epoch === 0 ? undefined : epoch, isReported: report !== undefined };

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { macOf, startSite } from './site.ts';
+
+/** vm1 has started on hv1, whose agent is silent from then on. */
+async function startRunning(t: TestContext) {
+  const site = await startSite(t);
+  const [hv1, hv2, hv3] = [await site.register(1), await site.register(2), await site.register(3)];
+  const { epoch } = await hv1.declare(1);
+  const declare = (more = {}) =>
+    site.admin.vms.set('vm1', { nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }], ...more });
+  return { ...site, hv1, hv2, hv3, epoch, declare };
+}
+
+describe('a VM that was deleted while it may be running', () => {
+  it('starts on no other host after a user has given it its address again, until its host has confirmed', async (t) => {
+    const { admin, hv1, hv2, declare } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    await declare({ host: 'hv2' });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch', message: /may be running on host hv1/ });
+    // An agent starts a VM from its cache only if it is the VM's host.
+    assert.equal((await hv2.get(1)).vm.host, 'hv1');
+    await hv1.confirm(1);
+    assert.equal((await hv2.get(1)).vm.host, 'hv2');
+    assert.equal((await hv2.declare(1)).dhcp.length, 1);
+  });
+
+  it('stays on its host when a migration fails', async (t) => {
+    const { admin, hv2 } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    const { vm, epoch } = await hv2.declare(1, { reason: 'migrate' }, 0);
+    assert.deepEqual([vm.host, vm.migrating_to], ['hv1', 'hv2']);
+    await hv2.update(1, { migration: 'aborted' }, epoch);
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch', message: /runs on host hv1/ });
+  });
+});
+
+describe('a VM that a user has moved by force', () => {
+  it('starts on its new host at once', async (t) => {
+    const { hv2, declare } = await startRunning(t);
+    await declare({ host: 'hv2', force: true });
+    assert.equal((await hv2.declare(1)).vm.host, 'hv2');
+  });
+});
+
+describe('a VM whose migration has not been reported', () => {
+  it('migrates neither to a third host nor back until the target has reported', async (t) => {
+    const { hv1, hv2, hv3, epoch: started } = await startRunning(t);
+    const { epoch } = await hv2.declare(1, { reason: 'migrate' }, started);
+    for (const agent of [hv3, hv1])
+      await assert.rejects(agent.declare(1, { reason: 'migrate' }, epoch), {
+        message: /the agent on hv2 has reported/,
+      });
+    const arrived = await hv2.update(1, { migration: 'completed' }, epoch);
+    const { vm } = await hv3.declare(1, { reason: 'migrate' }, arrived.epoch);
+    assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);
+  });
+
+  it('still migrates to the host of an older agent', async (t) => {
+    const { hv2, epoch, register } = await startRunning(t);
+    await hv2.declare(1, { reason: 'migrate' }, epoch);
+    const older = await register(4, {});
+    assert.equal((await older.declare(1, { reason: 'migrate' })).vm.migrating_to, 'hv4');
+  });
+});
