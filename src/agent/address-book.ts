@@ -10,6 +10,9 @@ export class AddressBook {
   readonly segments: readonly Segment[];
   /** Whether the state folder had the networks. */
   readonly isRemembered: boolean;
+  /** Resolves when {@link isComplete} is true. */
+  readonly completed: Promise<void>;
+  #onComplete: (() => void) | undefined;
   readonly #folder: Folder;
   readonly #log: Log;
   readonly #saving = new Mutex();
@@ -25,10 +28,22 @@ export class AddressBook {
     this.#log = log;
     const saved = folder.readNetworks();
     this.isRemembered = segments.every(({ binding }) => saved?.networks[binding.dnsmasq] !== undefined);
+    this.completed = new Promise((resolve) => (this.#onComplete = resolve));
+    if (saved || segments.every(({ isNew }) => isNew)) this.complete();
     this.#names = new Map(saved?.names);
     for (const segment of segments)
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
     this.#rebuild(segments);
+  }
+
+  /** False from the loss of the cache until all VMs have been read again. Until then, a sync would take DHCP from running guests. */
+  get isComplete(): boolean {
+    return this.#onComplete === undefined;
+  }
+
+  complete(): void {
+    this.#onComplete?.();
+    this.#onComplete = undefined;
   }
 
   /** Takes the networks of all segments from the service. @returns whether they have changed */
@@ -84,7 +99,8 @@ export class AddressBook {
   /** Writes the networks and names to the state folder if they have changed. A failure is logged, and repeated by the next call. */
   save(): Promise<void> {
     return this.#saving.runExclusive(async () => {
-      if (this.#isSaved) return;
+      // The file tells the next run that the cache is complete.
+      if (this.#isSaved || !this.isComplete) return;
       this.#isSaved = true;
       const networks = Object.fromEntries(this.segments.map((each) => [each.binding.dnsmasq, each.networks]));
       await this.#folder.writeNetworks({ networks, names: [...this.#names] }).catch((error: unknown) => {

@@ -35,6 +35,8 @@ export interface KnownVm {
   /** Whether the agent waits for a list of the VM's images; see {@link Agent.inspect}. */
   readonly needsCheck: boolean;
   readonly isStopUnexplained: boolean;
+  /** See {@link VmRecord.wasForgotten}. */
+  readonly wasForgotten: boolean;
 }
 
 /** One comparison of all VMs with the hypervisor. */
@@ -47,6 +49,8 @@ export interface Inspection {
 
 export interface AgentStatus {
   readonly host: string;
+  /** The version of ippool. Agents of the first releases report none. */
+  readonly version?: string;
   readonly server: string;
   readonly is_connected: boolean;
   /** Those of the connection and of VMs, each with its remedy. */
@@ -267,6 +271,7 @@ export class Agent {
     const { isConnected, problem } = this.#follower;
     return {
       host: this.settings.host,
+      version: packageVersion(),
       server: this.settings.server,
       is_connected: isConnected,
       problems: problem === undefined ? this.#reconciler.problems : [problem],
@@ -325,7 +330,7 @@ export class Agent {
     };
   }
 
-  #knownVm({ id, state, view, dhcp, images, unchecked, isStopUnexplained }: VmRecord): KnownVm {
+  #knownVm({ id, state, view, dhcp, images, unchecked, isStopUnexplained, wasForgotten }: VmRecord): KnownVm {
     const nics = this.#book.segments.flatMap((segment) => {
       const macs = new Set(dhcp.filter((entry) => segment.includes(entry)).map(({ mac }) => mac));
       return [...macs].map((mac) => ({ mac, binding: segment.binding }));
@@ -338,6 +343,7 @@ export class Agent {
       images,
       needsCheck: unchecked.length > 0,
       isStopUnexplained: isStopUnexplained ?? false,
+      wasForgotten: wasForgotten ?? false,
     };
   }
 }

@@ -124,6 +124,9 @@ export class Follower {
     const views = new Map(messages.flatMap(({ vms }) => vms).map((view) => [foldVm(view.vm.vm_id), view]));
     const ids = new Set([...records.all.map(({ id }) => id), ...views.keys()]);
     await Promise.all([...ids].map((id) => reconciler.reconcile(id, views.get(id))));
+    const unread = book.isComplete ? undefined : [...views.keys()].find((id) => reconciler.isUnread(id));
+    if (unread !== undefined) throw new Error(`Cannot read VM ${unread} from ${client.server}`);
+    book.complete();
     this.#checkedAfter = restoredAt;
     await Promise.all([book.save(), ...book.segments.map(({ keeper }) => keeper.start())]);
     // This also notices a network that has changed before the feed began.

@@ -66,6 +66,11 @@ export class Reconciler {
     return !this.#isClosed && this.#queued.size + this.#unsettled.size === 0;
   }
 
+  /** Whether the attempt to get a new VM from the service has failed. */
+  isUnread(id: string): boolean {
+    return this.#unsettled.has(id) && !this.#options.records.find(id);
+  }
+
   /** Skips the reconciliations that have not begun. */
   close(): void {
     this.#isClosed = true;
@@ -113,11 +118,13 @@ export class Reconciler {
 
   /** @returns why the service lacks an address that a guest of this host may have */
   async #settle(before: VmRecord): Promise<string | undefined> {
-    const { hosts, host, records, reporter } = this.#options;
+    const { hosts, host, book, records, reporter } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
     // A guest cannot have left if the service knows of no migration after its stop.
     const hasStayed = isHome(view, host);
-    const told = await this.#tell(before, view);
+    const hasRunHere = (view.epoch ?? 0) > 0 || view.held.length > 0;
+    const wasForgotten = !book.isComplete && hasRunHere && view.vm.migrating_to !== host;
+    const told = await this.#tell(wasForgotten ? { ...before, wasForgotten } : before, view);
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
     const hold = lostHolds(record);
@@ -201,7 +208,9 @@ export class Reconciler {
 
   /** Waits until no dnsmasq serves an entry that was removed. @throws Error if one may */
   async #withdraw(): Promise<void> {
-    await Promise.all(this.#options.book.segments.map((segment) => segment.withdraw()));
+    const { isComplete, segments } = this.#options.book;
+    if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
+    await Promise.all(segments.map((segment) => segment.withdraw()));
   }
 }
 

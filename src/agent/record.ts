@@ -52,6 +52,8 @@ export interface VmRecord {
   readonly hasDeparted?: true | undefined;
   /** Whether the guest has stopped here for a reason that is not known yet, and may therefore have migrated away. */
   readonly isStopUnexplained?: true | undefined;
+  /** Whether the VM was probably in a cache that has been lost. It matters until the hypervisor has reported the VM. */
+  readonly wasForgotten?: true | undefined;
   /** What the service has yet to learn. */
   readonly news: {
     readonly hasArrived?: boolean;

@@ -21,6 +21,9 @@ import type { Binding } from './settings.ts';
 /** How long a VM that could start from the cache waits for the service, and how long if that is known to be away; milliseconds. */
 const [PATIENCE_MS, SHORT_PATIENCE_MS] = [3000, 500] as const;
 
+/** How long a start waits for an agent that has lost its cache to learn the other VMs; milliseconds. */
+const CATCH_UP_MS = 10_000;
+
 /** Further starts wait here, so that in a storm no request uses up its time limit in the queue of the service. */
 const CONCURRENCY = 32;
 /** Refusals that pass within moments, for example while the service starts. Without a cache, a VM waits about 6 s for that. */
@@ -91,11 +94,12 @@ export class Starts {
 
   /** Resolves when dnsmasq serves the VM, or with the reason why it does not. */
   async serve(vm: LocalVm, intent: Intent): Promise<Served> {
-    const { records, reconciler } = this.#options;
+    const { book, records, reconciler } = this.#options;
     // If the cache was lost, only the service knows which addresses a saved guest may have.
     if (intent.resumes && !records.find(vm.id)) await reconciler.reconcile(vm.id);
     const { record, isCached } = await records.lock(vm.id, (before) => this.#admit(before, vm, intent));
     if (!isCached && reconciler.hasWork(record)) void reconciler.reconcile(vm.id);
+    await within(CATCH_UP_MS, () => book.completed, refuseIncomplete);
     const failures = await Promise.all(vm.nics.map((nic) => this.#confirm(record, nic)));
     const failure = failures.find((each) => each !== undefined);
     const warnings = new Set([...vm.nics.flatMap((nic) => this.#segmentOf(nic).problems), ...failures]);
@@ -261,8 +265,14 @@ function isAway(error: unknown): boolean {
 }
 
 function pauseAfter(error: unknown, attempt: number): number | undefined {
-  const isPassing = error instanceof ApiError && PASSING.has(error.code);
+  const isPassing = error instanceof ApiError && (PASSING.has(error.code) || error.details.awaited !== undefined);
   return isPassing && attempt < ATTEMPTS ? backoffMs(attempt, 200, 3200) : undefined;
+}
+
+function refuseIncomplete(): never {
+  const text =
+    'The agent has lost its cache, and has not read all VMs of this host from the service yet. Try again in a moment';
+  throw new PoolError('store_unavailable', text);
 }
 
 function refuseUnknown(error: unknown): never {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
+import { sleep } from '../../retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
@@ -27,6 +28,8 @@ import { localVmOf } from './nics.ts';
  */
 const ANNOUNCEMENT_MS = 30_000;
 const PLUG_MS = 60_000;
+/** How long a start after an offline migration waits for the source, and how often it looks; milliseconds. */
+const [HANDOVER_MS, POLL_MS] = [3000, 50] as const;
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 
 interface Migration {
@@ -154,10 +157,17 @@ export class HookCalls {
   /** @param serve unless the start belongs to a migration */
   async #start(vm: LocalVm, serve: (force: boolean) => Promise<Served>): Promise<Served> {
     if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.receive(vm);
+    if (this.#migrations.get(vm.id)) await this.#waitForHandover(vm.id);
     this.#migrations.delete(vm.id);
     // The target of a pending migration may start the VM beside the source, so that migration must end first.
     if (this.#agent.get(vm.id)?.state === 'incoming') await this.#agent.stopped(vm.id);
     return serve(this.#forced.get(vm.id) ?? false);
+  }
+
+  /** The source of an offline migration needs a moment to notice that its domain is gone. */
+  async #waitForHandover(uuid: string): Promise<void> {
+    const isPending = () => this.#agent.get(uuid)?.vm.migrating_to === this.#agent.settings.host;
+    for (let waited = 0; waited < HANDOVER_MS && isPending(); waited += POLL_MS) await sleep(POLL_MS);
   }
 
   /** @returns undefined if there is nothing to do */

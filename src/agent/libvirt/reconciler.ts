@@ -38,6 +38,8 @@ export class Reconciler {
   readonly #domains: Domains;
   readonly #deletions: Deletions;
   readonly #missing = new Missing();
+  /** The UUIDs of the domains that were active in the last pass. */
+  #active: ReadonlySet<string> = new Set();
 
   constructor(agent: Agent, hooks: HookCalls, domains: Domains, deletions: Deletions) {
     this.#agent = agent;
@@ -46,9 +48,13 @@ export class Reconciler {
     this.#deletions = deletions;
   }
 
-  /** Whether the agent waits for a pass before it can confirm a hold. */
+  /** Whether the agent waits for a pass: to confirm a hold, or to end a migration for which libvirt sends no event. */
   get isAwaited(): boolean {
-    return this.#agent.list().some(({ id, needsCheck }) => needsCheck && !this.#missing.has(id));
+    return this.#agent.list().some((known) => {
+      const { id, state, needsCheck } = known;
+      if (state === 'incoming') return !this.#hooks.isExpected(id) && !this.#active.has(id);
+      return this.#isLeaving(known) || (needsCheck && !this.#missing.has(id));
+    });
   }
 
   /**
@@ -97,6 +103,7 @@ export class Reconciler {
     const domains = this.#domains;
     const listed = await domains.list();
     this.names.replace(listed);
+    this.#active = new Set([...listed].flatMap(([uuid, { isActive }]) => (isActive ? [uuid] : [])));
     const select = (test: (domain: ListedDomain, known: KnownVm | undefined, uuid: string) => boolean) =>
       [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.get(uuid), uuid) ? [uuid] : []));
     const definitions = await domains.definitions(
@@ -105,7 +112,7 @@ export class Reconciler {
         return hasChanged(name) || known.needsCheck || known.state !== (isActive ? 'running' : 'stopped');
       }),
     );
-    const endings = await domains.endings(select(({ isActive }, _, uuid) => !isActive && definitions.has(uuid)));
+    const endings = await domains.endings([...definitions.keys()]);
     const snapshots = await domains.snapshots([...definitions.keys()]);
     const arrived = await domains.arrived(select(({ isActive }, known) => isActive && known?.state === 'incoming'));
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
@@ -118,20 +125,27 @@ export class Reconciler {
     return new Map([...listed].map(([uuid, domain]) => [uuid, observedOf(uuid, domain)]));
   }
 
+  /** Whether a stopped VM is migrating away. If its domain is gone, that was `migrate --undefinesource`, which sends no event. */
+  #isLeaving({ state, vm, images }: KnownVm): boolean {
+    const isMoving = vm.migrating_to !== null && vm.migrating_to !== this.#agent.settings.host;
+    return state === 'stopped' && isMoving && images.length === 0;
+  }
+
   /** For a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
   *#absenceSteps(id: string, inspection: Inspection): Steps {
     const agent = this.#agent;
     const known = agent.get(id);
     if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
     // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
-    if (known.state === 'unknown' && known.vm.migrating_to !== agent.settings.host) {
+    const isStranger = known.state === 'unknown' && !known.wasForgotten;
+    if (isStranger && known.vm.migrating_to !== agent.settings.host) {
       if (known.needsCheck) yield () => inspection.images(id, []);
       return;
     }
     if (known.state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: true });
-    if (this.#deletions.isDeleted(known)) yield () => agent.release(id);
+    if (this.#deletions.isDeleted(known) || this.#isLeaving(known)) yield () => agent.release(id);
     // No guest has arrived, so there is no image either.
-    else if (known.state === 'unknown') yield () => inspection.images(id, []);
+    else if (isStranger) yield () => inspection.images(id, []);
   }
 
   *#steps(id: string, observed: Observed, inspection: Inspection): Steps {
@@ -145,7 +159,7 @@ export class Reconciler {
       if (listed.isActive && state !== 'running') yield () => agent.running(id);
       // Without a hook call and without a reason, the host has crashed. Its VMs may start from the cache.
       if (!listed.isActive && state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: ending === undefined });
-      if (ending !== undefined && ending !== 'unknown')
+      if (!listed.isActive && ending !== undefined && ending !== 'unknown')
         yield () => agent.explain(id, ending === 'migrated' ? 'migrated' : 'ended');
       if (definitions) yield () => agent.rename(id, listed.name);
     }
@@ -177,12 +191,13 @@ export class Reconciler {
   }
 }
 
-/** @param ending undefined for a running domain */
+/** @param ending undefined for a running domain without a managed save */
 function imagesOf(known: KnownVm, ending: Ending | undefined, snapshots: readonly Snapshot[]): ImageName[] {
   const images = snapshots.map((snapshot): ImageName => ({ kind: 'snapshot', ...snapshot }));
   if (ending === 'managed') return [{ kind: 'saved' }, ...images];
   // libvirt forgets a user's file, so it counts until the domain runs again. The reason `saved` also outlives `managedsave-remove`.
   const isNewFile = ending === 'saved' && known.needsCheck;
-  const hasFile = isNewFile || (ending !== undefined && known.images.some(({ kind }) => kind === 'file'));
+  const mayNotHaveRun = ending === 'saved' || ending === 'unknown';
+  const hasFile = isNewFile || (mayNotHaveRun && known.images.some(({ kind }) => kind === 'file'));
   return hasFile ? [{ kind: 'file' }, ...images] : images;
 }
