@@ -53,6 +53,7 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/faults/cluster/etcd-short.faults.test.ts',
     'test/faults/cluster/postgres-short.faults.test.ts',
     'test/faults/workload/workload-short.faults.test.ts',
+    'test/faults/agents/agents-short.faults.test.ts',
     'test/faults/powercut.faults.test.ts',
     'test/faults/io-error.faults.test.ts',
     'test/faults/kill.faults.test.ts',

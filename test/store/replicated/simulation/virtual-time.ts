@@ -7,6 +7,8 @@ export interface Process {
   isKilled: boolean;
   /** It stands still until then; milliseconds of {@link VirtualTime.now}. */
   suspendedUntil: number;
+  /** Streams continue in later ticks, so the next timer waits for a real turn of the event loop. */
+  readonly usesStreams?: boolean;
 }
 
 interface Timer {
@@ -18,7 +20,7 @@ interface Timer {
   unref(): Timer;
 }
 
-const REAL = { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate };
+const REAL = { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clearImmediate };
 
 /**
  * Replaces the timers of this process: they fire in the order of their times, and time passes only by that. So a minute of a
@@ -39,6 +41,7 @@ export class VirtualTime {
       setImmediate: (callback: () => void) => this.#add(callback, 0),
       clearTimeout: (timer?: Timer) => this.#remove(timer),
       clearInterval: (timer?: Timer) => this.#remove(timer),
+      clearImmediate: (timer?: Timer) => this.#remove(timer),
     });
     try {
       return await simulation();
@@ -65,7 +68,8 @@ export class VirtualTime {
     const end = this.now + (typeof ms === 'function' ? 600_000 : ms);
     for (let steps = 1; ; steps++) {
       await new Promise<void>((resolve) => process.nextTick(resolve)); // after all promises that can be settled now
-      if (steps % 5000 === 0) await new Promise<void>((resolve) => REAL.setImmediate(resolve));
+      if (steps % 5000 === 0 || this.#process?.usesStreams)
+        await new Promise<void>((resolve) => REAL.setImmediate(resolve));
       const next = this.#timers[0];
       if (isOver()) return;
       if (!next || next.at > end) break;

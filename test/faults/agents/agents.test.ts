@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { runSeed } from './run.ts';
+import { Routes } from './service/routes.ts';
+import { assertSeedsPass, format } from './suite.ts';
+
+describe('the simulation of agents', () => {
+  it('keeps the rule in a few seeds', async () => {
+    await assertSeedsPass(1, 3);
+  });
+
+  it('repeats a seed exactly', async () => {
+    const routes = new Routes();
+    const traceOf = async () => (await runSeed(4, routes)).lines.map(format);
+    const first = await traceOf();
+    assert.ok(first.length > 100);
+    assert.deepEqual(await traceOf(), first);
+  });
+});

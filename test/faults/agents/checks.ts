@@ -1,0 +1,96 @@
+import { entryAt, type Guest, type Lease } from './guest.ts';
+import type { Image } from './libvirt/domain.ts';
+import type { Nic } from './profile.ts';
+import type { Site, Spot } from './site.ts';
+
+/** The checks that hold at every moment. */
+export class Checks {
+  readonly #site: Site;
+  /** For each process, the NICs whose address its host has served, and those whose address the pool has taken away since. */
+  readonly #dhcp = new WeakMap<object, Map<Nic, Lease['ip'] | 'taken'>>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  run(): void {
+    const { outsiders, service, exceptions, guests } = this.#site;
+    const { grants } = service.ledger;
+    // An outsider stops using an address when its lease expires or a restore loses it.
+    for (const [ip, id] of outsiders) if (grants.get(ip)?.vmId !== id) outsiders.delete(ip);
+    exceptions.update();
+    this.#checkGuests(guests);
+    for (const each of guests) this.#checkDhcp(each);
+    if (!this.#site.mayHaveLostHolds) this.#checkImages();
+  }
+
+  /** The images with an address that the pool has given to another owner. Their resume must be refused. */
+  outdatedImages(): (Spot & { readonly image: Image; readonly ip: string })[] {
+    const { spots, service, exceptions } = this.#site;
+    const outdated = [];
+    for (const { machine, domain } of spots) {
+      if (machine.isGone || (!domain.managed && !domain.file && domain.snapshots.length === 0)) continue;
+      for (const image of domain.images) {
+        const isLost = (ip: string) => (service.ledger.grants.get(ip)?.vmId ?? domain.vm.uuid) !== domain.vm.uuid;
+        const ip = image.guest.addresses.find((each) => isLost(each) && !exceptions.mayShare(each));
+        if (ip !== undefined) outdated.push({ machine, domain, image, ip });
+      }
+    }
+    return outdated;
+  }
+
+  #checkGuests(guests: readonly (Spot & { readonly guest: Guest })[]): void {
+    const { stage, outsiders, exceptions } = this.#site;
+    const users = new Map<string, Spot>();
+    for (const spot of guests) {
+      const { vm } = spot.domain;
+      for (const ip of spot.guest.addresses) {
+        const [other, outsider] = [users.get(ip), outsiders.get(ip)];
+        users.set(ip, spot);
+        if ((!other && outsider === undefined) || other === spot || exceptions.mayShare(ip)) continue;
+        const isTwin = other?.domain.vm === vm;
+        if (isTwin && exceptions.mayRunTwice(vm)) continue;
+        const names = [vm.name, other?.domain.vm.name ?? outsider!];
+        const problem = `${describe(spot)} and ${other ? describe(other) : outsider} both have ${ip}`;
+        stage.fail(isTwin ? 'runs twice' : 'shared address', problem, ip, ...names);
+      }
+    }
+  }
+
+  /** A host keeps serving the address that a guest has, for as long as the pool gives it to that guest. */
+  #checkDhcp({ machine, domain, guest }: Spot & { readonly guest: Guest }): void {
+    const { stage, service, exceptions } = this.#site;
+    const states = this.#dhcp.get(domain.qemu!) ?? new Map<Nic, string>();
+    this.#dhcp.set(domain.qemu!, states);
+    for (const nic of states.keys()) if (!guest.leases.has(nic)) states.delete(nic);
+    for (const [nic, lease] of guest.leases) {
+      if (!lease || states.get(nic) === 'taken') continue;
+      const { ip } = lease;
+      const { vmId, mac, host, migratingTo } = service.ledger.grants.get(ip) ?? {};
+      if (vmId !== domain.vm.uuid || mac !== nic.mac || (host !== machine.host && migratingTo !== machine.host))
+        states.set(nic, 'taken');
+      else if (entryAt(machine, nic)?.ip === ip) states.set(nic, ip);
+      else if (states.get(nic) === ip && !exceptions.mayShare(ip))
+        stage.fail(
+          'cannot renew',
+          `${describe({ machine, domain })} has ${ip}, which is no longer served`,
+          ip,
+          domain.vm.name,
+        );
+    }
+  }
+
+  #checkImages(): void {
+    // Whoever undefines a domain gives up its save file.
+    const outdated = this.outdatedImages().find(({ domain, image }) => image !== domain.file || domain.wasSaved);
+    if (!outdated) return;
+    const { ip, domain } = outdated;
+    const owner = this.#site.nameOf(this.#site.service.ledger.grants.get(ip)!.vmId);
+    const problem = `An image of ${describe(outdated)} has ${ip}, which has gone to ${owner}`;
+    this.#site.stage.fail('image lost its address', problem, ip, domain.vm.name);
+  }
+}
+
+export function describe({ machine, domain }: Spot): string {
+  return `${domain.vm.name} on ${machine.name}`;
+}

@@ -1,0 +1,133 @@
+/*
+ * The closed list of cases in which the rule does not hold. The simulation either never generates a case, or excuses only the VM or
+ * the addresses that it affects.
+ *
+ * Never generated:
+ *   - Floating addresses, the hook's `force`, a wrong `declare-dead`, and Proxmox.
+ *   - A memory image that the agent cannot know: a save file other than the latest, one that is restored on another host or after its
+ *     domain has run again, and the snapshots of a running domain whose definition vanishes.
+ *   - The restore of a backup that is older than the first registration of a host.
+ *
+ * Excused:
+ *   - `force` in the API, which moves a VM to another host: that VM may then run twice.
+ *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
+ *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice.
+ *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
+ *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
+ *     migration from the service: that VM may run twice.
+ */
+import type { Machine } from './host/machine.ts';
+import type { Vm } from './profile.ts';
+import type { Site, Spot } from './site.ts';
+
+/** As in src/agent/libvirt/missing.ts; milliseconds. */
+const GRACE_MS = 600_000;
+
+export class Exceptions {
+  readonly #site: Site;
+  readonly #twins = new Set<Vm>();
+  readonly #addresses = new Set<string>();
+  /** The machines whose agents have not caught up since they lost their caches. */
+  readonly #forgetful = new Set<Machine>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  mayRunTwice(vm: Vm): boolean {
+    return this.#twins.has(vm);
+  }
+
+  mayShare(ip: string): boolean {
+    return this.#addresses.has(ip);
+  }
+
+  movedByForce(vm: Vm): void {
+    this.#excuseTwins(vm, 'force');
+  }
+
+  cacheLost(machine: Machine): void {
+    this.#forgetful.add(machine);
+    this.unmounted(machine);
+    this.update();
+  }
+
+  /** Call it before and after the hooks of a start. */
+  starts({ machine, domain }: Spot): void {
+    if (!machine.link.isWorking && this.#site.service.ledger.awaited.includes(machine.host))
+      this.#excuseTwins(domain.vm, 'restore and unreachable service');
+  }
+
+  losesPower({ libvirt, cache }: Machine): void {
+    for (const { vm, qemu } of libvirt.domains.values()) {
+      const record = cache.recordOf(vm.uuid);
+      if (qemu?.hasMigrated && record?.state === 'running' && record.view.vm.migrating_to === null)
+        this.#excuseTwins(vm, 'power loss after a switchover');
+    }
+  }
+
+  unmounted(machine: Machine): void {
+    for (const domain of machine.libvirt.domains.values()) {
+      const { hidden, images, vm } = domain;
+      if (!hidden || images.length === 0 || machine.cache.recordOf(vm.uuid)?.images.length) continue;
+      this.#site.stage.time.after(undefined, GRACE_MS, () => {
+        if (domain.hidden)
+          this.#excuse(
+            images.flatMap(({ guest }) => guest.addresses),
+            'unknown image',
+          );
+      });
+    }
+  }
+
+  /** Call it after each commit, and as time passes. */
+  update(): void {
+    for (const machine of this.#forgetful) {
+      if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
+      else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
+    }
+  }
+
+  #isCaughtUp({ cache, host }: Machine): boolean {
+    const { grants, holds } = this.#site.service.ledger;
+    const own = [
+      ...[...grants.values()].filter((grant) => grant.host === host),
+      ...holds.filter(({ hosts }) => hosts.includes(host)),
+    ];
+    return own.every(({ vmId }) => (cache.recordOf(vmId)?.state ?? 'unknown') !== 'unknown');
+  }
+
+  #excuseAllOf({ libvirt, dnsmasqs }: Machine): void {
+    const why = 'restore and lost cache';
+    for (const { vm, qemu, images } of libvirt.domains.values()) {
+      const guests = [...images.map(({ guest }) => guest), ...(qemu?.guest ? [qemu.guest] : [])];
+      if (guests.length > 0) this.#excuseTwins(vm, why);
+      this.#excuse(
+        guests.flatMap(({ addresses }) => addresses),
+        why,
+      );
+    }
+    for (const { entries = [] } of dnsmasqs.values())
+      this.#excuse(
+        entries.map(({ ip }) => ip),
+        why,
+      );
+  }
+
+  #excuseTwins(vm: Vm, why: string): void {
+    if (!this.#twins.has(vm)) this.#note(`${vm.name} may run twice`, why);
+    this.#twins.add(vm);
+  }
+
+  #excuse(ips: readonly string[], why: string): void {
+    for (const ip of ips) {
+      if (!this.#addresses.has(ip)) this.#note(`${ip} may be shared`, why);
+      this.#addresses.add(ip);
+    }
+  }
+
+  #note(what: string, why: string): void {
+    this.#site.stage.note('step', `exception (${why}): ${what}`);
+    this.#site.stage.count(`exception: ${why}`);
+  }
+}

@@ -1,0 +1,72 @@
+import { Agent } from '../../../../src/agent/agent.ts';
+import type { Routes } from '../../../../src/agent/hooks/socket.ts';
+import { connectLibvirt } from '../../../../src/agent/libvirt/libvirt.ts';
+import { type Binding, withDefaults } from '../../../../src/agent/settings.ts';
+import { Client } from '../../../../src/client/client.ts';
+import { queriesOf } from '../libvirt/queries.ts';
+import type { Network } from '../profile.ts';
+import { newProcess } from '../stage.ts';
+import type { Machine } from './machine.ts';
+
+export const SERVER = 'http://ippool.test';
+
+/** The real agent, from its start to its crash. */
+export class AgentRun {
+  readonly process = newProcess();
+  /** Each breaks the connection of a waiting hook. */
+  readonly hooks = new Set<() => void>();
+  /** Both are undefined while it starts. */
+  agent: Agent | undefined;
+  routes: Routes | undefined;
+  /** It crashes just before or after the last of this many writes. */
+  writesLeft = Infinity;
+  readonly #machine: Machine;
+
+  constructor(machine: Machine) {
+    this.#machine = machine;
+    machine.stage.spawn(this.#open());
+  }
+
+  async #open(): Promise<void> {
+    const { process } = this;
+    const machine = this.#machine;
+    const { stage, host, cache, link, token } = machine;
+    await stage.wait(stage.between(1, 300), process);
+    const servers = new Map([...machine.dnsmasqs].map(([network, dnsmasq]) => [bindingOf(network).dnsmasq, dnsmasq]));
+    const settings = withDefaults({ host, server: SERVER, bindings: [...machine.dnsmasqs.keys()].map(bindingOf) });
+    const say = (text: string) => stage.note('detail', `${machine.name} logs: ${text}`);
+    const log = { info: say, warn: say };
+    const agent = await Agent.open(settings, {
+      client: new Client({ server: SERVER, token, actor: host, fetch: link.fetchFor(process) }),
+      log,
+      now: () => machine.now(),
+      hasHypervisor: true,
+      machine: machine.marks,
+      folder: cache.open((write) => this.#durably(write)),
+      dnsmasqOf: (binding) => servers.get(binding.dnsmasq)!.openFor(process),
+    });
+    const { routes, watch } = connectLibvirt(agent, log, {
+      domains: queriesOf(machine.libvirt, process),
+      follow: (listener) => machine.libvirt.follow(listener, process),
+      missedStops: { list: () => [...cache.stopped], remove: (uuid) => cache.stopped.delete(uuid) },
+    });
+    [this.agent, this.routes] = [agent, routes];
+    await watch(new AbortController().signal);
+  }
+
+  async #durably(write: () => void): Promise<void> {
+    const { stage, name } = this.#machine;
+    await stage.wait(stage.between(1, 10), this.process);
+    if (--this.writesLeft > 0) return write();
+    const isWritten = stage.chance(0.5);
+    if (isWritten) write();
+    stage.note('fault', `${name}: the agent crashes ${isWritten ? 'after' : 'before'} a write`);
+    stage.count('crash at a write');
+    this.#machine.crashAgent();
+    await stage.wait(0, this.process);
+  }
+}
+
+function bindingOf({ name, isBridge }: Network): Binding {
+  return { [isBridge ? 'bridge' : 'libvirt_network']: name, networks: [name], dnsmasq: `/dnsmasq/${name}` };
+}

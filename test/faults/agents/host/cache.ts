@@ -1,0 +1,46 @@
+import type { VmRecord } from '../../../../src/agent/record.ts';
+import type { Folder, Owner, SavedNetworks } from '../../../../src/agent/state-folder.ts';
+
+/** The state folder of an agent. */
+export class Cache {
+  /** The markers that the hook leaves for a stop which it could not report. */
+  readonly stopped = new Set<string>();
+  /** The hook leaves no marker unless the folder exists. */
+  exists = false;
+  readonly #files = new Map<string, string>();
+
+  copy(): Cache {
+    const copy = new Cache();
+    copy.exists = this.exists;
+    for (const [name, text] of this.#files) copy.#files.set(name, text);
+    for (const uuid of this.stopped) copy.stopped.add(uuid);
+    return copy;
+  }
+
+  recordOf(uuid: string): VmRecord | undefined {
+    return this.#read(`vms/${uuid}`);
+  }
+
+  /** @param durably takes the time of a write, during which the agent may crash */
+  open(durably: (write: () => void) => Promise<void>): Folder {
+    this.exists = true;
+    const write = (name: string, content: object | undefined) => {
+      const text = content && JSON.stringify(content);
+      return durably(() => (text === undefined ? this.#files.delete(name) : this.#files.set(name, text)));
+    };
+    return {
+      readVms: () => [...this.#files.keys()].flatMap((name) => (name.startsWith('vms/') ? this.#read(name)! : [])),
+      readNetworks: () => this.#read<SavedNetworks>('networks'),
+      readOwner: () => this.#read<Owner>('machine'),
+      writeVm: (id, record) => write(`vms/${id}`, record),
+      writeNetworks: (networks) => write('networks', networks),
+      writeOwner: (owner) => write('machine', owner),
+      close: () => undefined,
+    };
+  }
+
+  #read<T>(name: string): T | undefined {
+    const text = this.#files.get(name);
+    return text === undefined ? undefined : (JSON.parse(text) as T);
+  }
+}

@@ -1,0 +1,78 @@
+import type { DhcpServer } from '../../../../src/agent/segment.ts';
+import type { Entry } from '../../../../src/dnsmasq/entry.ts';
+import type { Process, Stage } from '../stage.ts';
+
+/** The dnsmasq of one host in one network. It serves what an agent has synced last, also after a reboot. */
+export class Dnsmasq {
+  /** The entries that have a MAC. Undefined: no agent has written any files. */
+  entries: readonly Entry[] | undefined;
+  readonly #stage: Stage;
+  readonly #host: string;
+  /** By address. */
+  readonly #leases = new Map<string, { readonly mac: string; readonly expiry: string }>();
+
+  constructor(stage: Stage, host: string) {
+    this.#stage = stage;
+    this.#host = host;
+  }
+
+  entryOf(mac: string): Entry | undefined {
+    return this.entries?.find((entry) => entry.mac === mac);
+  }
+
+  /** @param endsAt on the host's clock; milliseconds since 1970 */
+  lease(ip: string, mac: string, endsAt: number): void {
+    this.#leases.set(ip, { mac, expiry: String(Math.floor(endsAt / 1000)) });
+  }
+
+  /** What an agent gets instead of src/dnsmasq/dnsmasq.ts. */
+  openFor(process: Process): DhcpServer {
+    const wanted = new Map<string, Entry>();
+    let isChanged = true;
+    const sync = async () => {
+      if (!isChanged) return undefined;
+      await this.#stage.wait(this.#stage.between(1, 20), process);
+      isChanged = false;
+      this.#serve([...wanted.values()].filter(({ mac }) => mac !== undefined));
+      return undefined;
+    };
+    const hasFiles = () => this.entries !== undefined;
+    return {
+      files: {
+        set(ip, entry) {
+          isChanged ||= wanted.get(ip)?.mac !== entry?.mac || wanted.get(ip)?.isTemporary !== entry?.isTemporary;
+          if (entry) wanted.set(ip, entry);
+          else wanted.delete(ip);
+        },
+        replace(_, entries) {
+          isChanged = true;
+          wanted.clear();
+          for (const entry of entries) wanted.set(entry.ip, entry);
+        },
+      },
+      sync,
+      unreached: [],
+      isBehind: false,
+      isServing: true,
+      isSilent: false,
+      get isNew() {
+        return !hasFiles();
+      },
+      expiries: () => new Map([...this.#leases].map(([ip, { expiry }]) => [ip, expiry])),
+      repair: () => undefined,
+      close: () => Promise.resolve(),
+    };
+  }
+
+  #serve(entries: readonly Entry[]): void {
+    const note = (verb: string, some: readonly Entry[], others: readonly Entry[]) => {
+      for (const { ip, mac } of some)
+        if (!others.some((other) => other.ip === ip && other.mac === mac))
+          this.#stage.note('detail', `${this.#host}: dnsmasq ${verb} ${ip} for ${mac}`);
+    };
+    note('drops', this.entries ?? [], entries);
+    note('serves', entries, this.entries ?? []);
+    this.entries = entries;
+    for (const [ip, { mac }] of this.#leases) if (this.entryOf(mac)?.ip !== ip) this.#leases.delete(ip);
+  }
+}

@@ -1,0 +1,99 @@
+import { Libvirt } from '../libvirt/libvirt.ts';
+import type { Network } from '../profile.ts';
+import { Link } from '../service/link.ts';
+import type { Service } from '../service/service.ts';
+import { newProcess, type Process, type Stage, START } from '../stage.ts';
+import { AgentRun } from './agent-run.ts';
+import { Cache } from './cache.ts';
+import { Dnsmasq } from './dnsmasq.ts';
+
+interface MachineOptions {
+  readonly stage: Stage;
+  readonly service: Service;
+  readonly networks: readonly Network[];
+  /** The name under which its agent registers. */
+  readonly host: string;
+  /** Its name in the trace, which differs from `host` for a clone. */
+  readonly name: string;
+  readonly token: string | undefined;
+}
+
+/** A hypervisor with its disk. It is off at first. */
+export class Machine {
+  readonly stage: Stage;
+  readonly host: string;
+  readonly name: string;
+  readonly token: string | undefined;
+  readonly link: Link;
+  readonly libvirt: Libvirt;
+  readonly dnsmasqs: ReadonlyMap<Network, Dnsmasq>;
+  marks: readonly string[] = [];
+  cache = new Cache();
+  /** Everything that runs on the machine waits as this process, or as one that is killed with it. */
+  power: Process = { ...newProcess(), isKilled: true };
+  run: AgentRun | undefined;
+  /** How far its clock is ahead; milliseconds. */
+  skewMs = 0;
+  /** It is off, and will stay off. */
+  isGone = false;
+
+  constructor({ stage, service, networks, host, name, token }: MachineOptions) {
+    this.stage = stage;
+    this.host = host;
+    this.name = name;
+    this.token = token;
+    this.link = new Link(stage, service, name);
+    this.dnsmasqs = new Map(networks.map((network) => [network, new Dnsmasq(stage, name)]));
+    this.libvirt = new Libvirt(this);
+    this.replaceHardware();
+  }
+
+  get isOn(): boolean {
+    return !this.power.isKilled;
+  }
+
+  get isClone(): boolean {
+    return this.name !== this.host;
+  }
+
+  now(): number {
+    return START + Math.floor(this.stage.time.now) + this.skewMs;
+  }
+
+  replaceHardware(): void {
+    const hash = () => this.stage.between(2 ** 28, 2 ** 32 - 1).toString(16);
+    this.marks = [`dmi:${hash()}`, `mac:${hash()}`];
+  }
+
+  /** Starts whatever is not running. */
+  boot(): void {
+    if (this.isGone) return;
+    if (!this.isOn) this.power = newProcess();
+    this.libvirt.start();
+    this.startAgent();
+  }
+
+  startAgent(): void {
+    if (this.isOn) this.run ??= new AgentRun(this);
+  }
+
+  crashAgent(): void {
+    const { run } = this;
+    if (!run) return;
+    this.run = undefined;
+    run.process.isKilled = true;
+    this.link.closeFeeds();
+    for (const hangUp of [...run.hooks]) hangUp();
+  }
+
+  /** Call it while the agent is down. */
+  loseCache(): void {
+    this.cache = new Cache();
+  }
+
+  powerOff(): void {
+    this.power.isKilled = true;
+    this.crashAgent();
+    this.libvirt.losePower();
+  }
+}

@@ -1,0 +1,88 @@
+import { reducersWithStates } from '../../../../src/compose/reducers.ts';
+import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import { heldIn } from '../../../../src/service/core/held-addresses.ts';
+import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
+import type { Stage } from '../stage.ts';
+
+export interface Grant {
+  readonly ip: string;
+  readonly vmId: string;
+  readonly mac: string | undefined;
+  readonly host: string | undefined;
+  readonly migratingTo: string | undefined;
+}
+
+export interface Hold {
+  readonly ip: string;
+  readonly vmId: string;
+  readonly hosts: readonly string[];
+}
+
+/** The stored log, and the state that a strict replay of it leads to. The checks can read it while the service is down. */
+export class Ledger {
+  readonly log: DomainEvent[] = [];
+  readonly #stage: Stage;
+  readonly #pool = new AddressSpace();
+  readonly #states = reducersWithStates(this.#pool);
+  #grants: Map<string, Grant> | undefined;
+
+  constructor(stage: Stage, events: readonly DomainEvent[] = []) {
+    this.#stage = stage;
+    this.add(events);
+  }
+
+  /** The allocations, by address. */
+  get grants(): ReadonlyMap<string, Grant> {
+    this.#grants ??= new Map(
+      [...this.#pool.networks].flatMap((network) =>
+        [...network.allocations()].map(({ offset, vm_id, attributes: { mac, host, migrating_to } }) => {
+          const ip = network.ipAt(offset);
+          return [ip, { ip, vmId: vm_id, mac, host, migratingTo: migrating_to }] as const;
+        }),
+      ),
+    );
+    return this.#grants;
+  }
+
+  get holds(): Hold[] {
+    return [...this.#pool.networks]
+      .flatMap(heldIn)
+      .map(({ network, offset, owner, hosts }) => ({ ip: network.ipAt(offset), vmId: owner.vm_id, hosts }));
+  }
+
+  /** The hosts that have not registered their VMs since a restore. */
+  get awaited(): string[] {
+    const hosts = [...this.#states.hosts.all.values()];
+    return hosts.flatMap(({ report, death }) => (report.restored_at === undefined || death ? [] : [report.name]));
+  }
+
+  grantsOf(vmId: string): Grant[] {
+    return [...this.grants.values()].filter((grant) => grant.vmId === vmId);
+  }
+
+  add(events: readonly DomainEvent[]): void {
+    this.#grants = undefined;
+    for (const event of JSON.parse(JSON.stringify(events)) as DomainEvent[]) {
+      this.log.push(event);
+      const violation = this.#states.reducers.admit(event);
+      if (violation !== undefined)
+        this.#stage.fail('unreadable log', `${event.type} is refused: ${violation}`, event.ip ?? event.type);
+    }
+  }
+
+  /** Adds what a restore adds to a backup. @param at milliseconds since 1970 */
+  disarm(at: number): void {
+    this.add(this.#states.reducers.afterRestore(at));
+  }
+
+  /** Fails the seed unless the log leads to this state. */
+  compareWith(live: Reducers): void {
+    const [replayed, found] = [linesOf(this.#states.reducers), linesOf(live)];
+    const odd = replayed.find((line) => !found.includes(line)) ?? found.find((line) => !replayed.includes(line));
+    if (odd !== undefined) this.#stage.fail('state differs', `Only the log or only the live state has ${odd}`);
+  }
+}
+
+function linesOf(reducers: Reducers): string[] {
+  return [...reducers.snapshot().events].map((event) => JSON.stringify(reducers.afterReplay(event) ?? null));
+}

@@ -1,0 +1,154 @@
+import type { Fetch } from '../../../../src/client/client.ts';
+import { reducersWithStates } from '../../../../src/compose/reducers.ts';
+import { byToken } from '../../../../src/http/access.ts';
+import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import { Applier } from '../../../../src/service/core/applier.ts';
+import { Clock } from '../../../../src/service/core/clock.ts';
+import { Health } from '../../../../src/service/core/health.ts';
+import { useCases } from '../../../../src/service/use-cases.ts';
+import { MemoryStore } from '../../../../src/store/memory.ts';
+import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
+import { feedOf } from '../../../support/feed.ts';
+import { newProcess, type Process, type Stage, START } from '../stage.ts';
+import { Ledger } from './ledger.ts';
+import type { Routes } from './routes.ts';
+
+/** How long a commit takes; milliseconds. */
+const COMMIT_MS = 2;
+
+/** One run of the service, from its start to its crash. */
+export interface ServiceRun {
+  readonly process: Process;
+  /** Call it as that process. */
+  readonly fetch: Fetch;
+  readonly reducers: Reducers;
+  /** Each breaks an open connection. */
+  readonly connections: Set<() => void>;
+}
+
+/** The real service on a store in memory, whose log survives a crash. */
+export class Service {
+  ledger: Ledger;
+  run: ServiceRun | undefined;
+  /** How far its clock is ahead; milliseconds. */
+  skewMs = 0;
+  onCommit: () => void = () => undefined;
+  readonly #stage: Stage;
+  readonly #routes: Routes;
+  #requests = 0;
+  #compared = 0;
+
+  constructor(stage: Stage, routes: Routes) {
+    this.#stage = stage;
+    this.#routes = routes;
+    this.ledger = new Ledger(stage);
+  }
+
+  /** The IDs of holds are derived from those of requests, which would otherwise be random. */
+  nextRequestId(): string {
+    return `r${++this.#requests}`;
+  }
+
+  /** Does nothing if it runs. */
+  async start(): Promise<void> {
+    if (this.run) return;
+    const stage = this.#stage;
+    const process = { ...newProcess(), usesStreams: true };
+    const pool = new AddressSpace();
+    const states = reducersWithStates(pool);
+    const { reducers, tokens } = states;
+    for (const event of this.ledger.log) reducers.apply(event);
+    const store = new DurableStore(async (events) => {
+      await stage.wait(COMMIT_MS, process);
+      this.#store(events);
+    });
+    const [feed, applier] = [feedOf(store), new Applier(reducers)];
+    await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
+    const clock = new Clock(
+      () => this.#wallClock(),
+      () => stage.time.now,
+    );
+    clock.notBefore(pool.time);
+    const now = () => clock.now();
+    const ignore = () => undefined;
+    const error = (facts: { err?: Error }, message: string) => stage.fail('500', `${message}: ${facts.err?.stack}`);
+    const log = { debug: ignore, info: ignore, warn: ignore, error };
+    const random = () => stage.random.next();
+    const cases = useCases({
+      ...states,
+      pool,
+      store,
+      feed,
+      applier,
+      clock,
+      log,
+      random,
+      position: () => feed.position,
+    });
+    const health = new Health(store, now);
+    health.phase = 'ready';
+    const fetch = this.#routes.serve({ useCases: cases, health, log, identify: byToken({ tokens, now }) });
+    this.run = { process, fetch, reducers, connections: new Set() };
+  }
+
+  async crash(): Promise<void> {
+    // Nothing else happens between two whole milliseconds, so the time slicer, which all runs share, has no job of this one.
+    await this.#stage.wait(0.5);
+    const { run } = this;
+    this.run = undefined;
+    if (run) run.process.isKilled = true;
+    await this.#stage.wait(0.5);
+    for (const reset of [...(run?.connections ?? [])]) reset();
+  }
+
+  backUp(): DomainEvent[] {
+    return [...(this.run?.reducers.snapshot().events ?? [])];
+  }
+
+  /** Call it while the service is down. */
+  restore(backup: readonly DomainEvent[]): void {
+    this.ledger = new Ledger(this.#stage, backup);
+    this.ledger.disarm(this.#wallClock());
+    this.#compared = 0;
+    this.onCommit();
+  }
+
+  /** Call it from a timer, so that no commit is half applied. */
+  checkReplay(): void {
+    if (!this.run || this.#compared === this.ledger.log.length) return;
+    this.#compared = this.ledger.log.length;
+    this.ledger.compareWith(this.run.reducers);
+  }
+
+  #wallClock(): number {
+    return START + Math.floor(this.#stage.time.now) + this.skewMs;
+  }
+
+  #store(events: readonly DomainEvent[]): void {
+    this.ledger.add(events);
+    for (const event of events) this.#stage.note('detail', `  stored ${describe(event)}`);
+    this.onCommit();
+  }
+}
+
+class DurableStore extends MemoryStore {
+  readonly #write: (events: readonly DomainEvent[]) => Promise<void>;
+
+  constructor(write: (events: readonly DomainEvent[]) => Promise<void>) {
+    super();
+    this.#write = write;
+  }
+
+  override async commit(events: readonly DomainEvent[]): Promise<void> {
+    await this.#write(events);
+    await super.commit(events);
+  }
+}
+
+const SHOWN = ['name', 'ip', 'range', 'reservation', 'vm_id', 'host', 'migrating_to', 'reason', 'epoch', 'restored_at'];
+
+function describe(event: DomainEvent): string {
+  const fields = event as unknown as Record<string, unknown>;
+  const shown = SHOWN.flatMap((name) => (fields[name] === undefined ? [] : [`${name}=${String(fields[name])}`]));
+  return `${event.type} ${shown.join(' ')}`;
+}

@@ -1,0 +1,94 @@
+import { Client } from '../../../src/client/client.ts';
+import type { DomainEvent } from '../../../src/store/reducers.ts';
+import { Exceptions } from './exceptions.ts';
+import type { Guest } from './guest.ts';
+import { SERVER } from './host/agent-run.ts';
+import { Machine } from './host/machine.ts';
+import type { Domain } from './libvirt/domain.ts';
+import { drawProfile, type Profile } from './profile.ts';
+import { Link } from './service/link.ts';
+import type { Routes } from './service/routes.ts';
+import { Service } from './service/service.ts';
+import type { Stage } from './stage.ts';
+
+/** A domain and its machine. */
+export interface Spot {
+  readonly machine: Machine;
+  readonly domain: Domain;
+}
+
+/** Everything that exists in one seed. */
+export class Site {
+  readonly stage: Stage;
+  readonly profile: Profile;
+  readonly service: Service;
+  readonly exceptions: Exceptions;
+  readonly machines: Machine[] = [];
+  /** Every VM on every machine, whether libvirt has it there or not. */
+  readonly spots: Spot[] = [];
+  /** The users of addresses that have no agent, by address. */
+  readonly outsiders = new Map<string, string>();
+  /** The operator's client. */
+  admin: Client;
+  backup: readonly DomainEvent[] | undefined;
+  /** Whether the pool may have forgotten a hold, so that only a refusal can keep an image from resuming with a lost address. */
+  mayHaveLostHolds = false;
+  readonly #link: Link;
+
+  constructor(stage: Stage, routes: Routes) {
+    this.stage = stage;
+    this.profile = drawProfile(stage);
+    this.service = new Service(stage, routes);
+    this.exceptions = new Exceptions(this);
+    this.#link = new Link(stage, this.service, 'operator');
+    this.admin = this.#clientOf(undefined);
+  }
+
+  /** The running and paused guests. */
+  get guests(): (Spot & { readonly guest: Guest })[] {
+    const guests = [];
+    for (const { machine, domain } of this.spots)
+      if (domain.qemu?.guest) guests.push({ machine, domain, guest: domain.qemu.guest });
+    return guests;
+  }
+
+  nameOf(vmId: string): string {
+    return this.profile.vms.find(({ uuid }) => uuid === vmId)?.name ?? vmId;
+  }
+
+  /** Resolves when all hosts have registered. */
+  async open(): Promise<void> {
+    const { stage, service, profile } = this;
+    const { hosts, networks, vms, ttl, hasTokens } = profile;
+    await service.start();
+    if (hasTokens)
+      this.admin = this.#clientOf((await this.admin.tokens.create({ name: 'root', role: 'admin' })).secret);
+    for (const { name, prefix } of networks) {
+      const pools = ttl === undefined ? null : [{ name: 'leased', range: `${prefix}2-${prefix}14`, ttl }];
+      const settings = { strategy: 'lowest', sticky_seconds: 0, cooldown_seconds: 0, unique_mac: true } as const;
+      await this.admin.networks.add({ name, cidr: `${prefix}0/28`, gateway: `${prefix}1`, pools, ...settings });
+    }
+    for (const host of hosts) {
+      const token = hasTokens
+        ? await this.admin.tokens.create({ name: host, role: 'allocator', own: true })
+        : undefined;
+      this.add(host, host, token?.secret).boot();
+    }
+    for (const vm of vms)
+      if (!vm.isTransient) stage.random.pick(this.machines).libvirt.domainOf(vm).persistent = vm.nics;
+    await stage.until(() => this.machines.every(({ run }) => run?.routes), 10_000, 200);
+    this.backup = service.backUp();
+  }
+
+  add(host: string, name: string, token: string | undefined): Machine {
+    const { stage, service, profile } = this;
+    const machine = new Machine({ stage, service, networks: profile.networks, host, name, token });
+    this.machines.push(machine);
+    this.spots.push(...profile.vms.map((vm) => ({ machine, domain: machine.libvirt.domainOf(vm) })));
+    return machine;
+  }
+
+  #clientOf(token: string | undefined): Client {
+    return new Client({ server: SERVER, token, fetch: this.#link.fetchFor(undefined) });
+  }
+}

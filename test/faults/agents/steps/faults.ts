@@ -1,0 +1,175 @@
+// What goes wrong. Most faults end by themselves after a while.
+import type { Machine } from '../host/machine.ts';
+import type { Weather } from '../service/link.ts';
+import type { Site } from '../site.ts';
+import { call } from './operator.ts';
+import { type Action, type Step, step } from './step.ts';
+
+const machines = (test: (machine: Machine) => unknown) => (site: Site) => site.machines.filter(test);
+const on = machines(({ isOn }) => isOn);
+const originals = machines(({ isOn, isClone }) => isOn && !isClone);
+const service = (site: Site) => (site.service.run ? [site.service] : []);
+const hasClone = ({ host }: Machine, site: Site) => site.machines.some((each) => each.isClone && each.host === host);
+
+/** A fault that is repaired later, unless the healing comes first. */
+function outage({ stage }: Site, text: string, begin: () => unknown, repair: string, end: () => unknown): Action {
+  const run = async () => {
+    await begin();
+    const ms = stage.between(1, stage.random.pick([1000, 5000, 15_000, 40_000]));
+    stage.time.after(stage.repairs, ms, () => {
+      stage.note('fault', repair);
+      stage.spawn(Promise.resolve(end()));
+    });
+  };
+  return { text, run };
+}
+
+function weather(name: string, weight: number, kind: Weather): Step {
+  return step(
+    name,
+    weight,
+    machines(({ isOn, link }) => isOn && link.weather === 'fine'),
+    ({ link, name: text }, site) =>
+      outage(
+        site,
+        text,
+        () => (link.weather = kind),
+        `${text}: the network works again`,
+        () => (link.weather = 'fine'),
+      ),
+  );
+}
+
+function agentOutage(machine: Machine, site: Site, begin: () => unknown): Action {
+  return outage(site, machine.name, begin, `${machine.name}: the agent starts, if it is down`, () =>
+    machine.startAgent(),
+  );
+}
+
+function powerCut(machine: Machine, site: Site, whileOff?: () => void): Action {
+  const cut = () => {
+    site.exceptions.losesPower(machine);
+    machine.powerOff();
+    whileOff?.();
+  };
+  return outage(site, machine.name, cut, `${machine.name} boots`, () => machine.boot());
+}
+
+function loseCache(machine: Machine, site: Site): Action {
+  return agentOutage(machine, site, () => {
+    machine.crashAgent();
+    machine.loseCache();
+    site.exceptions.cacheLost(machine);
+  });
+}
+
+function unmount(machine: Machine, site: Site): Action {
+  const { libvirt, name } = machine;
+  const restartWith = (change: () => void) => () => {
+    libvirt.crash();
+    change();
+    site.stage.time.after(undefined, site.stage.between(1, 500), () => libvirt.start());
+  };
+  const hide = () => {
+    libvirt.unmount();
+    site.exceptions.unmounted(machine);
+  };
+  return outage(
+    site,
+    name,
+    restartWith(hide),
+    `${name}: libvirtd restarts with its definitions`,
+    restartWith(() => libvirt.mount()),
+  );
+}
+
+/** The copy has the name, the token, the cache, the files of dnsmasq, and the definitions. */
+function clone(original: Machine, site: Site): Action | undefined {
+  if (hasClone(original, site)) return undefined;
+  const run = () => {
+    const copy = site.add(original.host, `${original.name}-clone`, original.token);
+    copy.cache = original.cache.copy();
+    for (const [network, { entries }] of original.dnsmasqs) copy.dnsmasqs.get(network)!.entries = entries;
+    for (const { vm, persistent } of original.libvirt.domains.values())
+      copy.libvirt.domainOf(vm).persistent = persistent;
+    copy.boot();
+  };
+  return { text: original.name, run };
+}
+
+function declareDead(machine: Machine, site: Site): Action | undefined {
+  if (originals(site).length < 2 || hasClone(machine, site)) return undefined;
+  return call(machine.name, () => {
+    machine.powerOff();
+    machine.isGone = true;
+    return site.admin.hosts.declareDead(machine.host, { force: true });
+  });
+}
+
+function restore(site: Site): Action {
+  const begin = async () => {
+    await site.service.crash();
+    site.mayHaveLostHolds = true;
+    site.service.restore(site.backup!);
+    await site.service.start();
+  };
+  return { text: '', run: begin };
+}
+
+function moveClock(clock: { skewMs: number; name?: string }, { stage }: Site): Action {
+  const ms = stage.random.pick([-1, 1]) * stage.random.pick([5, 90, 7200, 200_000]) * 1000;
+  return { text: `of ${clock.name ?? 'the service'} by ${ms / 1000} s`, run: () => void (clock.skewMs += ms) };
+}
+
+export const FAULTS: readonly Step[] = [
+  weather('flaky network', 5, 'flaky'),
+  weather('partition that refuses', 3, 'refusing'),
+  weather('partition that is silent', 1.5, 'silent'),
+  step(
+    'deliver late requests',
+    2,
+    machines(({ link }) => link.hasStuck),
+    ({ link, name }) => ({ text: name, run: () => link.deliverStuck() }),
+  ),
+  step(
+    'crash the agent',
+    2.5,
+    machines(({ run }) => run),
+    (machine, site) => agentOutage(machine, site, () => machine.crashAgent()),
+  ),
+  step(
+    'crash the agent soon',
+    2,
+    machines(({ run }) => run),
+    (machine, site) => agentOutage(machine, site, () => (machine.run!.writesLeft = site.stage.between(1, 5))),
+  ),
+  step('crash libvirtd', 1.5, on, ({ libvirt, name }, site) =>
+    outage(
+      site,
+      name,
+      () => libvirt.crash(),
+      `${name}: libvirtd starts`,
+      () => libvirt.start(),
+    ),
+  ),
+  step('crash the service', 2, service, (chosen, site) =>
+    outage(
+      site,
+      '',
+      () => chosen.crash(),
+      'the service starts',
+      () => chosen.start(),
+    ),
+  ),
+  step('power cut', 1.5, on, (machine, site) => powerCut(machine, site)),
+  step('replace the hardware', 0.2, originals, (machine, site) =>
+    powerCut(machine, site, () => machine.replaceHardware()),
+  ),
+  step('lose the cache', 1.2, on, loseCache),
+  step('unmount the definitions', 1, on, unmount),
+  step('clone', 0.6, originals, clone),
+  step('declare dead', 0.3, originals, declareDead),
+  step('back up', 1.5, service, (chosen, site) => ({ text: '', run: () => void (site.backup = chosen.backUp()) })),
+  step('restore a backup', 1, service, (_, site) => restore(site)),
+  step('move the clock', 1.5, (site) => [...on(site), site.service], moveClock),
+];

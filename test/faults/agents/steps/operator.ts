@@ -1,0 +1,82 @@
+// What an operator does through the API.
+import { ApiError, Unreachable } from '../../../../src/client/client.ts';
+import type { Vm } from '../profile.ts';
+import type { Site } from '../site.ts';
+import { type Action, type Step, step } from './step.ts';
+
+/** An action whose outcome is the code of a refusal, if there is one. */
+export function call(text: string, send: () => Promise<unknown>): Action {
+  const run = () =>
+    send().then(
+      () => 'done',
+      (error: unknown) => {
+        if (error instanceof ApiError && error.status !== 400) return `${error.code}: ${error.message}`;
+        if (error instanceof Unreachable) return 'unreachable';
+        throw error;
+      },
+    );
+  return { text, run };
+}
+
+const vmsInPool = ({ profile, service }: Site) =>
+  service.run ? profile.vms.filter(({ uuid }) => service.ledger.grantsOf(uuid).length > 0) : [];
+const networks = ({ profile, service }: Site) => (service.run ? profile.networks : []);
+
+function nicsOf({ nics }: Vm) {
+  return nics.map(({ mac, network }, index) => ({ name: `eth${index}`, mac, networks: [network.name] }));
+}
+
+/** Releases the addresses of a VM, and declares it with others or with the same ones. */
+function readdress(vm: Vm, { stage, service, admin, profile }: Site): Action {
+  const current = service.ledger.grantsOf(vm.uuid)[0]?.host;
+  const host = stage.any([current, current, current, undefined, stage.random.pick(profile.hosts)]);
+  const isSame = stage.chance(0.25);
+  const nics = nicsOf(vm).map((nic, index) => ({
+    ...nic,
+    ips: isSame ? null : [`${vm.nics[index]!.network.prefix}${stage.between(2, 7) + 6 * index}`],
+  }));
+  const ips = isSame ? 'any address' : nics.map((nic) => nic.ips).join(' and ');
+  return call(`${vm.name} with ${ips} on ${host ?? 'no host'}`, async () => {
+    await admin.vms.delete(vm.uuid);
+    await stage.wait(stage.between(1, 1500));
+    await admin.vms.set(vm.uuid, { nics, ...(host !== undefined && { host }) });
+  });
+}
+
+function move(vm: Vm, { stage, admin, profile, exceptions }: Site): Action {
+  const host = stage.random.pick(profile.hosts);
+  return call(`${vm.name} to ${host}`, () => {
+    exceptions.movedByForce(vm);
+    return admin.vms.set(vm.uuid, { nics: nicsOf(vm), host, force: true });
+  });
+}
+
+/** Twice, with a list that has only the guests that run. */
+function reconcile(network: string, { guests, outsiders, admin }: Site): Action {
+  const live = ['nobody', ...guests.map(({ domain }) => domain.vm.uuid), ...outsiders.values()];
+  const request = { network, live, grace_seconds: 0, dry_run: false, force: true };
+  return call(network, () => admin.reconcile(request).then(() => admin.reconcile(request)));
+}
+
+function allocate(network: string, { stage, admin, outsiders }: Site): Action {
+  const vm_id = `outsider${stage.between(1, 3)}`;
+  return call(`${vm_id} in ${network}`, async () => {
+    const { ip } = await admin.allocations.create({ network, vm_id, nic: network });
+    stage.note('step', `${vm_id} gets ${ip}`);
+    outsiders.set(ip, vm_id);
+  });
+}
+
+export const OPERATOR: readonly Step[] = [
+  step('vm delete', 6, vmsInPool, ({ name, uuid }, { admin }) => call(name, () => admin.vms.delete(uuid))),
+  step('change addresses', 4, vmsInPool, readdress),
+  step('move by api', 1, vmsInPool, move),
+  step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
+  step('allocate', 7, networks, ({ name }, site) => allocate(name, site)),
+  step(
+    'release',
+    3,
+    ({ outsiders }) => [...outsiders.values()],
+    (id, { admin }) => call(id, () => admin.vms.delete(id)),
+  ),
+];
