@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseList } from '../../../src/agent/libvirt/domains.ts';
+import { parseList, parseSnapshots } from '../../../src/agent/libvirt/domains.ts';
 import { parseEvent } from '../../../src/agent/libvirt/events.ts';
 import { uuidOf } from './xml.ts';
 
@@ -21,11 +21,26 @@ describe('the output of virsh', () => {
     assert.throws(() => parseList(`${uuidOf(1)}\n`), /unexpected line/);
   });
 
+  it('lists snapshots with their time in any zone, and counts a line that is not understood as a snapshot', () => {
+    const output =
+      ' before upgrade   2026-01-02 03:04:05 +0000   running\n b   2026-01-02 04:04:05 +0100   paused\n odd\n';
+    const created = String(Date.UTC(2026, 0, 2, 3, 4, 5));
+    assert.deepEqual(parseSnapshots(output), [
+      { name: 'before upgrade', created },
+      { name: 'b', created },
+      { name: 'odd', created: '' },
+    ]);
+  });
+
   it('has events', () => {
     for (const [line, event] of [
-      ["event 'lifecycle' for domain 'a': Defined': Undefined Removed", { name: "a': Defined", kind: 'Undefined' }],
-      ["event 'lifecycle' for domain web: Defined Added", { name: 'web', kind: 'Defined' }],
-      ["event 'device-added' for domain 'web': net1", { name: 'web', kind: 'device-added' }],
+      [
+        "event 'lifecycle' for domain 'a': Defined': Undefined Removed",
+        { name: "a': Defined", kind: 'Undefined', detail: 'Removed' },
+      ],
+      ["event 'lifecycle' for domain web: Defined Added", { name: 'web', kind: 'Defined', detail: 'Added' }],
+      ["event 'lifecycle' for domain 'web': Stopped Migrated", { name: 'web', kind: 'Stopped', detail: 'Migrated' }],
+      ["event 'device-added' for domain 'web': net1", { name: 'web', kind: 'device-added', detail: '' }],
       ["event 'rtc-change' for domain 'web': 0", undefined],
     ] as const)
       assert.deepEqual(parseEvent(line), event);
