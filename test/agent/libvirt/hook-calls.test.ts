@@ -10,7 +10,7 @@ const DOMAIN = {
   interfaces: [{ mac: macOf(1), network: 'lan', bridge: undefined, ips: [] }],
 };
 
-describe('the hook calls of an incoming migration', () => {
+describe('the calls of a hook without tickets for an incoming migration', () => {
   for (const [pauseMs, expected] of [
     [29_000, ['receive', 'receive']],
     [30_000, ['receive', 'stopped', 'start']],

@@ -1,13 +1,14 @@
 // config/libvirt/hook.sh with real curl against the socket server.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
-import { serveSocket } from '../../../src/agent/hooks/socket.ts';
+import { type Handler, serveSocket } from '../../../src/agent/hooks/socket.ts';
+import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
 import { missingTools } from '../../support/programs/tools.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
@@ -15,10 +16,13 @@ const HOOK = fileURLToPath(new URL('../../../config/libvirt/hook.sh', import.met
 const on = (source: string, name = 'web') => domainXml(uuidOf(1), name, interfaceXml(macOf(1), source));
 const BOUND = on("network='lan'");
 const UNBOUND = on("network='lan2'");
+const OPERATIONS = ['prepare', 'restore', 'migrate', 'release', 'port-created', 'show', 'forget'];
+const SILENT = { code: 0, stdout: '', stderr: '' };
 
 describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, () => {
   let folder: string;
   let socket: string;
+  let state: string;
   let received: string[];
   let server: { close(): Promise<void> } | undefined;
 
@@ -33,18 +37,22 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   }
   const call = (operation: string, xml: string) => run(['web', operation, 'begin', '-'], xml);
 
-  async function serve(answer: () => string | Promise<string>): Promise<void> {
-    const handler = (body: string) => (received.push(body), answer());
-    const names = ['prepare', 'migrate', 'release', 'port-created', 'show'];
+  async function serve(answer: Handler, names = OPERATIONS): Promise<void> {
+    const handler: Handler = (body, version) => (received.push(body), answer(body, version));
     server = await serveSocket(socket, Object.fromEntries(names.map((name) => [`POST /libvirt/${name}`, handler])));
   }
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
     socket = join(folder, "it's.sock");
+    state = join(folder, "the agent's state");
+    mkdirSync(state);
     [received, server] = [[], undefined];
     const bindings = [{ libvirt_network: 'lan' }, { libvirt_network: "a&b's $(touch x) *" }, { bridge: 'br0' }];
-    writeFileSync(join(folder, 'hook.conf'), `${hookSettings({ socket, bindings })}IPPOOL_HOOK_WAIT=0\n`);
+    writeFileSync(
+      join(folder, 'hook.conf'),
+      `${hookSettings({ socket, bindings, state_dir: state })}IPPOOL_HOOK_WAIT=0\n`,
+    );
   });
   afterEach(async () => {
     await server?.close();
@@ -58,18 +66,31 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     assert.deepEqual(received, [xml]);
   });
 
-  it('prints nothing where libvirt would read a domain', async () => {
-    await serve(() => 'text');
-    for (const operation of ['migrate', 'restore'])
-      assert.deepEqual(await call(operation, BOUND), { code: 0, stdout: '', stderr: '' });
+  it('prints nothing of its own where libvirt would read a domain', async () => {
+    await serve(() => '');
+    for (const operation of ['migrate', 'restore']) assert.deepEqual(await call(operation, BOUND), SILENT);
+    assert.deepEqual(received, [BOUND, BOUND]);
+  });
+
+  it('states its version, and gives libvirt the domain with the ticket of a migration', async () => {
+    await serve((xml, version) => `${xml}<!-- ${version} -->`);
+    for (const xml of [BOUND, UNBOUND])
+      assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
+  });
+
+  it('lets a guest resume with an older agent, which does not know `restore`', async () => {
+    await serve(() => 'text', ['prepare']);
+    for (const xml of [BOUND, UNBOUND]) assert.deepEqual(await call('restore', xml), SILENT);
+    assert.equal((await call('migrate', BOUND)).code, 1);
   });
 
   it("fails with the agent's reason, even for a binding that its settings lack", async () => {
     await serve(() => {
       throw new Error('lan is full: 100%s');
     });
-    for (const xml of [BOUND, UNBOUND])
-      assert.deepEqual(await call('prepare', xml), { code: 1, stdout: '', stderr: 'ippool: lan is full: 100%s\n' });
+    for (const operation of ['prepare', 'restore'])
+      for (const xml of [BOUND, UNBOUND])
+        assert.deepEqual(await call(operation, xml), { code: 1, stdout: '', stderr: 'ippool: lan is full: 100%s\n' });
   });
 
   it('refuses bound domains while the agent is down', async () => {
@@ -78,6 +99,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['prepare', on("bridge='br0'")],
       ['prepare', on("network='a&amp;b&apos;s $(touch x) *'")],
       ['migrate', BOUND],
+      ['restore', BOUND],
       ['port-created', portXml(uuidOf(1), 'web', macOf(1), 'lan', 'virbr1')],
       ['port-created', portXml(uuidOf(1), 'web', macOf(1), 'forwarded', 'br0')],
     ] as const) {
@@ -92,19 +114,37 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       ['prepare', UNBOUND],
       ['prepare', on("bridge='br01'", 'lan')],
       ['migrate', UNBOUND],
+      ['restore', UNBOUND],
       ['port-created', portXml(uuidOf(1), 'lan', macOf(1), 'default', 'virbr0')],
-      ...['reconnect', 'restore', 'start', 'started', 'stopped', 'release', 'port-deleted'].map((each) => [
-        each,
-        BOUND,
-      ]),
+      ...['reconnect', 'start', 'started', 'stopped', 'release', 'port-deleted'].map((each) => [each, BOUND]),
     ])
-      assert.deepEqual(await call(operation!, xml!), { code: 0, stdout: '', stderr: '' }, `${operation} ${xml}`);
+      assert.deepEqual(await call(operation!, xml!), SILENT, `${operation} ${xml}`);
+  });
+
+  it('leaves a marker for a stop that the agent has missed or could not save, and for no other', async () => {
+    const missed = missedStopsIn(state);
+    const release = async (number: number) =>
+      assert.deepEqual(await call('release', domainXml(uuidOf(number), 'web')), SILENT);
+    await release(1);
+    await serve((xml) => (xml.includes(uuidOf(2)) ? Promise.reject(new Error('The disk is full')) : ''));
+    await release(2);
+    await release(3);
+    assert.deepEqual(missed.list(), [uuidOf(1), uuidOf(2)]);
+  });
+
+  it('leaves no marker for input without a UUID, or without a state folder', async () => {
+    for (const xml of ['', '<domain/>', domainXml('../web', 'web')])
+      assert.deepEqual(await call('release', xml), SILENT);
+    assert.equal(existsSync(join(state, 'stopped')), false);
+    rmSync(state, { recursive: true });
+    assert.deepEqual(await call('release', BOUND), SILENT);
+    assert.equal(existsSync(state), false);
   });
 
   it('lets an unbound domain start while the agent hangs', async () => {
     let resume = (text: string): unknown => text;
     await serve(() => new Promise((resolve) => (resume = resolve)));
-    assert.deepEqual(await call('prepare', UNBOUND), { code: 0, stdout: '', stderr: '' });
+    assert.deepEqual(await call('prepare', UNBOUND), SILENT);
     resume('');
   });
 
@@ -119,14 +159,15 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
 
   it('does nothing without settings', async () => {
     rmSync(join(folder, 'hook.conf'));
-    assert.deepEqual(await call('prepare', BOUND), { code: 0, stdout: '', stderr: '' });
+    assert.deepEqual(await call('prepare', BOUND), SILENT);
   });
 
   it('takes commands from people', async () => {
     await serve(() => 'text\n');
     assert.deepEqual(await run(['show', 'my vm']), { code: 0, stdout: 'text\n', stderr: '' });
-    assert.deepEqual(received, ['my vm\n']);
-    for (const args of [[], ['show'], ['start', 'web']]) assert.equal((await run(args)).code, 2);
+    assert.deepEqual(await run(['forget', uuidOf(1)]), { code: 0, stdout: 'text\n', stderr: '' });
+    assert.deepEqual(received, ['my vm\n', `${uuidOf(1)}\n`]);
+    for (const args of [[], ['show'], ['forget'], ['start', 'web']]) assert.equal((await run(args)).code, 2);
   });
 
   it('uses a socket that other users cannot open, and that a second agent leaves alone', async () => {
