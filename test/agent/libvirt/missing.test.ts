@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { KnownVm } from '../../../src/agent/agent.ts';
+import { Missing } from '../../../src/agent/libvirt/missing.ts';
+
+const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false }) as unknown as KnownVm;
+
+describe('a missing domain', () => {
+  it('is released after ten minutes without a break, unless it has an image or most are missing', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const missing = new Missing();
+    const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
+    missing.judge([plain, saved, flaky], 6);
+    t.mock.timers.tick(599_000);
+    assert.deepEqual(missing.judge([plain, saved], 6).due, []);
+    t.mock.timers.tick(1000);
+    const { due, kept } = missing.judge([plain, saved, flaky], 6);
+    assert.deepEqual(due, ['plain']);
+    assert.match(kept.map(({ remedy }) => remedy).join('\n'), /ippool forget saved\n.*ippool vm delete flaky$/);
+    assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
+  });
+});

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { newRecord, type VmRecord } from '../../src/agent/record.ts';
+import { Renewals } from '../../src/agent/renewals.ts';
+import { parseExpiries } from '../../src/dnsmasq/leases.ts';
+
+const OLD = { vrf: 'default', ip: '10.0.0.2', mac: 'a' };
+const recordOf = (...retired: object[]) =>
+  ({
+    ...newRecord('vm'),
+    state: 'running',
+    retired,
+    dhcp: ['a', 'b'].map((mac, index) => ({ vrf: 'default', ip: `10.0.1.${index}`, mac })),
+  }) as VmRecord;
+const leases = (...expiries: string[]) => new Map(expiries.map((expiry, index) => [`default 10.0.1.${index}`, expiry]));
+
+describe('a retired address', () => {
+  it('is given up only by a renewal on its NIC since the guest has started', () => {
+    const renewals = new Renewals();
+    const record = recordOf(OLD);
+    for (const each of [leases(), leases('1', '1'), leases(), leases('1', '2')])
+      assert.deepEqual(renewals.givenUp(record, each), []);
+    assert.deepEqual(renewals.givenUp(recordOf(OLD), leases('2')), [], 'after a revert');
+    assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
+  });
+
+  it('needs a renewal on every NIC if its MAC is unknown', () => {
+    const renewals = new Renewals();
+    const record = recordOf({ ...OLD, mac: undefined });
+    const counts = [leases('1', '1'), leases('2', '1'), leases('2', '2')].map(
+      (each) => renewals.givenUp(record, each).length,
+    );
+    assert.deepEqual(counts, [0, 0, 1]);
+  });
+
+  it('is judged by the lease files of dnsmasq and of libvirt', () => {
+    const json = '[{"ip-address":"10.0.1.0","mac-address":"52:54:00:00:00:01","expiry-time":17}]';
+    for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1'])
+      assert.deepEqual([...parseExpiries(text)], [['10.0.1.0', '17']]);
+  });
+});
