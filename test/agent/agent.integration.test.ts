@@ -39,7 +39,7 @@ describe('an agent', () => {
     assert.deepEqual([hv.lines('hosts'), await hv.boot(3)], [['10.9.0.2 my-vm-1'], '10.9.0.3']);
   });
 
-  it('never starts a VM from its cache with an address that expires or floats (rule 1)', async (t) => {
+  it('starts a VM from its cache with a lease, but never with an address that floats (rule 1)', async (t) => {
     const { admin, hv, serves } = await start(t);
     await admin.vms.set('vm1', { ttl: 3600, nics: [{ name: 'eth0', networks: ['lan'] }] });
     await admin.allocations.create({
@@ -55,7 +55,8 @@ describe('an agent', () => {
     await hv.agent.running('vm2');
     await hv.cutOff();
     assert.equal(hv.lines('dhcp').length, 2, 'running guests keep their leases');
-    for (const vm of [1, 2]) await assert.rejects(hv.boot(vm), { code: 'store_unavailable' });
+    assert.equal(await hv.boot(1), '10.9.0.2');
+    await assert.rejects(hv.boot(2), { code: 'store_unavailable' });
   });
 
   it('follows a rename, a floating address that moves, and the settings of a network', async (t) => {

@@ -40,7 +40,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     const { hv1 } = await start(t);
     await hv1.cutOff();
     await hv1.agent.stopped('vm1');
-    await hv1.agent.departed('vm1');
+    await hv1.agent.explain('vm1', 'migrated');
     await hv1.cutOff();
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
     await hv1.reconnect();

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { startLan } from './service.ts';
 import { eventually, Hypervisor, macOf } from './site.ts';
@@ -28,6 +30,12 @@ async function start(t: TestContext) {
   return { admin, stale, current, recovered, holder };
 }
 
+/** Makes a cache look as if `vm1` had last started under a release without epochs. */
+function forgetEpoch({ settings }: Hypervisor): void {
+  const path = join(settings.state_dir, 'vms', 'vm1.json');
+  writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/"epoch":\d+/g, '"epoch":0'));
+}
+
 describe('a VM that is newer than a restored backup, and that two hosts remember', () => {
   it('stays with the host that has registered it, and the host where it is stopped gives it up', async (t) => {
     const { stale, current, recovered, holder } = await start(t);
@@ -39,8 +47,21 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
   });
 
-  it('keeps its address on the later host if it runs there, and waits for an operator', async (t) => {
+  it('goes to the host with the later start, even if the other one has registered it first', async (t) => {
+    const { stale, current, recovered, holder } = await start(t);
+    await stale.start();
+    await recovered('stale');
+    await assert.rejects(stale.boot(2), { code: 'agents_pending' });
+    await current.start();
+    await recovered('current');
+    assert.deepEqual([await holder(), current.lines('dhcp'), current.agent.status().problems], ['current', SERVED, []]);
+    await eventually(() => assert.deepEqual(stale.lines('dhcp'), []));
+    await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
+  });
+
+  it('waits for an operator if its epochs are unknown, and keeps its address on the host where it runs', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
+    for (const hv of [stale, current]) forgetEpoch(hv);
     await stale.start();
     await recovered('stale');
     await current.start();

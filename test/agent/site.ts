@@ -1,11 +1,14 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, type LocalVm } from '../../src/agent/agent.ts';
 import { clientOf } from '../../src/agent/connect.ts';
-import { type AgentSettings, withDefaults } from '../../src/agent/settings.ts';
+import type { ImageName } from '../../src/agent/record.ts';
+import type { DhcpServer } from '../../src/agent/segment.ts';
+import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
+import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
@@ -22,17 +25,26 @@ export async function eventually(check: () => unknown): Promise<void> {
   }
 }
 
+/** Writes the real files, and does not mind that no dnsmasq reads them. A hook would otherwise refuse each start. */
+export async function withoutProcess({ dnsmasq: dir }: Binding): Promise<Dnsmasq> {
+  const dnsmasq = await Dnsmasq.open(dir);
+  const sync = dnsmasq.sync.bind(dnsmasq);
+  return Object.assign(dnsmasq, { sync: () => sync().then((problem) => (dnsmasq.isBehind ? problem : undefined)) });
+}
+
 /** A host whose agent runs in this process, without a dnsmasq: the tests read the files that one would serve. */
 export class Hypervisor {
   readonly settings: AgentSettings;
   readonly #token: string | undefined;
+  readonly #options: Omit<Access, 'token' | 'networks'>;
   #agent: Agent | undefined;
 
-  constructor(t: TestContext, host: string, server: string, { token, networks = ['lan'] }: Access = {}) {
+  constructor(t: TestContext, host: string, server: string, { token, networks = ['lan'], ...options }: Access = {}) {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-agent-'));
     const bindings = [{ bridge: 'br0', networks, dnsmasq: join(dir, 'dnsmasq') }];
     this.settings = withDefaults({ host, server, state_dir: join(dir, 'state'), bindings });
     this.#token = token;
+    this.#options = options;
     t.after(async () => {
       await this.stop();
       rmSync(dir, { recursive: true });
@@ -48,7 +60,14 @@ export class Hypervisor {
   async start(server = this.settings.server): Promise<this> {
     const settings = { ...this.settings, server };
     const log = { info: () => undefined, warn: () => undefined };
-    this.#agent = await Agent.open(settings, { client: clientOf(settings, this.#token), log, now: () => Date.now() });
+    const client = clientOf(settings, this.#token);
+    this.#agent = await Agent.open(settings, {
+      client,
+      log,
+      now: () => Date.now(),
+      hasHypervisor: false,
+      ...this.#options,
+    });
     return this;
   }
 
@@ -68,6 +87,16 @@ export class Hypervisor {
     this.#agent = undefined;
   }
 
+  /** Copies the state folder of a host with one binding, as if that had had the same dnsmasq folder as this host. */
+  copyState(from: string): void {
+    const { state_dir, bindings } = this.settings;
+    cpSync(from, state_dir, { recursive: true });
+    const path = join(state_dir, 'networks.json');
+    const saved = JSON.parse(readFileSync(path, 'utf8'));
+    saved.content.networks = { [bindings[0]?.dnsmasq ?? '']: Object.values(saved.content.networks)[0] };
+    writeFileSync(path, JSON.stringify(saved));
+  }
+
   /** The VM `vmN`, with one NIC. */
   vm(number: number, mac = number): LocalVm {
     const nics = this.settings.bindings.map((binding) => ({ mac: macOf(mac), binding }));
@@ -78,6 +107,13 @@ export class Hypervisor {
   async boot(number: number): Promise<string | undefined> {
     const { vm } = await this.agent.start(this.vm(number));
     return vm.nics[0]?.addresses[0]?.ip;
+  }
+
+  /** Does what the pass of a hypervisor's reconciler does last. @param images by VM; the other VMs have none */
+  async inspect(images: Record<string, ImageName[]> = {}): Promise<void> {
+    const inspection = this.agent.inspect();
+    for (const { id } of this.agent.list()) await inspection.images(id, images[id] ?? []);
+    inspection.complete();
   }
 
   /** The lines of one of the folders, sorted. */
@@ -91,4 +127,8 @@ export class Hypervisor {
 interface Access {
   readonly token?: string;
   readonly networks?: string[];
+  readonly machine?: string[];
+  /** Whether the agent waits for {@link Hypervisor.inspect}. */
+  readonly hasHypervisor?: boolean;
+  readonly dnsmasqOf?: (binding: Binding) => Promise<DhcpServer>;
 }

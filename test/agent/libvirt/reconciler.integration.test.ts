@@ -30,7 +30,8 @@ function libvirtWith(...running: ReturnType<typeof domainOf>[]): Domains {
   return {
     list: async () => new Map(running.map(({ uuid, name }) => [uuid, { name, isActive: true }])),
     definitions: async () => new Map(running.map((live) => [live.uuid, { live, persistent: live }])),
-    survivors: async () => new Map(),
+    endings: async () => new Map(),
+    snapshots: async (uuids) => new Map(uuids.map((uuid) => [uuid, []])),
     missing: async () => [],
     arrived: async () => new Set(),
   };
@@ -43,7 +44,12 @@ describe('reconciling with libvirt', () => {
   let agent: Agent;
   let hooks: HookCalls;
 
-  const pass = (domains: Domains) => new Reconciler(agent, hooks, domains).pass(() => true);
+  /** A pass after each known domain was seen stopping, so that a missing one counts as deleted. */
+  const pass = (domains: Domains, stopped = agent.list().map(({ id }) => id)) => {
+    const deletions = new Deletions(agent, hooks, domains);
+    for (const uuid of stopped) deletions.stopped(uuid);
+    return new Reconciler(agent, hooks, domains, deletions).pass(() => true);
+  };
   const macsOf = (number: number) =>
     client.vms.get(uuidOf(number)).then(
       ({ nics }) => nics.map(({ mac }) => mac),
@@ -58,7 +64,12 @@ describe('reconciling with libvirt', () => {
     });
     client = clientOf(settings);
     await client.networks.update('default', { unique_mac: true });
-    agent = await Agent.open(settings, { client, log: { info: ignore, warn: ignore }, now: Date.now });
+    agent = await Agent.open(settings, {
+      client,
+      log: { info: ignore, warn: ignore },
+      now: Date.now,
+      hasHypervisor: true,
+    });
     hooks = new HookCalls(agent);
   });
   after(async () => {
@@ -69,12 +80,27 @@ describe('reconciling with libvirt', () => {
 
   it('releases nothing after a failed query, and catches up later', async () => {
     await hooks.prepare(domainOf(1));
-    for (const query of ['list', 'definitions', 'survivors', 'arrived'])
+    for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived'])
       await assert.rejects(pass({ ...libvirtWith(), [query]: () => Promise.reject(new Error('down')) }), /down/);
     await pass({ ...libvirtWith(domainOf(1)), definitions: async () => new Map() });
     assert.deepEqual(await macsOf(1), [macOf(1)]);
     await pass(libvirtWith());
     assert.deepEqual(await macsOf(1), []);
+  });
+
+  it('keeps a domain that is missing although nobody saw it stop or being undefined', async () => {
+    await hooks.prepare(domainOf(11));
+    await pass(libvirtWith(), []);
+    assert.deepEqual(await macsOf(11), [macOf(11)]);
+  });
+
+  it('keeps an unplugged NIC while a snapshot with memory has it', async () => {
+    const snapshots = async () => new Map([[uuidOf(12), [{ name: 'before', created: '1' }]]]);
+    await hooks.prepare(domainOf(12, [12, 112]));
+    await pass({ ...libvirtWith(domainOf(12)), snapshots });
+    assert.deepEqual(await macsOf(12), [macOf(12), macOf(112)]);
+    await pass(libvirtWith(domainOf(12)));
+    assert.deepEqual(await macsOf(12), [macOf(12)]);
   });
 
   it('does not release a domain that starts after the list was made', async () => {
@@ -95,7 +121,7 @@ describe('reconciling with libvirt', () => {
     const restarted = Promise.resolve().then(restart);
     const missing = (uuids: readonly string[]) => restarted.then(() => [...uuids]);
     const deletions = new Deletions(agent, hooks, { ...libvirtWith(), missing });
-    deletions.check(uuidOf(9));
+    deletions.undefined(uuidOf(9));
     await restarted;
     await deletions.settled();
     assert.equal(agent.get(uuidOf(9))?.state, 'stopped');
@@ -142,6 +168,16 @@ describe('reconciling with libvirt', () => {
     assert.deepEqual(await placement(), ['hv2', 'hv1']);
     await pass({ ...libvirtWith(domainOf(7)), arrived: async (uuids) => new Set(uuids) });
     assert.deepEqual(await placement(), ['hv1', null]);
+  });
+
+  it('does not take a start for the migration that has just failed', async () => {
+    await client.vms.set(uuidOf(13), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(13) }] });
+    const first = await hooks.migrate(domainOf(13));
+    await assert.rejects(hooks.prepare(domainOf(13), { ticket: undefined }), /host hv2.*force/);
+    await hooks.migrate(domainOf(13));
+    await assert.rejects(hooks.prepare(domainOf(13), { ticket: first }), /host hv2.*force/);
+    await hooks.prepare(domainOf(13), { ticket: await hooks.migrate(domainOf(13)) });
+    assert.equal(agent.get(uuidOf(13))?.state, 'incoming');
   });
 
   it('forces only one start', async () => {
