@@ -1,0 +1,238 @@
+// Ways in which two guests of libvirt could get one address. The agents and the service are real; see stand-in.ts for libvirt.
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { startLan } from '../service.ts';
+import { eventually } from '../site.ts';
+import { LibvirtHost, xmlOf } from './stand-in.ts';
+import { macOf, uuidOf } from './xml.ts';
+
+const IP = '10.9.0.2';
+const GONE = { code: 'allocation_not_found' };
+
+/** Two hosts. `vm1` runs on the first one, at {@link IP}. */
+async function start(t: TestContext, xml = xmlOf(1)) {
+  const site = await startLan(t);
+  const { admin } = site;
+  const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
+  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  assert.equal(await hv1.start(1, xml), IP);
+  await hv1.reconciled();
+  /** Waits until the service knows what keeps each hold of hv1. */
+  const keptBy = (...expected: string[]) =>
+    eventually(async () => {
+      const { holds = [] } = await admin.hosts.get('hv1');
+      assert.deepEqual(
+        holds.map(({ kept_by, snapshot }) => (snapshot === null ? kept_by : `${kept_by} ${snapshot}`)),
+        expected,
+      );
+    });
+  const ipsOf = async (number: number) =>
+    (await admin.vms.get(uuidOf(number))).nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  /** Waits until the service lists missing VMs of hv1. */
+  const missingVms = async () => {
+    await eventually(async () => assert.notDeepEqual((await admin.hosts.get('hv1')).missing_vms, []));
+    return (await admin.hosts.get('hv1')).missing_vms ?? [];
+  };
+  return { ...site, hv1, hv2, keptBy, ipsOf, missingVms };
+}
+
+describe('a saved guest', () => {
+  it('resumes with its address although its VM was deleted in the pool', async (t) => {
+    const { admin, hv1, hv2, keptBy } = await start(t);
+    await hv1.managedSave(1);
+    await admin.vms.delete(uuidOf(1));
+    await keptBy('saved');
+    assert.equal(await hv2.start(2), '10.9.0.3');
+    assert.equal(await hv1.start(1), IP);
+    await keptBy();
+  });
+
+  it('resumes with its address although a list of the running VMs has released it', async (t) => {
+    const { admin, hv1, hv2, keptBy, ipsOf } = await start(t);
+    await hv1.managedSave(1);
+    for (let round = 0; round < 2; round++)
+      await admin.reconcile({ live: ['other'], grace_seconds: 0, dry_run: false, force: true });
+    await assert.rejects(ipsOf(1), GONE);
+    await keptBy('saved');
+    assert.equal(await hv2.start(2), '10.9.0.3');
+    assert.equal(await hv1.start(1), IP);
+  });
+
+  it('frees its address when the saved state is discarded', async (t) => {
+    const { admin, hv1, hv2, keptBy } = await start(t);
+    await hv1.managedSave(1);
+    await admin.vms.delete(uuidOf(1));
+    await keptBy('saved');
+    hv1.domain(1).state = 'saved'; // managedsave-remove sends no event, and leaves the reason
+    await hv1.startAgent();
+    await keptBy();
+    assert.equal(await hv2.start(2), IP);
+  });
+
+  it('is refused by `restore` if another VM has its address, unless it is forced', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.managedSave(1);
+    await hv1.reconciled();
+    await hv1.stopAgent();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete(uuidOf(1));
+    assert.equal(await hv2.start(2), IP);
+    await hv1.startAgent();
+    await assert.rejects(hv1.start(1), new RegExp(`would resume with ${IP}.*ippool force ${uuidOf(1)}`));
+    await hv1.hook('force', 'vm1\n');
+    assert.equal(await hv1.start(1), '10.9.0.3');
+  });
+});
+
+describe('a snapshot with memory', () => {
+  it('keeps the address of a NIC that was removed since, for a revert and until it is deleted', async (t) => {
+    const both = xmlOf(1, [1, 101]);
+    const { hv1, hv2, ipsOf } = await start(t, both);
+    const unplug = async () => {
+      hv1.domain(1).xml = xmlOf(1);
+      hv1.event(1, 'device-removed');
+      await hv1.reconciled();
+    };
+    hv1.domain(1).snapshots = [{ name: 'before', created: '1' }];
+    await unplug();
+    assert.equal(await hv2.start(2), '10.9.0.4');
+    await hv1.destroy(1);
+    await hv1.start(1, both);
+    assert.deepEqual(await ipsOf(1), [IP, '10.9.0.3']);
+    hv1.domain(1).snapshots = [];
+    await unplug();
+    assert.deepEqual(await ipsOf(1), [IP]);
+  });
+
+  it('is named as what keeps a hold', async (t) => {
+    const { admin, hv1, keptBy } = await start(t);
+    hv1.domain(1).snapshots = [{ name: 'before', created: '1' }];
+    await hv1.destroy(1);
+    await admin.vms.delete(uuidOf(1));
+    await keptBy('snapshot before');
+  });
+});
+
+describe('a domain that libvirt lacks', () => {
+  it('keeps its address if libvirtd has restarted without its file, until an operator forgets it', async (t) => {
+    const { hv1, hv2, ipsOf, keptBy, missingVms } = await start(t);
+    await hv1.start(2);
+    for (const number of [1, 2]) await hv1.destroy(number);
+    hv1.stopLibvirtd();
+    hv1.domains.clear();
+    hv1.startLibvirtd();
+    const missing = await missingVms();
+    assert.deepEqual(
+      missing.map(({ vm_id }) => vm_id),
+      [uuidOf(1), uuidOf(2)],
+    );
+    assert.match(missing[0]?.remedy ?? '', /most domains of its host are missing.*To release it, run/);
+    assert.deepEqual([await ipsOf(1), await ipsOf(2)], [[IP], ['10.9.0.3']]);
+
+    assert.match(await hv1.hook('forget', `${uuidOf(1)}\n`), /are released/);
+    await keptBy();
+    assert.deepEqual([await hv2.start(3), await ipsOf(2)], [IP, ['10.9.0.3']]);
+  });
+
+  it('cannot be forgotten while libvirt has it, or if the agent does not know it', async (t) => {
+    const { hv1, ipsOf } = await start(t);
+    await hv1.destroy(1);
+    await assert.rejects(hv1.hook('forget', 'vm1\n'), /libvirt still has the domain vm1/);
+    await assert.rejects(hv1.hook('forget', `${uuidOf(2)}\n`), /keeps nothing for/);
+    await assert.rejects(hv1.hook('forget', 'vm2\n'), /no domain named "vm2"/);
+    assert.deepEqual(await ipsOf(1), [IP]);
+  });
+
+  it('is released at once after an `Undefined` event, or the stop of a transient domain', async (t) => {
+    const { hv1, ipsOf, keptBy } = await start(t);
+    await hv1.start(2);
+    await hv1.destroy(1);
+    hv1.undefine(1);
+    await hv1.stop(2, 'Destroyed', undefined);
+    for (const number of [1, 2]) await eventually(() => assert.rejects(ipsOf(number), GONE));
+    await keptBy();
+  });
+
+  it('keeps its address if it was transient and has been saved to a file', async (t) => {
+    const { hv1, ipsOf, missingVms } = await start(t);
+    await hv1.stop(1, 'Saved', undefined);
+    assert.match((await missingVms())[0]?.remedy ?? '', new RegExp(`saved guest.*ippool forget ${uuidOf(1)}`));
+    assert.deepEqual(await ipsOf(1), [IP]);
+    await hv1.hook('restore', xmlOf(1));
+    assert.equal(await hv1.start(1), IP);
+  });
+});
+
+describe('an agent of libvirt', () => {
+  it('confirms no hold after it has lost its state, neither before it has asked libvirt nor for a running guest', async (t) => {
+    const { admin, hv1, hv2, keptBy } = await start(t);
+    await admin.vms.delete(uuidOf(1));
+    await hv1.stopAgent();
+    rmSync(hv1.hv.settings.state_dir, { recursive: true });
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    await keptBy('unchecked');
+    assert.equal(await hv2.start(2), '10.9.0.3');
+    hv1.startLibvirtd();
+    await hv1.reconciled();
+    assert.equal(await hv2.start(3), '10.9.0.4');
+    assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,${IP}`]);
+  });
+
+  it('frees nothing with a DELETE that arrives after the domain was defined and started again', async (t) => {
+    const { app, url, hv1, hv2, ipsOf } = await start(t);
+    const { handler } = app;
+    const delayed: IncomingMessage[] = [];
+    const proxy = t.mock.method(app, 'handler', (request, response) =>
+      request.method === 'DELETE' ? (delayed.push(request), response.destroy()) : handler(request, response),
+    );
+    await hv1.destroy(1);
+    hv1.undefine(1);
+    await eventually(() => assert.notEqual(delayed.length, 0));
+    assert.equal(await hv1.start(1), IP);
+    proxy.mock.restore();
+    for (const request of delayed) {
+      const response = await fetch(url + request.url, { method: 'DELETE', headers: request.headers });
+      assert.match(await response.text(), /"stale_request"/);
+    }
+    assert.deepEqual([await ipsOf(1), await hv2.start(2)], [[IP], '10.9.0.3']);
+  });
+
+  it('tells a migration from a start by the ticket in the XML', async (t) => {
+    const { admin, hv2 } = await start(t);
+    const failed = await hv2.hook('migrate', xmlOf(1));
+    await assert.rejects(hv2.start(1), /belong to host hv1/);
+    await assert.rejects(hv2.start(1, failed), /belong to host hv1/);
+    assert.equal(await hv2.start(1, await hv2.hook('migrate', xmlOf(1))), IP);
+    await eventually(async () => assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv2'));
+  });
+
+  it('starts a VM from its cache after a crash of the host, but not after a stop that it has missed', async (t) => {
+    const { hv1 } = await start(t);
+    await hv1.start(2);
+    await hv1.stopAgent();
+    for (const number of [1, 2]) hv1.domain(number).state = 'unknown';
+    const markers = join(hv1.hv.settings.state_dir, 'stopped');
+    mkdirSync(markers);
+    writeFileSync(join(markers, uuidOf(2)), '');
+    await hv1.startAgent('unreachable');
+    assert.equal(await hv1.start(1), IP);
+    await assert.rejects(hv1.start(2), { code: 'store_unavailable' });
+    assert.deepEqual(readdirSync(markers), []);
+    await hv1.startAgent();
+    assert.equal(await hv1.start(2), '10.9.0.3');
+  });
+
+  it('has the fields in its status that the first release had', async (t) => {
+    const { url, hv1 } = await start(t);
+    const { agent, libvirt } = await hv1.status();
+    const { dnsmasq } = hv1.hv.settings.bindings[0] ?? assert.fail();
+    const bindings = [{ dnsmasq, bridge: 'br0', networks: ['10.9.0.0/29'], problem: null }];
+    const released = { host: 'hv1', server: url, is_connected: true, problems: [], vms: 1, bindings };
+    assert.deepEqual(agent, { ...agent, ...released });
+    assert.deepEqual({ ...libvirt, passes: typeof libvirt.passes }, { watching: true, passes: 'number', error: null });
+  });
+});
