@@ -1,0 +1,215 @@
+// Ways in which two guests could get one address. The agents and the service are real; the tests play the hypervisor.
+import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { startLan } from './service.ts';
+import { eventually, Hypervisor, macOf } from './site.ts';
+
+const IP = '10.9.0.2';
+const SERVED = `${macOf(1)},id:*,${IP}`;
+const ETH0 = { name: 'eth0', networks: ['lan'], mac: macOf(1) };
+const SNAPSHOT = { kind: 'snapshot', name: 'before', created: '1' } as const;
+
+/** A host on which `vm1` runs, at {@link IP}. */
+async function start(t: TestContext, prepare?: (site: Awaited<ReturnType<typeof startLan>>) => Promise<unknown>) {
+  const site = await startLan(t);
+  const { admin } = site;
+  await prepare?.(site);
+  const tokens = { hv1: await site.tokenOf('hv1'), hv2: await site.tokenOf('hv2') };
+  const hostOf = (name: 'hv1' | 'hv2', machine = 'dmi:00000001') =>
+    new Hypervisor(t, name, site.url, { token: tokens[name], hasHypervisor: true, machine: [machine] });
+  const hv = await hostOf('hv1').start();
+  await hv.boot(1);
+  await hv.inspect();
+  /** Waits until the service knows what keeps each hold of a host. */
+  const keptBy = (expected: string[], host = 'hv1') =>
+    eventually(async () => {
+      const { holds = [] } = await admin.hosts.get(host);
+      assert.deepEqual(
+        holds.map(({ kept_by }) => kept_by),
+        expected,
+      );
+    });
+  const nextAddress = async () => (await admin.allocations.create({ network: 'lan' })).ip;
+  return { ...site, hv, hostOf, keptBy, nextAddress };
+}
+
+describe('the address of a guest that is not running', () => {
+  it('is held until the hypervisor has listed its images, and then for a saved guest, which gets it back', async (t) => {
+    const { admin, hv, keptBy, nextAddress } = await start(t);
+    await hv.agent.stopped('vm1');
+    await admin.vms.delete('vm1');
+    await keptBy(['unchecked']);
+    await hv.inspect({ vm1: [{ kind: 'saved' }] });
+    await keptBy(['saved']);
+    assert.notEqual(await nextAddress(), IP);
+    await hv.agent.start(hv.vm(1), { resumes: true });
+    assert.deepEqual(hv.lines('dhcp'), [SERVED]);
+    await keptBy([]);
+  });
+
+  it('is held for a snapshot, and for a guest that may have been reverted to it', async (t) => {
+    const { admin, hv, keptBy } = await start(t);
+    await hv.inspect({ vm1: [SNAPSHOT] });
+    await hv.agent.stopped('vm1');
+    await hv.inspect({ vm1: [SNAPSHOT] });
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', { host: 'hv1', nics: [{ ...ETH0, ips: ['10.9.0.5'] }] });
+    await keptBy(['snapshot']);
+    await hv.boot(1);
+    await hv.inspect();
+    await keptBy(['running']);
+    await hv.agent.stopped('vm1');
+    await hv.inspect();
+    await keptBy([]);
+  });
+
+  for (const [image, resumes] of [
+    [{ kind: 'saved' }, true],
+    [{ kind: 'saved' }, undefined],
+    [SNAPSHOT, false],
+  ] as const) {
+    it(`is not resumed from a ${image.kind} image after it has gone to another VM (resumes: ${resumes})`, async (t) => {
+      const { admin, hv, nextAddress } = await start(t);
+      await hv.agent.stopped('vm1');
+      await hv.inspect({ vm1: [image] });
+      await hv.stop();
+      await admin.hosts.declareDead('hv1', { force: true });
+      await admin.vms.delete('vm1');
+      assert.equal(await nextAddress(), IP);
+      await hv.start();
+      await assert.rejects(hv.agent.start(hv.vm(1), { resumes }), { code: 'address_mismatch', message: /10\.9\.0\.2/ });
+      assert.equal(hv.agent.get('vm1')?.state, 'stopped');
+      await hv.agent.start(hv.vm(1), { resumes, force: true });
+    });
+  }
+
+  it('is not resumed from a file that nobody knows', async (t) => {
+    const { admin, hv } = await start(t);
+    await assert.rejects(hv.agent.start(hv.vm(2), { resumes: true }), { code: 'address_mismatch' });
+    await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
+  });
+});
+
+describe('the address of a running guest', () => {
+  it('is held after its NIC has a new one, until the guest has renewed that lease', async (t) => {
+    const { admin, hv, keptBy } = await start(t);
+    const lease = (expiry: number) =>
+      writeFileSync(join(hv.settings.bindings[0]?.dnsmasq ?? '', 'leases'), `${expiry} ${macOf(1)} 10.9.0.5 * *\n`);
+    lease(1);
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', { host: 'hv1', nics: [{ ...ETH0, ips: ['10.9.0.5'] }] });
+    await keptBy(['running']);
+    let expiry = 1;
+    await eventually(() => {
+      lease(++expiry);
+      assert.equal(hv.agent.get('vm1')?.needsCheck, true);
+    });
+    await hv.inspect();
+    await keptBy([]);
+  });
+
+  it('follows it to the target of a migration', async (t) => {
+    const { admin, hv, hostOf, keptBy } = await start(t);
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', { host: 'hv1', nics: [{ ...ETH0, ips: ['10.9.0.5'] }] });
+    const target = await hostOf('hv2', 'dmi:00000002').start();
+    await target.agent.receive(target.vm(1));
+    await target.agent.running('vm1');
+    await target.inspect();
+    await hv.agent.stopped('vm1');
+    await hv.inspect();
+    await keptBy([]);
+    await keptBy(['running'], 'hv2');
+  });
+
+  it('is not confirmed by an agent that has lost its cache', async (t) => {
+    const { admin, hv, keptBy } = await start(t);
+    await admin.vms.delete('vm1');
+    await hv.stop();
+    rmSync(hv.settings.state_dir, { recursive: true });
+    await hv.start();
+    await keptBy(['unchecked']);
+    await hv.agent.running('vm1');
+    await hv.inspect();
+    await keptBy(['running']);
+  });
+
+  it('is held when its lease expires while the agent is down, and served while the service is', async (t) => {
+    const { app, admin, hv, keptBy } = await start(t);
+    await admin.vms.set('vm1', { ttl: 6, nics: [ETH0] });
+    await eventually(() => assert.deepEqual(hv.lines('dhcp'), [`${SERVED},2m`]));
+    await hv.stop();
+    app.pass(7000);
+    await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'vm2', ip: IP }), {
+      code: 'address_reserved',
+    });
+    const now = Date.now;
+    t.mock.method(Date, 'now', () => now() + 86_400_000);
+    await hv.cutOff();
+    assert.deepEqual(hv.lines('dhcp'), [`${SERVED},2m`]);
+    await hv.reconnect();
+    await hv.inspect();
+    await keptBy(['running']);
+  });
+
+  it('survives a release that arrives after the VM has started again', async (t) => {
+    const { admin, hv } = await start(t);
+    const { epoch } = await admin.hosts.getVm('hv1', 'vm1');
+    await hv.agent.stopped('vm1');
+    await hv.boot(1);
+    await assert.rejects(admin.hosts.releaseVm('hv1', 'vm1', undefined, { epoch }), { code: 'stale_request' });
+    assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+  });
+});
+
+describe('an agent that has not asked its hypervisor', () => {
+  it('releases nothing, not even what it has seen deleted before it restarted', async (t) => {
+    const { admin, hv } = await start(t);
+    await hv.cutOff();
+    await hv.agent.release('vm1');
+    await hv.reconnect();
+    assert.equal((await admin.vms.get('vm1')).host, 'hv1');
+    await hv.inspect();
+    await eventually(() => assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' }));
+  });
+});
+
+describe('a VM whose guest may have migrated away', () => {
+  it('starts from the cache only once its stop is explained', async (t) => {
+    const { hv } = await start(t);
+    await hv.cutOff();
+    await hv.agent.stopped('vm1', { mayHaveLeft: true });
+    await assert.rejects(hv.boot(1), { code: 'store_unavailable' });
+    await hv.agent.explain('vm1', 'ended');
+    assert.equal(await hv.boot(1), IP);
+  });
+});
+
+describe('a clone of a host', () => {
+  it('starts nothing, confirms nothing, and serves only its running guests, until it replaces the host', async (t) => {
+    const { admin, hv, hostOf, keptBy } = await start(t);
+    await hv.boot(2);
+    const clone = hostOf('hv1', 'dmi:00000002');
+    clone.copyState(hv.settings.state_dir);
+    await admin.vms.delete('vm1');
+    await clone.cutOff();
+    await clone.agent.stopped('vm1');
+    await assert.rejects(clone.boot(1), { code: 'store_unavailable' });
+    await clone.reconnect();
+    await clone.inspect();
+    await assert.rejects(clone.boot(1), { code: 'host_conflict' });
+    assert.deepEqual(clone.lines('dhcp'), [`${macOf(2)},id:*,10.9.0.3`]);
+    assert.match((await admin.hosts.get('hv1')).problems.join(), /host replace hv1/);
+    await keptBy(['running']);
+
+    await hv.agent.stopped('vm2');
+    await admin.hosts.replace('hv1', { force: true });
+    await eventually(() => clone.boot(3));
+    await assert.rejects(hv.boot(2), { code: 'host_conflict' });
+    await hv.cutOff();
+    await assert.rejects(hv.boot(2), { code: 'store_unavailable' });
+  });
+});
