@@ -1,11 +1,15 @@
 import { Mutex } from 'async-mutex';
+import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { ApiError } from '../../client/client.ts';
-import type { Agent, Inspection } from '../agent.ts';
+import type { Agent, Inspection, KnownVm } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasStaticAddress } from './cloud-init.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
 import { boundNics, HOOKSCRIPT, isBlank, uuidOf, type VmConfig } from './config.ts';
 import { type Guest, type HookCalls, twinError } from './hook-calls.ts';
+
+/** A script can destroy this many VMs between two passes, so their loss is no reason for suspicion, even on a small node. */
+const MAX_DESTROYED_TOGETHER = 2;
 
 /** What Proxmox has with one UUID. */
 interface Observed {
@@ -25,6 +29,8 @@ export class Reconciler {
   readonly #hooks: HookCalls;
   readonly #files: ProxmoxFiles;
   readonly #mutex = new Mutex();
+  /** The UUIDs of the VMs that keep their addresses although their files have vanished. */
+  #missing: ReadonlySet<string> = new Set();
 
   constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
     this.#agent = agent;
@@ -48,6 +54,7 @@ export class Reconciler {
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
         byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
 
+    this.#noteMissing((id) => byUuid.has(id) || running.some(({ uuid }) => uuid === id));
     const problems: string[] = [];
     for (const id of new Set([
       ...this.#agent.list().map((vm) => vm.id),
@@ -69,8 +76,21 @@ export class Reconciler {
         problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
       }
     }
-    inspection.complete();
+    inspection.complete([...this.#missing].map(missingVmOf));
     return problems;
+  }
+
+  /**
+   * If most VMs of this node vanish at once, /etc/pve has probably lost its database, and their disks still exist. Each of them keeps its
+   * addresses until its file returns or an operator deletes it in the pool.
+   */
+  #noteMissing(exists: (uuid: string) => boolean): void {
+    const isPlaced = ({ state, vm }: KnownVm) => state !== 'unknown' && state !== 'deleted' && vm.nics.length > 0;
+    const placed = this.#agent.list().filter(isPlaced);
+    const vanished = placed.map(({ id }) => id).filter((id) => !exists(id));
+    const added = vanished.filter((id) => !this.#missing.has(id)).length;
+    const isMost = added > MAX_DESTROYED_TOGETHER && vanished.length * 2 > placed.length;
+    this.#missing = new Set(vanished.filter((id) => isMost || this.#missing.has(id)));
   }
 
   *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
@@ -79,6 +99,7 @@ export class Reconciler {
     // A VM that Proxmox has never had may be waiting for its file.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
     yield () => this.#agent.stopped(id);
+    if (this.#missing.has(id)) return;
     const blank = cluster.vms.find(isBlank);
     if (blank)
       throw new Error(`Its addresses stay until VM ${blank.vmid}, which may be the same VM, is restored or destroyed`);
@@ -161,4 +182,9 @@ export class Reconciler {
     if (twin) throw twinError(guest, twin);
     this.#hooks.refuseForeignAddress(guest, vm);
   }
+}
+
+function missingVmOf(vm_id: string): MissingVm {
+  const remedy = `It is kept because most VMs of its node have vanished from /etc/pve at once. To release it, run ippool vm delete ${vm_id}`;
+  return { vm_id, remedy };
 }

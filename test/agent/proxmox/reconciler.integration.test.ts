@@ -5,7 +5,7 @@ import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { startLan } from '../service.ts';
-import { Hypervisor, macOf } from '../site.ts';
+import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
 const IP = '10.9.0.2';
@@ -26,7 +26,11 @@ async function start(t: TestContext) {
     unique_mac: true,
   });
   const nodeOf = async (name: string) => {
-    const host = new Hypervisor(t, name, url, { token: await tokenOf(name) });
+    const host = new Hypervisor(t, name, url, {
+      token: await tokenOf(name),
+      hasHypervisor: true,
+      dnsmasqOf: withoutProcess,
+    });
     const vlan = { bridge: 'br0.20', networks: ['vlan'], dnsmasq: `${host.settings.state_dir}-vlan` };
     Object.assign(host.settings, { bindings: [...host.settings.bindings, vlan] });
     const { agent } = await host.start();
@@ -39,7 +43,7 @@ async function start(t: TestContext) {
       const config = cluster.vms.find((vm) => vm.vmid === vmid) ?? assert.fail();
       return hooks.ipconfig(hooks.guestOf(config, cluster) ?? assert.fail(), cluster);
     };
-    return { root, ipconfig, pass: () => reconciler.pass() };
+    return { host, root, ipconfig, pass: () => reconciler.pass() };
   };
   const pve1 = await nodeOf('pve1');
   pve1.root.define(100, configOf());
@@ -49,8 +53,103 @@ async function start(t: TestContext) {
     const { nics } = await admin.vms.get(uuidOf(uuid));
     return nics.flatMap(({ mac, addresses }) => addresses.map(({ ip }) => `${mac} ${ip}`));
   };
-  return { pve1, nodeOf, addresses };
+  return { pve1, nodeOf, addresses, admin };
 }
+
+describe('a Proxmox VM with an image of its memory', () => {
+  for (const [by, snapshot, config] of [
+    ['saved', null, configOf({ more: 'lock: suspended\nvmstate: local:state\n' })],
+    ['snapshot', 'before', `${configOf()}\n[before]\n${configOf({ more: 'snaptime: 1\nvmstate: local:state\n' })}`],
+  ] as const) {
+    it(`keeps a released address held as "${by}", which a snapshot of the disks does not`, async (t) => {
+      const { pve1, admin } = await start(t);
+      pve1.root.define(100, config);
+      await pve1.pass();
+      await admin.vms.delete(uuidOf(1));
+      await eventually(async () => {
+        const [hold] = (await admin.hosts.get('pve1')).holds ?? [];
+        assert.deepEqual([hold?.ip, hold?.kept_by, hold?.snapshot], [IP, by, snapshot]);
+      });
+      pve1.root.define(100, `${configOf()}\n[disks]\n${configOf({ more: 'snaptime: 2\n' })}`);
+      await pve1.pass();
+      await eventually(async () => assert.equal((await admin.hosts.get('pve1')).held_addresses, 0));
+    });
+
+    it(`starts only with force after the address in its "${by}" image has gone to another VM`, async (t) => {
+      const { pve1, admin } = await start(t);
+      pve1.root.define(100, config);
+      await pve1.pass();
+      await pve1.host.stop();
+      await admin.hosts.declareDead('pve1', { force: true });
+      await admin.vms.delete(uuidOf(1));
+      await admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
+      const hooks = new HookCalls((await pve1.host.start()).agent, pve1.root.files);
+      const cluster = await pve1.root.files.cluster();
+      const guest = hooks.guestOf(cluster.vms[0] ?? assert.fail(), cluster) ?? assert.fail();
+      await assert.rejects(hooks.preStart(guest, cluster), /10\.9\.0\.2, which no longer belongs.* 100 force/);
+      hooks.force(guest);
+      assert.equal((await hooks.preStart(guest, cluster)).vm.nics[0]?.addresses[0]?.ip, '10.9.0.3');
+    });
+  }
+});
+
+describe('a Proxmox VM whose file has vanished', () => {
+  const GONE = { code: 'allocation_not_found' };
+
+  /** Adds stopped VMs, so that the VMs 100 to 103 have the UUIDs 1 to 4. */
+  async function startWithFour(t: TestContext) {
+    const site = await start(t);
+    for (const uuid of [2, 3, 4]) {
+      site.pve1.root.define(99 + uuid, configOf({ uuid, mac: uuid }));
+      await site.pve1.ipconfig(String(99 + uuid));
+    }
+    await site.pve1.pass();
+    return site;
+  }
+
+  it('is released only when /etc/pve can be read and the node has quorum', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.destroy(100);
+    pve1.root.remove('etc/pve/.version');
+    await assert.rejects(pve1.pass(), /Cannot read the VMs in \/etc\/pve/);
+    pve1.root.write('etc/pve/.version', '{"starttime": 2}');
+    pve1.root.setQuorum(false);
+    await assert.rejects(pve1.pass(), /no quorum/);
+    pve1.root.setQuorum(true);
+    assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`]);
+    await pve1.pass();
+    await assert.rejects(addresses(), GONE);
+  });
+
+  it('is released together with another one, even if they are the last', async (t) => {
+    const { pve1, addresses } = await startWithFour(t);
+    for (const uuids of [
+      [1, 2],
+      [3, 4],
+    ]) {
+      for (const uuid of uuids) pve1.root.destroy(99 + uuid);
+      await pve1.pass();
+      for (const uuid of uuids) await assert.rejects(addresses(uuid), GONE);
+    }
+  });
+
+  it('is kept and listed if most have vanished at once, until it returns or is deleted in the pool', async (t) => {
+    const { pve1, admin, addresses } = await startWithFour(t);
+    const lists = (...uuids: number[]) =>
+      eventually(async () => {
+        await pve1.pass();
+        const { missing_vms = [], held_addresses } = await admin.hosts.get('pve1');
+        const commands = missing_vms.map(({ remedy }) => /run (.*)/.exec(remedy)?.[1]);
+        assert.deepEqual([commands, held_addresses], [uuids.map((uuid) => `ippool vm delete ${uuidOf(uuid)}`), 0]);
+      });
+    for (const vmid of [100, 101, 102]) pve1.root.destroy(vmid);
+    await lists(1, 2, 3);
+    pve1.root.define(100, configOf());
+    await admin.vms.delete(uuidOf(2));
+    await lists(3);
+    assert.deepEqual([await addresses(1), await addresses(3)], [[`${macOf(1)} ${IP}`], [`${macOf(3)} 10.9.0.4`]]);
+  });
+});
 
 describe('a Proxmox VM whose file is blank', () => {
   for (const [cause, text] of [

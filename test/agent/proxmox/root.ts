@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -11,7 +11,7 @@ export class Root {
   readonly files: ProxmoxFiles;
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-proxmox-'));
   readonly #node: string;
-  readonly #ids: Record<number, object> = { 200: { node: 'pve1', type: 'lxc', version: 0 } };
+  readonly #ids: Record<number, object | undefined> = { 200: { node: 'pve1', type: 'lxc', version: 0 } };
   #version = 0;
 
   constructor(t: TestContext, node = 'pve1') {
@@ -39,8 +39,17 @@ export class Root {
 
   define(vmid: number, text: string, node = this.#node): void {
     this.write(`etc/pve/nodes/${node}/qemu-server/${vmid}.conf`, text);
-    this.#ids[vmid] = { node, type: 'qemu', version: ++this.#version };
-    this.write('etc/pve/.vmlist', JSON.stringify({ version: this.#version, ids: this.#ids }));
+    this.#list(vmid, { node, type: 'qemu', version: this.#version + 1 });
+  }
+
+  destroy(vmid: number): void {
+    this.remove(`etc/pve/nodes/${this.#node}/qemu-server/${vmid}.conf`);
+    this.#list(vmid, undefined);
+  }
+
+  /** Without quorum, pmxcfs shows its folders as read-only. */
+  setQuorum(isQuorate: boolean): void {
+    chmodSync(join(this.#folder, 'etc/pve/nodes'), isQuorate ? 0o755 : 0o555);
   }
 
   /** @param smbios as QEMU gets it */
@@ -51,5 +60,10 @@ export class Root {
 
   stop(vmid: number): void {
     this.remove(`run/qemu-server/${vmid}.pid`);
+  }
+
+  #list(vmid: number, entry: object | undefined): void {
+    this.#ids[vmid] = entry;
+    this.write('etc/pve/.vmlist', JSON.stringify({ version: ++this.#version, ids: this.#ids }));
   }
 }
