@@ -6,10 +6,9 @@ import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../host/folder.ts';
-import { isGuarded, type VmRecord } from './record.ts';
+import type { VmRecord } from './record.ts';
+import { formatFile, parseFile, READERS } from './state-files.ts';
 
-/** 1: the first. 2: records know the memory of guests and the epoch; the folder knows its machine. */
-const VERSION = 2;
 /** A file name has at most 255 bytes. */
 const MAX_STEM = 255 - '.json.tmp'.length;
 
@@ -61,15 +60,15 @@ export class StateFolder {
 
   readVms(): VmRecord[] {
     const names = readdirSync(join(this.#dir, 'vms')).filter((name) => name.endsWith('.json'));
-    return names.flatMap((name) => (this.#read(join('vms', name), fromVersion1) as VmRecord | undefined) ?? []);
+    return names.flatMap((name) => (this.#read(join('vms', name), 'vm') as VmRecord | undefined) ?? []);
   }
 
   readNetworks(): SavedNetworks | undefined {
-    return this.#read('networks.json') as SavedNetworks | undefined;
+    return this.#read('networks.json', 'networks') as SavedNetworks | undefined;
   }
 
   readOwner(): Owner | undefined {
-    return this.#read('machine.json') as Owner | undefined;
+    return this.#read('machine.json', 'owner') as Owner | undefined;
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
@@ -91,17 +90,16 @@ export class StateFolder {
     closeSync(this.#lock);
   }
 
-  /** A damaged file is skipped, because the service has its content, too. */
-  #read(name: string, convert = (content: unknown): unknown => content): unknown {
+  /** A damaged file counts as lost: the agent gets its content from the service and the hypervisor again. */
+  #read(name: string, kind: keyof typeof READERS): unknown {
     const path = join(this.#dir, name);
     try {
-      const { version, content } = JSON.parse(readFileSync(path, 'utf8')) as { version: unknown; content: unknown };
-      if (version === 1) return convert(content);
-      if (version !== VERSION) throw new Error(`its version is neither 1 nor ${VERSION}`);
-      return content;
+      return parseFile(readFileSync(path, 'utf8'), READERS[kind]);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-        this.#log.warn(`Ignoring ${path}: ${(error as Error).message}`);
+        this.#log.warn(
+          `Ignoring ${path}: ${(error as Error).message}. The agent restores its content when it reaches the service`,
+        );
       return undefined;
     }
   }
@@ -110,7 +108,7 @@ export class StateFolder {
     const path = join(this.#dir, name);
     try {
       if (content) {
-        await writeDurably(`${path}.tmp`, JSON.stringify({ version: VERSION, content }));
+        await writeDurably(`${path}.tmp`, formatFile(content));
         await rename(`${path}.tmp`, path);
       } else await rm(path, { force: true });
       await syncFolder(dirname(path));
@@ -118,15 +116,6 @@ export class StateFolder {
       throw new PoolError('data_io', unwritable(this.#dir, cause), {}, cause);
     }
   }
-}
-
-/** The first version ignored saved guests and snapshots, so any of a VM's addresses may be in one. */
-function fromVersion1(content: unknown): VmRecord {
-  const record = content as Omit<VmRecord, 'epoch' | 'unchecked' | 'images'>;
-  const served = record.dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
-  const retired = record.retired.map(({ vrf, ip }) => ({ vrf, ip }));
-  const held = record.view.held.map(({ vrf, ip }) => ({ vrf, ip }));
-  return { ...record, epoch: 0, retired, unchecked: [...held, ...served], images: [] };
 }
 
 /** The name of a VM's file, without the extension. No encoded ID contains a plus sign. */

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { newRecord } from '../../src/agent/record.ts';
 import { StateFolder } from '../../src/agent/state-folder.ts';
 
-const log = { info: () => undefined, warn: (text: string) => assert.fail(text) };
+const log = { info: () => undefined, warn: (text: string): void => assert.fail(text) };
 
-async function open(t: TestContext) {
+async function open(t: TestContext, warn = log.warn) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-state-'));
-  const folder = await StateFolder.open(dir, log);
+  const folder = await StateFolder.open(dir, { ...log, warn });
   t.after(() => {
     folder.close();
     rmSync(dir, { recursive: true });
@@ -27,6 +27,29 @@ describe('StateFolder', () => {
     assert.deepEqual(saved().sort(), ids);
     for (const id of ids.slice(1)) await folder.writeVm(id, undefined);
     assert.deepEqual(saved(), ids.slice(0, 1));
+  });
+
+  it('skips and names each damaged file, and reads the others', async (t) => {
+    const warnings: string[] = [];
+    const { dir, folder } = await open(t, (text) => void warnings.push(text));
+    await folder.writeVm('whole', newRecord('whole'));
+    const fileOf = (content: unknown, version = 2) => JSON.stringify({ version, content });
+    const damaged = [
+      ['machine.json', fileOf({ isRefused: false }), /a field is missing/],
+      ['networks.json', fileOf({ networks: {}, names: [1] }), /invalid value/],
+      ['vms/empty.json', '', /JSON/],
+      ['vms/null.json', 'null', /invalid value/],
+      ['vms/later.json', fileOf(newRecord('later'), 3), /its version is neither 1 nor 2/],
+      ['vms/state.json', fileOf({ ...newRecord('state'), state: 'RUNNING' }, 1), /invalid value/],
+      ['vms/images.json', fileOf({ ...newRecord('images'), images: undefined }), /a field is missing/],
+    ] as const;
+    for (const [name, text] of damaged) writeFileSync(join(dir, name), text);
+    assert.deepEqual(
+      [folder.readOwner(), folder.readNetworks(), folder.readVms()],
+      [undefined, undefined, [newRecord('whole')]],
+    );
+    for (const [name, , reason] of damaged)
+      assert.match(warnings.find((text) => text.includes(join(dir, name))) ?? name, reason);
   });
 
   it('refuses a folder that another agent uses, or that cannot be created', async (t) => {

@@ -1,0 +1,73 @@
+// The content of the files in the state folder, by version of the format.
+import * as Type from 'typebox';
+import { Check } from 'typebox/schema';
+import { isGuarded, type VmRecord } from './record.ts';
+
+/** 1: the first. 2: records know the memory of guests and the epoch; the folder knows its machine. */
+const VERSION = 2;
+
+/** Checks the content of a file, and converts it to the current version. */
+type Reader = (content: unknown, version: 1 | typeof VERSION) => unknown;
+
+// Of what the service has sent, these schemas check only the outline, so that the answers of any release stay readable.
+const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
+const Places = Type.Array(Type.Object(PLACE));
+const Entries = Type.Array(Type.Object({ ...PLACE, mac: Type.String() }));
+
+const Record1 = Type.Object({
+  id: Type.String(),
+  state: Type.Enum(['unknown', 'incoming', 'running', 'stopped', 'deleted']),
+  view: Type.Object({
+    vm: Type.Object({ nics: Type.Array(Type.Object({ addresses: Places })) }),
+    dhcp: Entries,
+    held: Places,
+  }),
+  dhcp: Entries,
+  retired: Places,
+  news: Type.Object({ removedMacs: Type.Optional(Type.Array(Type.String())) }),
+});
+
+const Record2 = Type.Object({
+  ...Record1.properties,
+  epoch: Type.Integer(),
+  unchecked: Places,
+  images: Type.Array(Type.Object({ kind: Type.Enum(['saved', 'file', 'snapshot']), addresses: Places })),
+});
+
+const Networks = Type.Object({
+  networks: Type.Record(Type.String(), Type.Array(Type.Object({ cidr: Type.String() }))),
+  names: Type.Array(Type.Tuple([Type.String(), Type.String()])),
+});
+
+const Owner = Type.Object({ machine: Type.Array(Type.String()), isRefused: Type.Boolean() });
+
+export const READERS = {
+  vm: (content, version) => (version === 1 ? fromVersion1(checked(Record1, content)) : checked(Record2, content)),
+  networks: (content) => checked(Networks, content),
+  owner: (content) => checked(Owner, content),
+} as const satisfies Record<string, Reader>;
+
+export function formatFile(content: object): string {
+  return JSON.stringify({ version: VERSION, content });
+}
+
+/** @throws Error with the reason why the file is not usable */
+export function parseFile(text: string, reader: Reader): unknown {
+  const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
+  if (version !== 1 && version !== VERSION) throw new Error(`its version is neither 1 nor ${VERSION}`);
+  return reader(content, version);
+}
+
+function checked(schema: Type.TSchema, content: unknown): unknown {
+  if (!Check(schema, content)) throw new Error('a field is missing or has an invalid value');
+  return content;
+}
+
+/** The first version ignored saved guests and snapshots, so any of a VM's addresses may be in one. */
+function fromVersion1(content: unknown): VmRecord {
+  const record = content as Omit<VmRecord, 'epoch' | 'unchecked' | 'images'>;
+  const served = record.dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
+  const retired = record.retired.map(({ vrf, ip }) => ({ vrf, ip }));
+  const held = record.view.held.map(({ vrf, ip }) => ({ vrf, ip }));
+  return { ...record, epoch: 0, retired, unchecked: [...held, ...served], images: [] };
+}
