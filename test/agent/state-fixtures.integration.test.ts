@@ -1,0 +1,104 @@
+/*
+ * Each folder fixture-vN is a state folder that an agent wrote in version N of the format; the release 568267cc wrote version 1.
+ * Never rewrite one. In each, vm1 is running, vm2 is stopped, and vm3 is running and has been moved from 10.9.0.4 to 10.9.0.6.
+ * Version 2 also has vm4, which is saved and has a snapshot.
+ */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { keptHolds } from '../../src/agent/memory.ts';
+import { StateFolder } from '../../src/agent/state-folder.ts';
+import { uuidOf } from './libvirt/xml.ts';
+import { Hypervisor, macOf } from './site.ts';
+
+const MACHINE = 'dmi:0123456789abcdef';
+const COMMON = [
+  ['running', '10.9.0.2'],
+  ['stopped', '10.9.0.3'],
+  ['running', '10.9.0.6'],
+] as const;
+const FIXTURES = [
+  { version: 1, vms: COMMON },
+  { version: 2, vms: [...COMMON, ['stopped', '10.9.0.5']] },
+] as const;
+
+/** An agent on a copy of a fixture. Its service is unreachable. */
+async function open(t: TestContext, version: number, machine = MACHINE): Promise<Hypervisor> {
+  const hv = new Hypervisor(t, 'hv1', 'http://127.0.0.1', { hasHypervisor: true, machine: [machine] });
+  hv.copyState(fileURLToPath(new URL(`fixture-v${version}`, import.meta.url)));
+  await hv.cutOff();
+  return hv;
+}
+
+const start = (hv: Hypervisor, number: number, resumes = false) =>
+  hv.agent.start({ ...hv.vm(number), id: uuidOf(number), hostname: `vm${number}` }, { resumes });
+
+/** Stops the agent, and reads what keeps the hold of vm3's former address. */
+async function keepersOfRetired(hv: Hypervisor): Promise<string[]> {
+  await hv.stop();
+  const folder = await StateFolder.open(hv.settings.state_dir, { info: assert.fail, warn: assert.fail });
+  try {
+    return folder
+      .readVms()
+      .flatMap(keptHolds)
+      .map(({ by }) => by);
+  } finally {
+    folder.close();
+  }
+}
+
+for (const { version, vms } of FIXTURES) {
+  describe(`a state folder of version ${version}, while the service is down`, () => {
+    it('opens with all its VMs, networks, and names', async (t) => {
+      const hv = await open(t, version);
+      assert.deepEqual(
+        hv.agent.list().map(({ id, state }) => [id, state]),
+        vms.map(([state], index) => [uuidOf(index + 1), state]),
+      );
+      assert.deepEqual(
+        hv.lines('dhcp'),
+        vms.map(([, ip], index) => `${macOf(index + 1)},id:*,${ip}`),
+      );
+      assert.deepEqual(hv.lines('hosts'), vms.map(([, ip], index) => `${ip} vm${index + 1}`).sort());
+      assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/29']);
+    });
+
+    it('starts each of its VMs, also after it has been written again', async (t) => {
+      const hv = await open(t, version);
+      for (let round = 1; round <= 2; round++) {
+        for (const [index, [, ip]] of vms.entries()) {
+          const { vm, isCached } = await start(hv, index + 1);
+          assert.deepEqual([vm.nics[0]?.addresses[0]?.ip, isCached], [ip, true]);
+        }
+        await hv.cutOff();
+      }
+    });
+
+    it('keeps the hold of a retired address until the guest has stopped without an image', async (t) => {
+      const hv = await open(t, version);
+      await hv.inspect();
+      assert.deepEqual(await keepersOfRetired(hv), ['running']);
+      await hv.cutOff();
+      await hv.agent.stopped(uuidOf(3));
+      await hv.inspect();
+      assert.deepEqual(await keepersOfRetired(hv), []);
+    });
+  });
+}
+
+describe('a saved guest in a state folder', () => {
+  it('resumes from version 1, which does not know that it is saved', async (t) => {
+    const hv = await open(t, 1);
+    await hv.inspect({ [uuidOf(2)]: [{ kind: 'saved' }] });
+    assert.equal(hv.agent.get(uuidOf(2))?.images[0]?.addresses[0]?.ip, '10.9.0.3');
+    assert.equal((await start(hv, 2, true)).isCached, true);
+  });
+
+  it('resumes from version 2, but only on the machine that wrote the folder', async (t) => {
+    const hv = await open(t, 2);
+    const images = hv.agent.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
+    assert.deepEqual(images, ['saved 10.9.0.5', 'snapshot 10.9.0.5']);
+    assert.equal((await start(hv, 4, true)).isCached, true);
+    await assert.rejects(start(await open(t, 2, 'dmi:fedcba9876543210'), 4, true), { code: 'store_unavailable' });
+  });
+});
