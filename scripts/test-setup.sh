@@ -29,6 +29,7 @@ short_form() {
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
+  cached qemu-utils unpack qemu-utils
   cached guest-kernel unpack_kernel
   cached chroot-virtinst make_chroot virtinst
   cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
@@ -54,6 +55,7 @@ full_form() {
   for version in 13.23 14.23 16.14 17.10 18.6; do
     cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
   done
+  cached release-568267cc build_release 568267cc
   has /usr/lib/cni/host-local || cached cni unpack containernetworking-plugins
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
@@ -162,6 +164,14 @@ from_npm() {
   mkdir "$1"
   cp "$2/package.json" "$2/package-lock.json" "$1"
   (cd "$1" && npm ci --prefix . --ignore-scripts --no-audit --no-fund)
+}
+
+# Builds an earlier release of ippool from the history of this checkout.
+build_release() {
+  git cat-file -e "$2" || fail "commit $2 is missing from this checkout. Get the whole history with: git fetch --unshallow"
+  mkdir "$1"
+  git archive "$2" | tar -x -C "$1" --exclude=test --exclude=docs
+  node "$1/scripts/setup.mjs"
 }
 
 case "$*" in

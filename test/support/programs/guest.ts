@@ -23,8 +23,8 @@ udhcpc -f -T 20 -i eth0 -s /configure > /dhcp.log 2>&1
 const CONFIGURE = `#!/bin/sh
 echo "event $1 ip=$ip server=$serverid router=$router dns=$dns domain=$domain"
 case $1 in
-  deconfig) ip address flush dev eth0 ;;
-  bound) ip address add $ip/$mask dev eth0 ;;
+  deconfig) ip address flush dev $interface ;;
+  bound) ip address add $ip/$mask dev $interface ;;
 esac
 `;
 const COMMAND = '#!/bin/sh\nread -r line\neval "$line"\n';

@@ -10,7 +10,8 @@ import { Machine, missingMachine, quoted } from './machine.ts';
 import { missingProgram } from './tools.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const PACKAGE = '/usr/local/lib/node_modules/ippool';
+/** Where a host has this checkout. */
+export const PACKAGE = '/usr/local/lib/node_modules/ippool';
 const GUEST = '/var/lib/guest';
 /** The programs that are laid over those of this machine. */
 const CHROOTS = ['chroot-libvirt', 'chroot-virtinst'];
@@ -19,7 +20,7 @@ const CHROOTS = ['chroot-libvirt', 'chroot-virtinst'];
 export function missingHypervisor(): string | false {
   return (
     missingMachine({ busybox: 'busybox-static', jq: 'jq', mount: 'mount', 'systemd-analyze': 'systemd' }) ||
-    missingProgram(() => [...CHROOTS, 'guest-kernel'].map(cached))
+    missingProgram(() => [...CHROOTS, 'qemu-utils', 'guest-kernel'].map(cached))
   );
 }
 
@@ -28,6 +29,8 @@ interface Domain {
   /** The XML of its NICs; see {@link nicXml}. */
   readonly nics: string;
   readonly uuid?: string;
+  /** The path of a qcow2 image, in which libvirt can keep snapshots. */
+  readonly image?: string;
 }
 
 /**
@@ -94,6 +97,11 @@ export class Hypervisor {
     assert.fail(`${lines}\n${stdout}${stderr}\n${logs.stdout}`);
   }
 
+  /** Makes `ippool` run the built checkout in a folder. Running processes stay as they are. */
+  async install(folder = PACKAGE): Promise<void> {
+    await this.run(linkTo(folder));
+  }
+
   /** Writes a file into the working directory of the commands. */
   write(name: string, text: string): void {
     writeFileSync(join(this.machine.folder, name), text);
@@ -107,7 +115,9 @@ export class Hypervisor {
   /** Defines a domain that boots the guest. */
   async defineGuest(domain: Domain): Promise<void> {
     const disk = `<disk type="file" device="cdrom"><source file="${GUEST}/initrd.cpio"/><target dev="hdc"/><readonly/></disk>`;
-    await this.#define(domain, 128, disk);
+    const { image } = domain;
+    const writable = `<disk type="file"><driver type="qcow2"/><source file="${image ?? ''}"/><target dev="vda"/></disk>`;
+    await this.#define(domain, 128, image === undefined ? disk : writable);
   }
 
   async #define({ name, nics, uuid = randomUUID() }: Domain, megabytes: number, disk: string): Promise<void> {
@@ -159,6 +169,10 @@ export function nicXml(type: 'network' | 'bridge', source: string, mac: string):
   return `<interface type="${type}"><source ${type}="${source}"/><mac address="${mac}"/><model type="virtio"/><rom enabled="no"/></interface>`;
 }
 
+function linkTo(folder: string): string {
+  return String.raw`printf '#!/bin/sh\nexec /usr/local/lib/node ${folder}/dist/main.js "$@"\n' > /usr/local/bin/ippool`;
+}
+
 /** Lines of shell that give a machine its own system folders, and install everything in them. */
 function installation(hostname: string): string {
   const layers = (...folders: string[]) =>
@@ -173,7 +187,7 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
       mkdir -p "layers$1/upper" "layers$1/work"
       mount -t overlay none -o "lowerdir=$2,upperdir=$PWD/layers$1/upper,workdir=$PWD/layers$1/work" "$1"
     }
-    overlay /usr /usr:${layers('usr')}
+    overlay /usr /usr:${layers('usr')}:${quoted(join(cached('qemu-utils'), 'usr'))}
     # The packages have a /lib of their own, which is a link to /usr/lib here.
     mount -t overlay none -o lowerdir=/usr/lib:${layers('lib')} /usr/lib
     overlay /etc /etc
@@ -200,7 +214,7 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
 
     mount --bind ${quoted(ROOT)} ${PACKAGE}
     touch /usr/local/lib/node; mount --bind ${quoted(process.execPath)} /usr/local/lib/node
-    printf '#!/bin/sh\nexec /usr/local/lib/node ${PACKAGE}/dist/main.js "$@"\n' > /usr/local/bin/ippool
+    ${linkTo(PACKAGE)}
     chmod 755 /usr/local/bin/ippool /usr/bin/qemu-system-x86_64
     ln -s ${PACKAGE}/test/docs/systemctl.sh bin/systemctl`;
 }
