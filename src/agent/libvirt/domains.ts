@@ -32,7 +32,7 @@ export interface Domains {
   list(): Promise<ReadonlyMap<string, ListedDomain>>;
   /** Leaves out a domain that cannot be read. */
   definitions(uuids: readonly string[]): Promise<ReadonlyMap<string, Definitions>>;
-  /** For inactive domains. Leaves out a domain that cannot be read. */
+  /** Leaves out a domain that cannot be read, and an active one unless it has a managed save, which outlives a revert. */
   endings(uuids: readonly string[]): Promise<ReadonlyMap<string, Ending>>;
   /** Leaves out a domain that cannot be read. */
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
@@ -95,8 +95,8 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       const states = await each('domstate --reason', uuids);
       const managed = await virsh.uuids('list', signal, '--all --with-managed-save');
       for (const [uuid, state] of states)
-        if (state.startsWith('shut off'))
-          endings.set(uuid, managed.includes(uuid) ? 'managed' : (ENDINGS[state] ?? 'unknown'));
+        if (managed.includes(uuid)) endings.set(uuid, 'managed');
+        else if (state.startsWith('shut off')) endings.set(uuid, ENDINGS[state] ?? 'unknown');
       return endings;
     },
 
