@@ -1,6 +1,6 @@
 import { renderConfig } from '../../guest/render.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
-import { ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
+import { storedTicket, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { FORCE_MINUTES } from '../hooks/refusal.ts';
@@ -29,6 +29,8 @@ export interface Libvirt {
   /** Resolves with the reason when the connection ends. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
+  /** The ticket in the persistent definition of a domain, by its name. */
+  readonly storedTicket?: (name: string) => string | undefined;
 }
 
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
@@ -38,6 +40,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
     domains: virshDomains(URI, PATH, stop.signal),
     follow: (listener) => followEvents(URI, PATH, listener, stop.signal),
     missedStops: missedStopsIn(agent.settings.state_dir),
+    storedTicket,
   });
   const socket = await serveSocket(agent.settings.socket, routes);
   const watching = watch(stop.signal);
@@ -53,8 +56,9 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
 export function connectLibvirt(
   agent: Agent,
   log: LibvirtOptions['log'],
-  { domains, follow, missedStops }: Libvirt,
+  libvirt: Libvirt,
 ): { readonly routes: Routes; readonly watch: (signal: AbortSignal) => Promise<void> } {
+  const { domains, follow, missedStops } = libvirt;
   const hooks = new HookCalls(agent);
   const deletions = new Deletions(agent, hooks, domains);
   const stops = new Stops(agent, deletions, missedStops);
@@ -74,11 +78,16 @@ export function connectLibvirt(
     if (!agent.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
+  /** An offline migration stores its ticket with the definition, so that an ordinary start has it too. */
+  const ticketOf = ({ name }: DomainDefinition, xml: string) => {
+    const ticket = ticketIn(xml);
+    return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
+  };
 
   const routes: Routes = {
     'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
       await beforeStart(domain);
-      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketIn(xml) } : undefined));
+      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
     }),
     // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
     'POST /libvirt/restore': hook(parseDomain, async (domain) => {

@@ -1,4 +1,5 @@
 // A ticket in the <metadata> of an incoming domain lets the hook `prepare` tell that migration from any other start.
+import { readFileSync } from 'node:fs';
 import { below, escape, rootOf } from './definition.ts';
 
 const NAMESPACE = 'urn:ippool:migration:1';
@@ -20,4 +21,16 @@ export function withTicket(xml: string, ticket: string): string {
 /** @throws ProviderError */
 export function ticketIn(xml: string): string | undefined {
   return xml.includes(NAMESPACE) ? below(rootOf(xml), 'metadata', 'ippool:migration')[0]?.attributes.ticket : undefined;
+}
+
+/**
+ * The ticket in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a hook may be
+ * waiting.
+ */
+export function storedTicket(name: string): string | undefined {
+  try {
+    return ticketIn(readFileSync(`/etc/libvirt/qemu/${name}.xml`, 'utf8'));
+  } catch {
+    return undefined;
+  }
 }
