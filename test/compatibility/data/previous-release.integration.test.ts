@@ -1,0 +1,122 @@
+// Runs release 568267cc itself on what the current code stores.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { Client } from '../../../src/client/client.ts';
+import { machineOf, macOf, nicOf } from '../../service/hosts/site.ts';
+import { LIMIT_MS } from '../../support/limit.ts';
+import { cached } from '../../support/programs/cache.ts';
+import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
+import { MAIN, type Server, startServer } from '../../support/server.ts';
+import { answersOf, call } from './scenario.ts';
+
+const previous = () => join(cached('release-568267cc'), 'dist/main.js');
+const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
+
+function folder(t: TestContext): string {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-previous-'));
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
+}
+
+function assertRefuses(...args: string[]): void {
+  const options = { encoding: 'utf8', timeout: LIMIT_MS } as const;
+  const { status, stdout, stderr } = spawnSync(process.execPath, [previous(), ...args], options);
+  assert.equal(status, 78, stdout + stderr);
+}
+
+/** Stores through a current node everything that release 568267cc does not know. */
+async function fill(url: string): Promise<void> {
+  const { networks, allocations, vms, hosts } = new Client({ server: url });
+  const [agent, clone] = [hosts.as(machineOf(1)), hosts.as(machineOf(2))];
+  const bindings = [{ networks: ['lan'] }];
+  await networks.add({ name: 'lan', cidr: '10.9.0.0/24', gateway: '10.9.0.1', strategy: 'lowest', unique_mac: true });
+  await networks.reserve('lan', { range: '10.9.0.10-10.9.0.19', reason: 'mail', vm_id: 'mail', nic: 'eth0' });
+  await agent.report('hv1', { bindings });
+  await assert.rejects(clone.report('hv1', { bindings }), { code: 'host_conflict' });
+  await agent.declareVm('hv1', 'mail', { reason: 'start', nics: [nicOf(1)] }, { epoch: 0 });
+  await allocations.create({ network: 'lan', vm_id: 'mail', nic: 'eth1', mac: macOf(2), ttl: 3600 });
+  const { epoch, dhcp } = await agent.getVm('hv1', 'mail');
+  // The older node would drop an epoch, and would release either address without a hold.
+  assert.deepEqual([epoch, dhcp.map(({ guarded }) => guarded)], [undefined, [false, false]]);
+  await vms.delete('mail');
+  const { held } = await agent.getVm('hv1', 'mail');
+  assert.deepEqual(held.map(({ ip }) => ip).sort(), ['10.9.0.10', '10.9.0.2']);
+  const kept = held.map(({ id }) => ({ id, by: 'saved' as const }));
+  await agent.report('hv1', { bindings, kept, missing: [{ vm_id: 'db', remedy: 'Delete it' }] });
+  await agent.declareVm('hv1', 'web', { reason: 'start', nics: [nicOf(3)] }, { epoch: 0 });
+}
+
+async function assertWorksBeside(store: readonly string[]): Promise<void> {
+  const servers: Server[] = [];
+  const serve = async (main: string, id: string) => {
+    const server = await startServer({ command: [process.execPath, main, 'serve'], args: [...store, '--node-id', id] });
+    servers.push(server);
+    return server;
+  };
+  const stateOf = ({ url }: Server) => answersOf(url, ['/allocations', '/networks/lan/reservations']);
+  try {
+    const [follower, current] = [await serve(previous(), 'old'), await serve(MAIN, 'new')];
+    await fill(current.url);
+    const assertSame = async (old: Server) => {
+      // An agent's request waits until the node has applied the whole log.
+      const { body } = await call(old.url, 'GET', '/hosts/hv1/vms/mail');
+      assert.deepEqual(await stateOf(old), await stateOf(current));
+      assert.deepEqual((await call(old.url, 'GET', '/verify')).body.conflicts, []);
+      return body.held as { id: string; ip: string }[];
+    };
+    await assertSame(follower);
+    await follower.stop();
+    const old = await serve(previous(), 'old');
+    const held = await assertSame(old);
+    assert.equal(held.length, 2);
+
+    const take = async (ip: string) => call(old.url, 'POST', '/allocations', { network: 'lan', vm_id: 'other', ip });
+    for (const { ip } of held) assert.equal((await take(ip)).body.code, 'address_reserved', ip);
+    await call(old.url, 'PUT', '/hosts/hv1', {
+      bindings: [{ networks: ['lan'] }],
+      confirmed: held.map(({ id }) => id),
+    });
+    assert.equal((await take('10.9.0.2')).status, 201);
+    assert.deepEqual((await call(current.url, 'GET', '/hosts/hv1/vms/mail')).body.held, []);
+  } finally {
+    await Promise.all(servers.map((server) => server.stop()));
+  }
+}
+
+describe('release 568267cc', { skip: missingProgram(previous) }, () => {
+  it('refuses a folder of format 6, and changes none of its files', (t) => {
+    const [source, dir] = [fixture('journal/fixture-v6'), folder(t)];
+    cpSync(source, dir, { recursive: true });
+    assertRefuses('serve', '--port', '0', '--data', dir);
+    const filesIn = (path: string) =>
+      readdirSync(path)
+        .filter((name) => name !== 'LOCK')
+        .map((name) => [name, readFileSync(join(path, name), 'utf8')]);
+    assert.deepEqual(filesIn(dir), filesIn(source));
+  });
+
+  it('refuses a backup of format 6', (t) => {
+    assertRefuses('restore', fixture('backup/fixture-v6.gz'), '--db', join(folder(t), 'data'));
+  });
+
+  it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
+    const etcd = await startEtcd();
+    t.after(() => etcd.stop());
+    await assertWorksBeside(['--etcd', etcd.endpoints.join()]);
+  });
+
+  it('applies and honors what a current node writes to their PostgreSQL', { skip: missingPostgres() }, async (t) => {
+    const postgres = await Postgres.start();
+    t.after(() => postgres.stop());
+    await assertWorksBeside(['--postgres', postgres.url]);
+  });
+});
