@@ -37,6 +37,7 @@ export class Assignable {
   /** Routers and DNS servers of the network. Only an owner that names such an address, or has it reserved, gets it. */
   readonly #announced: readonly Span[];
   readonly #reservations: readonly ReservedSpan[];
+  /** By owner. It is built on demand, because each of many holds in one commit replaces this object. */
   #owned: Map<string, ReservedSpan[]> | undefined;
   /** The reservations of users never overlap, except in a journal that was edited by hand. */
   readonly #isDisjoint: boolean;
@@ -67,15 +68,6 @@ export class Assignable {
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
     this.#reservations = trimmed(reservedSpansOf(reservations));
-    for (const span of this.#reservations) {
-      const { owner } = span.reservation;
-      const key = owner && ownerKey(owner);
-      if (key === undefined) continue;
-      this.#owned ??= new Map<string, ReservedSpan[]>();
-      const owned = this.#owned.get(key);
-      if (owned) owned.push(span);
-      else this.#owned.set(key, [span]);
-    }
     this.#isDisjoint = this.#reservations.every(({ first }, at, all) => first > (all[at - 1]?.last ?? first - 1n));
     this.#cidr = cidr;
     this.#settings = settings;
@@ -96,8 +88,8 @@ export class Assignable {
 
   /** The addresses that are reserved or held for an owner, in order. */
   reservedFor(owner: Owner): readonly ReservedSpan[] {
-    const key = this.#owned && ownerKey(owner);
-    return (key === undefined ? undefined : this.#owned?.get(key)) ?? NONE;
+    const key = this.#reservations.length === 0 ? undefined : ownerKey(owner);
+    return key === undefined ? NONE : ((this.#owned ??= byOwner(this.#reservations)).get(key) ?? NONE);
   }
 
   /** What reserves or holds an offset. */
@@ -213,4 +205,17 @@ export class Assignable {
     const range = spanAt(this.#ranges, first);
     return range !== undefined && last <= range.last;
   }
+}
+
+function byOwner(spans: readonly ReservedSpan[]): Map<string, ReservedSpan[]> {
+  const owned = new Map<string, ReservedSpan[]>();
+  for (const span of spans) {
+    const { owner } = span.reservation;
+    const key = owner && ownerKey(owner);
+    if (key === undefined) continue;
+    const earlier = owned.get(key);
+    if (earlier) earlier.push(span);
+    else owned.set(key, [span]);
+  }
+  return owned;
 }
