@@ -77,8 +77,7 @@ export class AgentGuard {
       this.#checkNetwork(network, event);
       holds.add(network, event);
     }
-    const added = holds.decide(origin);
-    return added.length === 0 ? events : [...events, ...added];
+    return holds.complete(events, origin);
   }
 
   /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */

@@ -15,6 +15,8 @@ interface Change {
   readonly offset: bigint;
   readonly before: Allocation | undefined;
   readonly after: Allocation | undefined;
+  /** The last event about the address. */
+  readonly last: PoolEvent;
 }
 
 /** An address that a commit takes from some hosts. */
@@ -69,11 +71,12 @@ export class CommitHolds {
   }
 
   /**
-   * The events that must follow those of the commit.
+   * The commit with its holds.
    *
+   * @param events those that have been added
    * @throws PoolError `address_taken` or `address_reserved` if the commit gives a served or held address to another VM
    */
-  decide(origin: Origin): PoolEvent[] {
+  complete(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     for (const change of this.#changes.values()) {
       this.#refuseHandOver(change);
       this.#noteOwnLoss(change);
@@ -85,18 +88,23 @@ export class CommitHolds {
     const pins = [...this.#pinned.values()].map(({ network, allocation }) =>
       updateOf(network, allocation, allocation.attributes, origin),
     );
-    const returns = [...this.#changes.values()].flatMap((change) => this.#markReturn(change, origin));
-    return [...pins, ...returns, ...holds];
+    const returns = new Set([...this.#changes.values()].flatMap((change) => this.#returnOf(change) ?? []));
+    if (returns.size + pins.length + holds.length === 0) return events;
+    // A cluster cannot update an allocation in the commit that creates it, so the event itself gets the epoch.
+    const marked = events.map((event) =>
+      event.type === 'ip_allocated' && returns.has(event) ? { ...event, epoch: 0 } : event,
+    );
+    return [...marked, ...pins, ...holds];
   }
 
   /**
    * A user can give a VM its held address again while the old guest still runs on the host of the hold. The epoch 0 tells that from a
    * move, which also leaves a hold on an allocated address, so that the VM does not start on another host meanwhile.
    */
-  #markReturn({ network, offset, before, after }: Change, origin: Origin): PoolEvent[] {
-    if (before || !after || after.attributes.epoch !== undefined || !this.#options.hasEpochs) return [];
-    if (!this.#holdsIn(network).has(offset)) return [];
-    return [updateOf(network, after, { ...after.attributes, epoch: 0 }, origin)];
+  #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
+    if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs)
+      return undefined;
+    return this.#holdsIn(network).has(offset) ? last : undefined;
   }
 
   #addChange(network: Network, event: IpAllocated | IpUpdated | IpAdopted | IpReleased): void {
@@ -111,7 +119,13 @@ export class CommitHolds {
     const before = earlier || isNew ? earlier?.before : allocationAt(network, event);
     const current = earlier ? earlier.after : before;
     const after = isNew ? allocationOf(network, event) : current?.with(event, event);
-    this.#changes.set(key, { network, offset, before, after: event.type === 'ip_released' ? undefined : after });
+    this.#changes.set(key, {
+      network,
+      offset,
+      before,
+      last: event,
+      after: event.type === 'ip_released' ? undefined : after,
+    });
   }
 
   #noteOwnLoss({ network, before, after }: Change): void {

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { AgentGuard } from '../../../src/service/core/agent-guard.ts';
 import { decideLetGo, heldIn } from '../../../src/service/core/held-addresses.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { HostTable } from '../../../src/system/hosts/table.ts';
+import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
+import { logStore } from '../../store/replicated/node.ts';
 import { type AppOptions, NOW } from '../../support/app.ts';
 import { ManualStore, settled } from '../../support/manual-store.ts';
+import { reducersOf } from '../../support/reducers.ts';
 import { SCOPE, startService } from '../../support/service.ts';
 import { startSite } from '../../support/site.ts';
 
@@ -93,6 +97,17 @@ describe('a lease that an agent serves', () => {
     pass(7000);
     assert.equal((await give(PLACED)).ip, IP);
     assert.deepEqual(holds(), [[IP, 'web', 'hv1']]);
+  });
+
+  it('goes back to its own VM in a cluster, too, with the epoch that marks such a return', async (t) => {
+    const pool = new AddressSpace();
+    const reducers = reducersOf(pool);
+    const store = logStore(t, new MemoryEngine(new Shelf()), { node: 'n1', reducers });
+    const { give, pass } = await start({ store, pool, timeoutMs: 10_000 });
+    await give({ ...PLACED, ttl: 6 });
+    pass(7000);
+    assert.equal((await give(PLACED)).ip, IP);
+    assert.equal(pool.ofVm('web')[0]?.allocation.attributes.epoch, 0);
   });
 
   it('is held as soon as it is shortened only if an earlier node could let it expire', async () => {
