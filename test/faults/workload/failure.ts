@@ -1,6 +1,15 @@
 /** README.md explains each kind. */
 export type FailureKind =
-  '500' | 'unreadable log' | 'two owners' | 'not held' | 'lost' | 'half applied' | 'state differs' | 'verify' | 'crash';
+  | '500'
+  | 'unreadable log'
+  | 'two owners'
+  | 'not held'
+  | 'lost'
+  | 'half applied'
+  | 'always conflicts'
+  | 'state differs'
+  | 'verify'
+  | 'crash';
 
 /** A broken promise of the service. */
 export interface Failure {

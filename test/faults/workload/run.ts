@@ -6,7 +6,7 @@ import { Random } from '../random.ts';
 import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
-import { checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
+import { checkClaims, checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
 import type { World } from './draw.ts';
 import type { Failure } from './failure.ts';
@@ -99,10 +99,9 @@ class Run {
     await this.#start();
     await this.#work();
     await this.#check('before the restart');
-    this.#failures.push(
-      ...checkPromises(this.#history.exchanges, this.#stored!),
-      ...new Holds(this.#stored!.log).failures,
-    );
+    const stored = this.#stored!;
+    this.#failures.push(...checkPromises(this.#history.exchanges, stored));
+    this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored));
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');

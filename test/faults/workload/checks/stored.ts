@@ -1,5 +1,7 @@
 import { allReducers } from '../../../../src/compose/reducers.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
+import { unitOf } from '../../../../src/store/replicated/record.ts';
+import { Changes, isAdmissible } from '../../../../src/store/replicated/rule.ts';
 import type { Failure } from '../failure.ts';
 import type { Json, Node } from '../node.ts';
 
@@ -8,6 +10,8 @@ export interface Stored {
   /** The state in the memory of the node, as the events of a snapshot. */
   readonly state: readonly Json[];
   readonly log: readonly Json[];
+  /** The same events, by commit. */
+  readonly commits: readonly (readonly Json[])[];
 }
 
 /** Takes a backup, which is consistent although leases keep expiring and background jobs keep running. */
@@ -19,10 +23,8 @@ export async function readStored(node: Node): Promise<Stored> {
     .split('\n')
     .map((line) => JSON.parse(line));
   if (!lines.at(-1).end) throw new Error(`The backup is incomplete: ${lines.at(-1).failed}`);
-  return {
-    state: lines.flatMap(({ state = [] }) => state),
-    log: lines.flatMap(({ history = [] }) => history).flatMap(([, events]) => events),
-  };
+  const commits = lines.flatMap(({ history = [] }) => history).map(([, events]) => events);
+  return { state: lines.flatMap(({ state = [] }) => state), log: commits.flat(), commits };
 }
 
 /**
@@ -43,6 +45,23 @@ export function checkReplay({ state, log }: Stored, whose: string): Failure[] {
   ];
   if (differences.length === 0) return [];
   return [{ kind: 'state differs', problem: `unlike its log, ${whose} ${differences.slice(0, 4).join(', and ')}` }];
+}
+
+/**
+ * The claims of every commit hold in the state before it. A cluster would refuse any other commit each time that it was decided again,
+ * which looks like a busy cluster and therefore fails no other check.
+ */
+export function checkClaims({ commits }: Stored): Failure[] {
+  const reducers = allReducers();
+  for (const events of commits) {
+    if (!isAdmissible(unitOf(events, reducers, 0), reducers, new Changes(0))) {
+      const problem = `a cluster would refuse the commit of ${events.map(({ type }) => type).join(', ')}`;
+      const { request_id, ip, at } = events[0];
+      return [{ kind: 'always conflicts', problem, requests: [request_id], ip, at }];
+    }
+    if (admitAll(reducers, events, 'log')) break; // checkReplay reports it
+  }
+  return [];
 }
 
 /** A log that was read later, or by another node, begins with the same events. */
