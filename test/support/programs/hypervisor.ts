@@ -206,7 +206,8 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
     mkdir /var/lib/usbutils; touch /var/lib/usbutils/usb.ids
 
     # virt-install would use KVM if there is any, and under some nested hypervisors the guest then never boots.
-    if [ -e /dev/kvm ]; then mount --bind /dev/null /dev/kvm; fi
+    # While libvirt can write to /dev/kvm, it expects KVM to work, and probes QEMU again for every command.
+    if [ -e /dev/kvm ]; then touch /run/no-kvm; mount --bind -o ro /run/no-kvm /dev/kvm; fi
     # libvirt probes every emulator that it finds, which takes seconds.
     rm /usr/bin/kvm /usr/bin/qemu-system-i386
     touch /usr/libexec/qemu-system-x86_64; mount --bind ${quoted(join(cached('chroot-libvirt'), 'usr/bin/qemu-system-x86_64'))} /usr/libexec/qemu-system-x86_64
