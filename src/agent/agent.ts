@@ -8,7 +8,7 @@ import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
-import { keptHolds, withImages, withSavedImage } from './memory.ts';
+import { keptHolds, withImages, withRun, withSavedImage } from './memory.ts';
 import { Ownership } from './ownership.ts';
 import { Reconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type Place, type VmRecord, type VmState } from './record.ts';
@@ -41,8 +41,12 @@ export interface KnownVm {
 
 /** One comparison of all VMs with the hypervisor. */
 export interface Inspection {
-  /** Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began. */
-  images(id: string, images: readonly ImageName[]): Promise<void>;
+  /**
+   * Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began.
+   *
+   * @param isStarting whether its start can still fail
+   */
+  images(id: string, images: readonly ImageName[], isStarting?: boolean): Promise<void>;
   /** Call it when all VMs have been compared. @param missing those that are kept although the hypervisor lacks them */
   complete(missing?: readonly MissingVm[]): void;
 }
@@ -221,10 +225,14 @@ export class Agent {
   inspect(): Inspection {
     const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
     return {
-      images: async (id, images) => {
+      images: async (id, images, isStarting) => {
         // A running guest may have been put into a snapshot after the list was made.
         await this.#change(id, (record) =>
-          withImages(record, images, isLive(record) ? (before.get(record.id) ?? []) : record.unchecked),
+          withImages(
+            isStarting ? record : withRun(record),
+            images,
+            isLive(record) ? (before.get(record.id) ?? []) : record.unchecked,
+          ),
         );
         void this.#tell(id);
       },

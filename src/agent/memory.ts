@@ -44,7 +44,13 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const retired = isLive(after) ? without(merged(after.retired, inherited, foreign).filter(isPlugged), served) : [];
   const inUse = isLive(after) || state === 'unknown' ? [...served, ...retired] : [];
   const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
-  return { ...after, retired: isSame(before.retired, retired) ? before.retired : retired, unchecked, images };
+  const lastRun = after.lastRun && merged(after.lastRun, isLive(after) ? inUse : []);
+  return { ...after, retired: isSame(before.retired, retired) ? before.retired : retired, unchecked, images, lastRun };
+}
+
+/** Call it when the hypervisor has shown that the guest runs, so that its start cannot fail any more. */
+export function withRun(record: VmRecord): VmRecord {
+  return isLive(record) ? { ...record, lastRun: [] } : record;
 }
 
 /**
@@ -62,11 +68,17 @@ export function withImages(record: VmRecord, names: readonly ImageName[], checke
   return { ...record, images, unchecked: record.unchecked.filter((address) => !checked.includes(address)) };
 }
 
-/** Adds the image from which a guest resumes, if the hypervisor has not reported it. */
+/** Adds a saved guest that the hypervisor has not listed yet. */
 export function withSavedImage(record: VmRecord): VmRecord {
   const kind = record.images.find(isSaved)?.kind ?? 'file';
   const others = record.images.filter((image) => image.kind !== kind);
   return withImages(record, [...others, { kind }], []);
+}
+
+/** Adds the image from which a guest resumes. If the agent does not know it, it is taken for one of the last guest. */
+export function withResumedImage(record: VmRecord): VmRecord {
+  const { images, unchecked, lastRun = [] } = record;
+  return withSavedImage(images.some(isSaved) ? record : { ...record, unchecked: [...lastRun, ...unchecked] });
 }
 
 export function isSaved({ kind }: ImageName): boolean {
@@ -110,6 +122,8 @@ export function needlessHolds(record: VmRecord): string[] {
  * another host, so any guest of the VM may have the address.
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
+  // A backup also has holds that have ended since. Keeping one would stop another VM from registering that address.
+  if (view.awaited === 'this_host' && before.state !== 'unknown') return [];
   const isNew = (id: string) => !before.view.held.some((held) => held.id === id);
   const foreign = view.held.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
   const own = before.dhcp.filter((entry) => !entry.isTaken);

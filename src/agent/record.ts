@@ -46,6 +46,11 @@ export interface VmRecord {
   /** Addresses that may be in an image which the hypervisor has not reported yet. */
   readonly unchecked: readonly Remembered[];
   readonly images: readonly Image[];
+  /**
+   * The addresses of the last guest that was seen running here, and those of later starts. They keep no hold, but a save file that the
+   * agent does not know may have them.
+   */
+  readonly lastRun?: readonly Remembered[] | undefined;
   /** What the hypervisor reported last. */
   readonly hostname?: string | undefined;
   /** Whether only the service can let the VM start here again, because its guest has migrated away or its release was requested. */

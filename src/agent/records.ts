@@ -31,7 +31,10 @@ export class Records {
     this.#hasHypervisor = hasHypervisor;
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
-      const record = this.follow(saved, withEntries(isLive(saved) ? saved : onlyGuarded(saved), now()));
+      // A NIC may have returned while the agent was down. If it has not, the hypervisor reports its removal again.
+      const { removedMacs: _, ...news } = saved.news;
+      const resumed = hasHypervisor ? { ...saved, news } : saved;
+      const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }

@@ -9,12 +9,19 @@ import type { Image, VmRecord } from './record.ts';
  * @param macs the NICs of the guest that resumes
  * @throws PoolError `address_mismatch` if it is unknown which address one of them has
  */
-export function refuseUnknownMemory({ images, dhcp }: VmRecord, macs: readonly string[]): void {
-  const known = [...images.filter(isSaved).flatMap(({ addresses }) => addresses), ...dhcp];
+export function refuseUnknownMemory(record: VmRecord, macs: readonly string[]): void {
+  const { state, view, images, dhcp, lastRun } = record;
+  const saved = images.filter(isSaved);
+  // After the loss of the cache, the pool still has every address that a guest of this host may need.
+  const isForgotten = state === 'unknown' && view.epoch !== 0;
+  const isTraced = saved.length > 0 || lastRun !== undefined || isForgotten;
+  const known = isTraced
+    ? [...saved.flatMap(({ addresses }) => addresses), ...(lastRun ?? []), ...dhcp, ...record.unchecked]
+    : [];
   const mac = macs.find((each) => !known.some((address) => (address.mac ?? each) === each));
   if (mac === undefined) return;
   const text =
-    `This guest would resume with the address that ${mac} had when it was saved, but ippool keeps no address for that NIC on this host. ` +
+    `This guest would resume with the address that ${mac} had when it was saved, but this host cannot tell which one that was. ` +
     'Discard the saved state, and boot the VM instead';
   throw new PoolError('address_mismatch', text, { mac });
 }

@@ -8,7 +8,7 @@ import { backoffMs, retry, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
-import { withSavedImage } from './memory.ts';
+import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Reconciler } from './reconciler.ts';
 import { includes, isAllocated, isGuarded, isLive, type VmRecord } from './record.ts';
@@ -114,10 +114,10 @@ export class Starts {
     // After a crash of the host, no hook has reported the end of the previous guest.
     const isRestart = reason === 'start' && stored.state === 'running';
     const stopped = isRestart ? records.follow(stored, { ...stored, state: 'stopped' }) : stored;
-    const before = resumes ? withSavedImage(stopped) : stopped;
+    const before = resumes ? withResumedImage(stopped) : stopped;
     if (resumes && !force)
       refuseUnknownMemory(
-        before,
+        stopped,
         vm.nics.map(({ mac }) => mac),
       );
     // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.

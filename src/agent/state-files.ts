@@ -31,6 +31,7 @@ const Record2 = Type.Object({
   ...Record1.properties,
   epoch: Type.Integer(),
   unchecked: Places,
+  lastRun: Type.Optional(Places),
   images: Type.Array(Type.Object({ kind: Type.Enum(['saved', 'file', 'snapshot']), addresses: Places })),
 });
 
@@ -69,5 +70,5 @@ function fromVersion1(content: unknown): VmRecord {
   const served = record.dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
   const retired = record.retired.map(({ vrf, ip }) => ({ vrf, ip }));
   const held = record.view.held.map(({ vrf, ip }) => ({ vrf, ip }));
-  return { ...record, epoch: 0, retired, unchecked: [...held, ...served], images: [] };
+  return { ...record, epoch: 0, retired, unchecked: [...held, ...served], images: [], lastRun: served };
 }

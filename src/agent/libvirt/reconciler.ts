@@ -14,7 +14,8 @@ interface Observed {
   readonly definitions: Definitions | undefined;
   readonly ending: Ending | undefined;
   readonly snapshots: readonly Snapshot[] | undefined;
-  readonly hasArrived: boolean;
+  /** Whether its guest has started or arrived. */
+  readonly isUp: boolean;
 }
 
 interface Outcome {
@@ -114,13 +115,13 @@ export class Reconciler {
     );
     const endings = await domains.endings([...definitions.keys()]);
     const snapshots = await domains.snapshots([...definitions.keys()]);
-    const arrived = await domains.arrived(select(({ isActive }, known) => isActive && known?.state === 'incoming'));
+    const up = await domains.arrived(select(({ isActive }, _, uuid) => isActive && definitions.has(uuid)));
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
       listed: domain,
       definitions: definitions.get(uuid),
       ending: endings.get(uuid),
       snapshots: snapshots.get(uuid),
-      hasArrived: arrived.has(uuid),
+      isUp: up.has(uuid),
     });
     return new Map([...listed].map(([uuid, domain]) => [uuid, observedOf(uuid, domain)]));
   }
@@ -152,7 +153,7 @@ export class Reconciler {
     const agent = this.#agent;
     const { listed, definitions, ending, snapshots } = observed;
     const state = agent.get(id)?.state;
-    if (observed.hasArrived) this.#hooks.arrived(id);
+    if (observed.isUp && state === 'incoming') this.#hooks.arrived(id);
     else if (this.#hooks.isExpected(id) || (state === 'incoming' && listed.isActive)) return;
 
     if (state !== undefined) {
@@ -165,7 +166,8 @@ export class Reconciler {
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
     const known = agent.get(id);
-    if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots));
+    const isStarting = listed.isActive && !observed.isUp;
+    if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
     yield* this.#nicSteps(id, listed, definitions);
   }
 
@@ -192,12 +194,17 @@ export class Reconciler {
 }
 
 /** @param ending undefined for a running domain without a managed save */
-function imagesOf(known: KnownVm, ending: Ending | undefined, snapshots: readonly Snapshot[]): ImageName[] {
+function imagesOf(
+  known: KnownVm,
+  ending: Ending | undefined,
+  snapshots: readonly Snapshot[],
+  isStarting: boolean,
+): ImageName[] {
   const images = snapshots.map((snapshot): ImageName => ({ kind: 'snapshot', ...snapshot }));
   if (ending === 'managed') return [{ kind: 'saved' }, ...images];
   // libvirt forgets a user's file, so it counts until the domain runs again. The reason `saved` also outlives `managedsave-remove`.
   const isNewFile = ending === 'saved' && known.needsCheck;
-  const mayNotHaveRun = ending === 'saved' || ending === 'unknown';
+  const mayNotHaveRun = isStarting || ending === 'saved' || ending === 'unknown';
   const hasFile = isNewFile || (mayNotHaveRun && known.images.some(({ kind }) => kind === 'file'));
   return hasFile ? [{ kind: 'file' }, ...images] : images;
 }

@@ -81,8 +81,10 @@ export class Checks {
   }
 
   #checkImages(): void {
-    // Whoever undefines a domain gives up its save file.
-    const outdated = this.outdatedImages().find(({ domain, image }) => image !== domain.file || domain.wasSaved);
+    const { exceptions } = this.#site;
+    const outdated = this.outdatedImages().find(
+      (each) => each.image !== each.domain.file || exceptions.isFileKnown(each),
+    );
     if (!outdated) return;
     const { ip, domain } = outdated;
     const owner = this.#site.nameOf(this.#site.service.ledger.grants.get(ip)!.vmId);

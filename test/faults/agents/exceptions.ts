@@ -17,6 +17,7 @@
  *     migration from the service: that VM may run twice.
  */
 import type { Machine } from './host/machine.ts';
+import type { Image } from './libvirt/domain.ts';
 import type { Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 
@@ -29,6 +30,8 @@ export class Exceptions {
   readonly #addresses = new Set<string>();
   /** The machines whose agents have not caught up since they lost their caches. */
   readonly #forgetful = new Set<Machine>();
+  /** The save files that an agent has in its cache. */
+  readonly #knownFiles = new Set<Image>();
 
   constructor(site: Site) {
     this.#site = site;
@@ -42,6 +45,13 @@ export class Exceptions {
     return this.#addresses.has(ip);
   }
 
+  /** Whether the agent can know that the domain has a save file. Otherwise, the file keeps no address, and only its resume is refused. */
+  isFileKnown({ domain }: Spot): boolean {
+    const isReported = domain.persistent !== undefined && domain.reason === 'saved';
+    // Whoever undefines a domain gives up its save file.
+    return domain.wasSaved && (isReported || this.#knownFiles.has(domain.file!));
+  }
+
   movedByForce(vm: Vm): void {
     this.#excuseTwins(vm, 'force');
   }
@@ -49,6 +59,7 @@ export class Exceptions {
   cacheLost(machine: Machine): void {
     this.#forgetful.add(machine);
     this.unmounted(machine);
+    for (const { file } of machine.libvirt.domains.values()) if (file) this.#knownFiles.delete(file);
     this.update();
   }
 
@@ -82,6 +93,11 @@ export class Exceptions {
 
   /** Call it after each commit, and as time passes. */
   update(): void {
+    for (const { machine, domain } of this.#site.spots) {
+      if (!domain.file || this.#knownFiles.has(domain.file)) continue;
+      const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
+      if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
+    }
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);

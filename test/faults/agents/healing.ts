@@ -15,6 +15,9 @@ const LIMIT_MS = 200_000;
 /** How long the operator waits before each round of remedies; milliseconds. */
 const PATIENCE_MS = 8000;
 
+/** The longest delay of a response that is already on its way; milliseconds. */
+const LATE_MS = 6000;
+
 /** What is not right yet: the kind of failure, its description, and what it is about. */
 type Flaw = readonly [kind: string, problem: string, ...about: string[]];
 
@@ -48,6 +51,7 @@ async function repair(site: Site): Promise<void> {
     libvirt.mount();
     machine.boot();
   }
+  await stage.wait(LATE_MS);
   await stage.until(() => spots.every(({ domain }) => domain.jobs === 0), LIMIT_MS);
   for (const { guest } of site.guests) guest.isPaused = false;
   for (const { host } of machines.filter(({ isGone, isClone }) => isGone && !isClone))
@@ -128,9 +132,13 @@ async function applyRemedies(site: Site): Promise<void> {
       if (remedy.includes(' forget ')) await forget(site, machine, vm_id);
       else await deleteVm(vm_id);
     }
-    // After a restore, the operator releases what the backup has in the place of an address that a host reports.
-    for (const [, id = '', ip = ''] of shown.problems.join(' ').matchAll(/VM (\S+) has (\S+) on this host/g))
-      await deleteVm(service.ledger.grants.get(ip)?.vmId ?? id);
+    // After a restore, the operator releases what the backup has in the place of an address that a host reports, or ends what holds it.
+    for (const [, id = '', ip = ''] of shown.problems.join(' ').matchAll(/VM (\S+) has (\S+) on this host/g)) {
+      const held = service.ledger.holds.find((hold) => hold.ip === ip && hold.vmId !== id);
+      const holders = site.spots.filter(({ domain }) => domain.vm.uuid === held?.vmId);
+      if (held) for (const spot of holders) await clearSpot(site, spot);
+      else await deleteVm(service.ledger.grants.get(ip)?.vmId ?? id);
+    }
   }
 }
 
@@ -157,17 +165,7 @@ async function startFromCache(site: Site): Promise<void> {
 /** Stops all guests, deletes all images, and releases the addresses of outsiders. */
 async function clear(site: Site): Promise<void> {
   const { service, admin } = site;
-  const clearSpot = async (spot: Spot) => {
-    const { machine, domain } = spot;
-    if (domain.qemu) await act(site, 'stop', virsh(spot, lifecycle.stop));
-    if (domain.images.length > 0) site.stage.note('step', `the images of ${describe(spot)} are deleted`);
-    Object.assign(domain, { managed: undefined, file: undefined, snapshots: [] });
-    // ippool assumes that a save file exists until its domain runs again or is deleted.
-    if (mayHaveFile(spot) && domain.persistent) await act(site, 'undefine', virsh(spot, lifecycle.undefine));
-    else if (mayHaveFile(spot)) await forget(site, machine, domain.vm.uuid);
-    domain.wasSaved = false;
-  };
-  await Promise.all(site.spots.filter(({ machine }) => !machine.isGone).map(clearSpot));
+  await Promise.all(site.spots.map((spot) => clearSpot(site, spot)));
   const outsiders = [...service.ledger.grants.values()]
     .map(({ vmId }) => vmId)
     .filter((id) => id.startsWith('outsider'));
@@ -177,6 +175,18 @@ async function clear(site: Site): Promise<void> {
       'release',
       call(id, () => admin.vms.delete(id)),
     );
+}
+
+async function clearSpot(site: Site, spot: Spot): Promise<void> {
+  const { machine, domain } = spot;
+  if (machine.isGone) return;
+  if (domain.qemu) await act(site, 'stop', virsh(spot, lifecycle.stop));
+  if (domain.images.length > 0) site.stage.note('step', `the images of ${describe(spot)} are deleted`);
+  Object.assign(domain, { managed: undefined, file: undefined, snapshots: [] });
+  // ippool assumes that a save file exists until its domain runs again or is deleted.
+  if (mayHaveFile(spot) && domain.persistent) await act(site, 'undefine', virsh(spot, lifecycle.undefine));
+  else if (mayHaveFile(spot)) await forget(site, machine, domain.vm.uuid);
+  domain.wasSaved = false;
 }
 
 /** On the host that the pool names, or on any if there is none. */
