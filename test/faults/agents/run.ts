@@ -22,6 +22,8 @@ export async function runSeed(seed: number, routes: Routes): Promise<Stage> {
   patches.add(Date, 'now', () => () => START_TIME + Math.floor(stage.time.now));
   // Its timer would be a real one. The links have the same time limit.
   patches.add(AbortSignal, 'timeout', () => () => undefined);
+  // Node keeps such a signal until it is aborted, which that of a crashed agent never is.
+  patches.add(AbortSignal, 'any', () => anyOf);
   process.on('unhandledRejection', onRejection);
   try {
     await stage.time.run(async () => {
@@ -36,6 +38,15 @@ export async function runSeed(seed: number, routes: Routes): Promise<Stage> {
     patches.restore();
   }
   return stage;
+}
+
+function anyOf(signals: readonly AbortSignal[]): AbortSignal {
+  const any = new AbortController();
+  for (const signal of signals) {
+    if (signal.aborted) any.abort(signal.reason);
+    else signal.addEventListener('abort', () => any.abort(signal.reason), { signal: any.signal });
+  }
+  return any.signal;
 }
 
 async function play(site: Site): Promise<void> {
