@@ -15,9 +15,6 @@ const LIMIT_MS = 200_000;
 /** How long the operator waits before each round of remedies; milliseconds. */
 const PATIENCE_MS = 8000;
 
-/** The longest delay of a response that is already on its way; milliseconds. */
-const LATE_MS = 6000;
-
 /** What is not right yet: the kind of failure, its description, and what it is about. */
 type Flaw = readonly [kind: string, problem: string, ...about: string[]];
 
@@ -51,7 +48,6 @@ async function repair(site: Site): Promise<void> {
     libvirt.mount();
     machine.boot();
   }
-  await stage.wait(LATE_MS);
   await stage.until(() => spots.every(({ domain }) => domain.jobs === 0), LIMIT_MS);
   for (const { guest } of site.guests) guest.isPaused = false;
   for (const { host } of machines.filter(({ isGone, isClone }) => isGone && !isClone))
@@ -102,12 +98,20 @@ function flawOf(site: Site): Flaw | undefined {
   for (const { ip, vmId, migratingTo } of grants.values()) {
     const name = site.nameOf(vmId);
     if (migratingTo !== undefined) return ['endless migration', `${name} is migrating to ${migratingTo}`, ip, name];
+    const home = living(site).find(({ host }) => host === grants.get(ip)!.host);
+    if (home && !hasLearned(home, vmId, ip))
+      return ['not in step', `${home.name} has not learned that ${name} has ${ip}`, ip, name];
     const spot = guests.find(({ domain, machine }) => domain.vm.uuid === vmId && machine.host === grants.get(ip)!.host);
     const nic = spot?.guest.nics.find(({ mac }) => mac === grants.get(ip)!.mac);
     if (spot && nic && entryAt(spot.machine, nic)?.ip !== ip)
       return ['cannot renew', `${describe(spot)} is not served its address ${ip}`, ip, name];
   }
   return undefined;
+}
+
+function hasLearned({ run }: Machine, vmId: string, ip: string): boolean {
+  const vm = run?.agent?.get(vmId)?.vm;
+  return vm?.migrating_to === null && vm.nics.some(({ addresses }) => addresses.some((address) => address.ip === ip));
 }
 
 async function applyRemedies(site: Site): Promise<void> {
