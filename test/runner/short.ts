@@ -38,6 +38,7 @@ export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>
     'test/agent/restore.integration.test.ts',
     'test/agent/state-fixtures.integration.test.ts',
     'test/agent/libvirt/guests.integration.test.ts',
+    'test/agent/libvirt/gaps.integration.test.ts',
     'test/agent/libvirt/reconciler.integration.test.ts',
     'test/agent/libvirt/script.integration.test.ts',
     'test/agent/proxmox/reconciler.integration.test.ts',

@@ -29,7 +29,7 @@ import { localVmOf } from './nics.ts';
 const ANNOUNCEMENT_MS = 30_000;
 const PLUG_MS = 60_000;
 /** How long a start after an offline migration waits for the source, and how often it looks; milliseconds. */
-const [HANDOVER_MS, POLL_MS] = [3000, 50] as const;
+const [HANDOVER_MS, POLL_MS] = [5000, 50] as const;
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 
 interface Migration {
@@ -90,7 +90,8 @@ export class HookCalls {
   /** @param start undefined for a hook of version 1 */
   async prepare(domain: DomainDefinition, start?: Start): Promise<Served | undefined> {
     const { uuid } = domain;
-    if (start && start.ticket !== this.#migrations.get(uuid)?.ticket) this.#migrations.delete(uuid);
+    const migration = this.#migrations.get(uuid);
+    if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
     const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
     try {
       return await this.#serve(domain, (vm) =>

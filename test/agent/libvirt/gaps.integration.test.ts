@@ -1,0 +1,141 @@
+// What an agent of libvirt does when it has missed something: its cache is lost, it was down, or libvirt has sent no event.
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { describe, it, type TestContext } from 'node:test';
+import { startLan } from '../service.ts';
+import { eventually } from '../site.ts';
+import { LibvirtHost, xmlOf } from './stand-in.ts';
+import { macOf, uuidOf } from './xml.ts';
+
+const IP = '10.9.0.2';
+const SERVED = [`${macOf(1)},id:*,${IP}`];
+
+/** Two hosts. `vm1` runs on the first one, at {@link IP}. */
+async function start(t: TestContext, xml = xmlOf(1)) {
+  const site = await startLan(t);
+  const hostOf = async (name: string) => new LibvirtHost(t, name, site.url, await site.tokenOf(name)).startAgent();
+  const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+  assert.equal(await hv1.start(1, xml), IP);
+  await hv1.reconciled();
+  const loseCache = async () => {
+    await hv1.stopAgent();
+    rmSync(hv1.hv.settings.state_dir, { recursive: true });
+  };
+  const keptBy = (...expected: string[]) =>
+    eventually(async () => {
+      const { holds = [] } = await site.admin.hosts.get('hv1');
+      assert.deepEqual(
+        holds.map(({ kept_by }) => kept_by),
+        expected,
+      );
+    });
+  return { ...site, hv1, hv2, loseCache, keptBy };
+}
+
+describe('an agent that has lost its cache', () => {
+  it('leaves the files of dnsmasq alone until it has read all its VMs, also after a restart', async (t) => {
+    const { app, hv1, loseCache } = await start(t);
+    await loseCache();
+    hv1.stopLibvirtd();
+    const { handler } = app;
+    const proxy = t.mock.method(app, 'handler', (request, response) =>
+      request.url?.includes('/vms/') ? response.destroy() : handler(request, response),
+    );
+    await hv1.startAgent();
+    await hv1.startAgent('unreachable');
+    assert.deepEqual(hv1.hv.lines('dhcp'), SERVED);
+    proxy.mock.restore();
+    await hv1.startAgent();
+    assert.deepEqual([hv1.hv.agent.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
+  });
+
+  it('confirms no hold of a domain that is missing as well', async (t) => {
+    const { admin, hv1, hv2, loseCache, keptBy } = await start(t);
+    await hv1.managedSave(1);
+    await loseCache();
+    await admin.vms.delete(uuidOf(1));
+    hv1.domains.clear();
+    await hv1.startAgent();
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).missing_vms?.length, 1));
+    await keptBy('unchecked');
+    assert.equal(await hv2.start(2), '10.9.0.3');
+  });
+});
+
+describe('a save file that the agent has never seen', () => {
+  /** The guest is saved while the agent is down, and a reboot erases the reason. */
+  async function save(t: TestContext) {
+    const site = await start(t);
+    await site.hv1.stopAgent();
+    site.hv1.domain(1).state = 'unknown';
+    await site.hv1.startAgent();
+    await site.hv1.reconciled();
+    return site;
+  }
+
+  it('resumes if its VM has kept its address', async (t) => {
+    const { hv1 } = await save(t);
+    await hv1.hook('restore', xmlOf(1));
+    assert.equal(await hv1.start(1), IP);
+  });
+
+  it('is refused if its VM has got another address', async (t) => {
+    const { admin, hv1, hv2, keptBy } = await save(t);
+    await admin.vms.delete(uuidOf(1));
+    await keptBy();
+    assert.equal(await hv2.start(2), IP);
+    await admin.vms.set(uuidOf(1), { host: 'hv1', nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }] });
+    await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,10.9.0.3`]));
+    await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
+  });
+});
+
+describe('a NIC that returns while the agent is down', () => {
+  it('is served again, although the agent had noted its removal', async (t) => {
+    const { hv1 } = await start(t, xmlOf(1, [1, 101]));
+    await hv1.startAgent('unreachable');
+    hv1.domain(1).xml = xmlOf(1);
+    await eventually(() => {
+      hv1.event(1, 'device-removed');
+      assert.deepEqual(hv1.hv.lines('dhcp'), SERVED);
+    });
+    hv1.stopLibvirtd();
+    await hv1.startAgent('unreachable');
+    assert.deepEqual(hv1.hv.lines('dhcp'), [...SERVED, `${macOf(101)},id:*,10.9.0.3`]);
+  });
+});
+
+describe('an offline migration that undefines its source', () => {
+  it('lets the VM start on the target at once, although the source gets no event', async (t) => {
+    const { hv1, hv2 } = await start(t);
+    await hv1.destroy(1);
+    await hv1.reconciled();
+    await hv2.hook('migrate', xmlOf(1));
+    hv2.domains.set(1, { xml: xmlOf(1), state: 'unknown', snapshots: [] });
+    hv2.event(1, 'Defined');
+    hv1.domains.clear();
+    assert.equal(await hv2.start(1), IP);
+  });
+});
+
+describe('a hold that only a restored backup has', () => {
+  it('is confirmed although a guest of its VM is running', async (t) => {
+    const { app, admin, hv1, keptBy } = await start(t);
+    await hv1.stopAgent();
+    // The agent never sees this address, just as it no longer remembers a hold that it has confirmed.
+    const { id } = await admin.allocations.create({
+      network: 'lan',
+      vm_id: uuidOf(1),
+      nic: 'old',
+      mac: macOf(101),
+      host: 'hv1',
+    });
+    await admin.allocations.release(id);
+    assert.equal((await admin.hosts.get('hv1')).holds?.length, 1);
+    app.pass(1000);
+    for (const event of [...app.reducers.snapshot().events])
+      if (event.type === 'host_reported') app.reducers.apply({ ...event, restored_at: app.clock.now });
+    await hv1.startAgent();
+    await keptBy();
+  });
+});
