@@ -5,20 +5,20 @@ import { nicOf, startSite } from '../hosts/site.ts';
 
 const IP = '10.9.0.2';
 
-/** `vm1` has started on `hv1` with a lease of six seconds, which its pool requires. Seven seconds have passed without a renewal. */
+/** `vm1` has started on `hv1` with a lease of six seconds, which its pool requires. Nobody has renewed it, and it has expired. */
 async function start(t: TestContext) {
   const site = await startSite(t);
   await site.admin.networks.update('lan', { pools: [{ name: 'vms', range: '10.9.0.2-10.9.0.6', ttl: 6 }] });
   const [hv1, hv2] = [await site.register(1), await site.register(2)];
   const started = await hv1.declare(1);
   site.app.pass(7000);
+  await site.app.networks.sweep(SCOPE);
   return { ...site, hv1, hv2, started };
 }
 
 describe('the lease of a VM in a pool with a TTL', () => {
   it('goes to no other VM while the agent is down, however long that takes', async (t) => {
     const { app, admin, hv1, hv2, holds } = await start(t);
-    await app.networks.sweep(SCOPE);
     app.pass(86_400_000);
     await app.networks.sweep(SCOPE);
     assert.deepEqual(await holds(), [`${IP} hv1`]);
@@ -32,7 +32,6 @@ describe('the lease of a VM in a pool with a TTL', () => {
   it('may be served beyond its end while the service is down, and goes back to the running guest', async (t) => {
     const { hv1, hv2, started } = await start(t);
     assert.equal(started.dhcp[0]?.guarded, true);
-    // No sweep has run, as after a start of the service.
     assert.equal((await hv2.declare(2)).dhcp[0]?.ip, '10.9.0.3');
     const { dhcp } = await hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] }, started.epoch);
     assert.equal(dhcp[0]?.ip, IP);
