@@ -223,7 +223,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
 
   it('starts only unbound domains while the agent is down, and catches up afterwards', async () => {
     const ips = await boot(30);
-    await boot(31);
+    const missed = await boot(31);
     await crash(hv1, 'agent.pid');
     await define(hv1, 32);
     assert.match(await refused(hv1, 'virsh start vm32'), /ippool: The agent is not running/);
@@ -240,6 +240,8 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     while (!(await libvirtStatus(hv1)).error);
     assert.ok(await site.vm(31), 'nothing is released while libvirt cannot be asked');
     await hv1.startLibvirtd();
+    await assertKept(31, missed); // nobody has seen its deletion
+    await hv1.run(`${HOOK} forget ${uuidOf(31)}`);
     await site.until(31, GONE);
     await assertKept(30, ips);
     assert.equal(await site.vm(33), undefined);
@@ -254,6 +256,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await boot(41);
     await crash(hv1, 'service.pid');
     await hv1.run("virsh 'destroy vm40; autostart vm40; destroy vm41; undefine vm41'");
+    await reconciled(hv1);
     await define(hv1, 42);
     assert.match(await refused(hv1, 'virsh start vm42'), /ippool: .*10\.88\.0\.1:8080/);
 
