@@ -93,7 +93,7 @@ export const boot: Suite<Boot> = {
         ...[formatSpread(curlMs, 1), formatSpread(hookMs, 1), formatSpread(ratio, 2)],
       ]),
       notes: [
-        'The goal for one call is at most 2. The two alternate, and both wait until dnsmasq serves the address.',
+        'The goal for one call is at most 1.5. The two alternate, and both wait until dnsmasq serves the address.',
         'libvirt makes four calls for a start with one NIC; two of them reach the agent.',
       ],
     },
