@@ -1,7 +1,7 @@
 import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
-import { type AgentStatus, readAgentStatus } from '../setup/agent-status.ts';
+import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { AGENT_UNIT_NAME } from '../setup/agent.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
 import { Programs } from '../setup/programs.ts';
@@ -53,6 +53,8 @@ async function checkAgent(
   const hypervisor = hypervisorOf(settings);
   const { agent, [hypervisor]: watch } = status;
   if (!watch) return problem(about, 'it runs with older settings', repairOf(settings));
+  if (isOtherRelease(status))
+    return warning(about, 'it still runs another release than the installed one', repairOf(settings));
   if (isServiceFine && agent.problems.length > 0) return problem(about, agent.problems.join('; '), log);
   if (isServiceFine && !agent.is_connected) return problem(about, `it is not connected to ${agent.server}`, log);
   if (!watch.watching)

@@ -1,6 +1,7 @@
 import type { Agent } from '../../agent/agent.ts';
 import type { HypervisorName } from '../../agent/settings.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
+import { packageVersion } from '../../host/version.ts';
 
 const TIMEOUT_MS = 20_000;
 
@@ -12,6 +13,11 @@ interface Watch {
 
 export interface AgentStatus extends Partial<Record<HypervisorName, Watch>> {
   readonly agent: ReturnType<Agent['status']>;
+}
+
+/** Whether the agent has not been restarted since ippool was upgraded. Earlier releases do not state their version. */
+export function isOtherRelease({ agent }: AgentStatus): boolean {
+  return agent.version !== packageVersion();
 }
 
 /** Asks the agent through its socket. @returns undefined if nothing answers */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
-import { type AgentStatus, readAgentStatus } from './agent-status.ts';
+import { type AgentStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
 import { changedAt, jsonText, textOf, writeSteps } from './files.ts';
 import type { Programs } from './programs.ts';
 import { AGENT_UNIT } from './shipped.ts';
@@ -15,17 +15,22 @@ const POLL_MS = 200;
 /** Writes the agent's settings and runs it with them. @param hasNewSecrets whether earlier steps change its token or CA */
 export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean, programs: Programs): Promise<Step[]> {
   const writes = writeSteps(DEFAULT_SETTINGS_FILE, jsonText(settings));
-  const isOutdated = hasNewSecrets || writes.length > 0 || hasOldSettings(settings);
+  const status = await readAgentStatus(settings.socket);
+  const hasNewSettings = hasNewSecrets || writes.length > 0 || hasOldSettings(settings);
+  const isOutdated = hasNewSettings || (status !== undefined && isOtherRelease(status));
   const starts: Step[] = [];
   if (hasSystemd()) {
     const unit = new Unit(AGENT_UNIT_NAME, programs);
     const installs = unit.installSteps(AGENT_UNIT);
     starts.push(...installs, ...(await unit.startSteps(isOutdated || installs.length > 0)));
-  } else if (!(await readAgentStatus(settings.socket))) {
+  } else if (!status) {
     starts.push({
       text: 'Have your service manager run this as root, at every boot and before VMs start: ippool agent',
     });
-  } else if (isOutdated) starts.push({ text: 'Restart ippool agent, so that it reads its new settings' });
+  } else if (isOutdated) {
+    const purpose = hasNewSettings ? 'reads its new settings' : 'runs the installed release';
+    starts.push({ text: `Restart ippool agent, so that it ${purpose}` });
+  }
 
   const hasConfigs = () => settings.bindings.every(hasRanges);
   const run = () =>
