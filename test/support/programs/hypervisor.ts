@@ -99,7 +99,7 @@ export class Hypervisor {
 
   /** Makes `ippool` run the built checkout in a folder. Running processes stay as they are. */
   async install(folder = PACKAGE): Promise<void> {
-    await this.run(linkTo(folder));
+    await this.run(`${linkTo(folder)}; ln -sf /usr/local/bin/ippool bin/ippool`);
   }
 
   /** Writes a file into the working directory of the commands. */

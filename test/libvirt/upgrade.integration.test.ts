@@ -1,0 +1,70 @@
+// Upgrades a site from release 568267cc as docs/operate/upgrade.md describes it, while its domains run. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { Hypervisor } from '../support/programs/hypervisor.ts';
+import { brokenLinks } from './checks.ts';
+import { compared, domainOf, macOf, Site, uuidOf } from './site.ts';
+import { deleteRunning, folderOf, isHeld, missingUpgrade } from './upgrade.ts';
+
+/** The domains: one that runs, one that is saved, one that is stopped, and one that runs although it was deleted in ippool. */
+const [RUNNING, SAVED, STOPPED, DELETED] = [1, 2, 3, 4] as const;
+
+describe('an upgrade in place', { skip: missingUpgrade() }, () => {
+  let site: Site;
+  let hv1: Hypervisor;
+  const ips: string[] = [];
+  before(async () => {
+    site = await Site.make();
+    ({ hv1 } = site);
+    for (const host of site.hosts) await host.install(folderOf('old'));
+    await site.serve({ release: folderOf('old') });
+    await site.setUp('10.50.0.100-10.50.0.199');
+    for (const number of [RUNNING, SAVED, STOPPED, DELETED]) {
+      await hv1.define(domainOf(number));
+      await hv1.run(`virsh start --paused vm${number}`);
+      [ips[number]] = await site.addressesOf(number);
+    }
+    await hv1.run(`virsh 'managedsave vm${SAVED}; destroy vm${STOPPED}'`);
+    await deleteRunning(site, DELETED);
+  });
+  after(() => site.stop());
+
+  const versions = async () => (await site.api('GET', 'hosts')).map(({ agent_version }) => agent_version);
+
+  it('of the service keeps the stored hold', async () => {
+    await site.stopService();
+    await site.serve();
+    assert.ok(await isHeld(site, ips[DELETED]));
+    assert.deepEqual(await versions(), [null, null]);
+  });
+
+  it('of a host is finished by setup, and doctor names what is outdated until then', async () => {
+    await hv1.install();
+    assert.match((await brokenLinks(hv1)).join('\n'), /^Hooks: .*outdated.*\nAgent: it still runs another release/);
+    await hv1.run('ippool setup libvirt');
+    assert.deepEqual(await brokenLinks(hv1), []);
+    assert.deepEqual(await versions(), [(await hv1.run('ippool --version')).match(/\d\S+/)?.[0], null]);
+    assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
+  });
+
+  it('keeps the hold until the guest stops', async () => {
+    await site.until('hosts/hv1', '[.holds[].kept_by] == ["running"]');
+    assert.ok(await isHeld(site, ips[DELETED]));
+    await hv1.run(`virsh destroy vm${DELETED}`);
+    await site.released(DELETED);
+  });
+
+  it('protects a guest that was saved before it', async () => {
+    await site.api('DELETE', `vms/${uuidOf(SAVED)}`);
+    await site.until('hosts/hv1', '[.holds[].kept_by] == ["saved"]');
+    await hv1.run(`virsh start --paused vm${SAVED}`);
+    assert.deepEqual(await site.addressesOf(SAVED), [ips[SAVED]]);
+  });
+
+  it('lets a known VM start while the service is down', async () => {
+    await site.stopService();
+    await compared(hv1, `vm${STOPPED}`);
+    await hv1.run(`virsh start --paused vm${STOPPED}`);
+    assert.equal(await hv1.lease('br0', macOf(STOPPED)), ips[STOPPED]);
+  });
+});
