@@ -74,7 +74,7 @@ export function declarationFor(
   const lax = networks.find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
   if (reason !== 'recover' && !request.force) refuseAwaited(hosts, local.name, nics);
-  // In the networks of another tenant, the same ID is another VM, unless this host knows better.
+  // The same ID in another tenant's networks is another VM, unless this host already serves those addresses as part of this one.
   const here = local.allocationsOf(vmId);
   const tenants = [...networks, ...here.map(({ network }) => network)].map((network) => realms.tenantOf(network));
   const all = finder.onAnyHost(scope, { vmId }).filter(({ network }) => tenants.includes(realms.tenantOf(network)));
@@ -114,21 +114,19 @@ function termsOfStart({ hosts, transactions }: LocalDeclarationOptions, scope: S
 /** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the higher epoch gets the VM. */
 function termsOfRecovery(hosts: HostTable, situation: Situation): Terms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
-  const { vmId } = request;
-  const lowest = local.requiresEpochs ? 1 : 0;
-  const sent = request.epoch === undefined ? undefined : Math.max(request.epoch, lowest);
+  const { vmId, epoch: sent } = request;
   const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
   const restoredAt = hosts.all.get(local.name)?.report.restored_at;
   const [holder] = holders;
   if (restoredAt === undefined) {
-    if (lead < 0) throw staleRequestError(vmId, request.epoch ?? 0, stored ?? 0);
+    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0);
     for (const nic of nics) refuseReserved(vmId, nic);
   } else if (lead < 0 && holder !== undefined) {
     const text = `${vmId} has started on host ${holder} since it ran on ${local.name}: stop it on ${local.name}`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: holder });
   } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
-  const epoch = stored === undefined ? 0 : Math.max(stored, sent ?? lowest);
+  const epoch = stored === undefined ? 0 : Math.max(stored, sent ?? 0);
   return { report: { host: local.name }, force, epoch: epoch === 0 ? undefined : epoch };
 }
 

@@ -69,21 +69,14 @@ export class LocalVms {
     return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
   }
 
-  /**
-   * Any tenant can declare a VM with any ID and name this host. So if the host serves several tenants, only the epoch shows whose VM
-   * its hypervisor has: an agent has started that one, or registered it again.
-   */
-  get requiresEpochs(): boolean {
-    return this.#tenants.size > 1 && this.#options.agents.hasEpochs;
-  }
-
   /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
   allocationsOf(vmId: string): LocatedAllocation[] {
     const { finder, realms } = this.#options;
     const all = finder.onAnyHost(this.#scope, { vmId });
-    return realms
+    const local = realms
       .of(all)
       .flatMap((realm) => this.#localOf(all.filter(({ network }) => realms.keyOf(network) === realm)));
+    return this.#tenants.size > 1 ? this.#withoutNamesakes(vmId, local) : local;
   }
 
   /**
@@ -139,13 +132,23 @@ export class LocalVms {
     return this.held().filter(({ owner }) => isSameVm(owner.vm_id, vmId));
   }
 
+  /**
+   * Any tenant can declare a VM with any ID and name this host. Once the agent has started a VM with that ID, which its epoch or its
+   * holds show, the VMs of the other tenants are left out.
+   */
+  #withoutNamesakes(vmId: string, local: readonly LocatedAllocation[]): LocatedAllocation[] {
+    const tenantOf = ({ network }: Pick<LocatedAllocation, 'network'>) => this.#options.realms.tenantOf(network);
+    const started = local.filter((each) => epochOf([each]) > 0);
+    const own = (started.length > 0 ? started : this.#heldOf(vmId)).map(tenantOf);
+    return local.filter((each) => own.length === 0 || own.includes(tenantOf(each)));
+  }
+
   /** @param all the allocations that a VM ID has in one realm */
   #localOf(all: readonly LocatedAllocation[]): LocatedAllocation[] {
     const local = all.filter(({ allocation }) => isOnHost(allocation.attributes, this.name));
     const [first] = local;
     if (!first) return [];
     if (this.#tenants.size > 0 && !this.#tenants.has(this.#options.realms.tenantOf(first.network))) return [];
-    if (this.requiresEpochs && epochOf(local) === 0) return [];
     const beside = all.filter(
       ({ network, allocation }) => allocation.attributes.host === undefined && this.served.all.includes(network),
     );

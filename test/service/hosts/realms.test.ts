@@ -33,14 +33,16 @@ for (const networks of [['lan'], ['lan', 'theirs']]) {
     it('is not served, shown, renamed, or released, although it names the host', async (t) => {
       const { b, hv1, imitate } = await start(t, networks);
       const theirs = await imitate('hv1');
-      const { vm, dhcp } = await hv1.declare(1);
+      const { vm, dhcp, epoch } = await hv1.declare(1);
       assert.deepEqual(
         [vm.nics.flatMap(({ addresses }) => addresses).length, dhcp.map(({ ip }) => ip)],
         [1, ['10.9.0.2']],
       );
       await hv1.update(1, { hostname: 'web' });
-      assert.deepEqual((await hv1.release(1)).vm.nics, []);
-      await hv1.release(1);
+      assert.deepEqual((await hv1.release(1, epoch)).vm.nics, []);
+      await hv1.release(1, 0);
+      await hv1.confirm(1);
+      await hv1.release(1, epoch).catch(() => undefined); // a late copy
       assert.deepEqual(await b.vms.get('vm1'), theirs);
     });
 
@@ -67,11 +69,10 @@ describe('a host that serves two tenants', () => {
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
   });
 
-  it('gets a VM that has started before there were epochs when its agent registers it again', async (t) => {
+  it('serves a VM that was declared through the API, or has started before there were epochs', async (t) => {
     const { a, hv1 } = await start(t, ['lan', 'theirs']);
     await a.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', ...nicOf(1) }] });
-    const { dhcp } = await hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] });
-    assert.equal(dhcp[0]?.ip, '10.9.0.2');
+    assert.equal((await hv1.get(1)).dhcp[0]?.ip, '10.9.0.2');
   });
 });
 
