@@ -3,8 +3,10 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from './decision.ts';
+import { heldIn } from './held-addresses.ts';
 import type { Scope } from './scope.ts';
 import type { Visibility } from './visibility.ts';
 
@@ -27,12 +29,20 @@ export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, deci
   for (const event of decision.events) {
     if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
     const existing = allocationsOf(options, scope, event);
-    if (existing.length === 0 || existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
+    if (existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
+    if (existing.length === 0 && !isHeldElsewhere(options.pool, event, host)) continue;
     const text =
       `This VM has addresses, but none on the host ${host}: its current host must hand it over first, ` +
       'or a token that is not limited to a host must assign it';
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
+}
+
+/** Whether the VM of an event was released in that network, and another host may still be running it. */
+function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: IpAllocated | IpAdopted, host: string): boolean {
+  const network = pool.find(id);
+  const holds = network ? heldIn(network) : [];
+  return holds.some(({ owner, hosts }) => isSameVm(owner.vm_id, vm_id) && !hosts.includes(host));
 }
 
 /** The allocations that the VM of an event already has. Networks that the scope cannot see are left out, so that it learns nothing of them. */

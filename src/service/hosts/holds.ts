@@ -14,11 +14,12 @@ export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): Kep
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
 }
 
-/** The hosts of a hold on which its guest may be running: all except those that keep it only for a saved guest or a snapshot. */
+/** The hosts of a hold on which its guest may be running: all except those that keep it only for an image or a missing domain. */
 export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[] {
   return held.hosts.filter((host) => {
     const by = keptBy(hosts, host, held);
-    return by !== 'saved' && by !== 'snapshot';
+    if (by !== 'unchecked') return by !== 'saved' && by !== 'snapshot';
+    return !hosts.all.get(host)?.report.missing?.some(({ vm_id }) => isSameVm(vm_id, held.owner.vm_id));
   });
 }
 

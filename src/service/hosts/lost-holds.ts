@@ -54,7 +54,7 @@ function decideLostHold({ network, offset }: Place, vm_id: string, host: string,
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });
   if (allocation && (allocation.size > 1n || !isSameVm(allocation.vm_id, vm_id))) {
-    const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: stop one of the two guests`;
+    const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
     throw new PoolError('address_taken', text, details);
   }
   const held = heldIn(network).find((each) => each.offset === offset);

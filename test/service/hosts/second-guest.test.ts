@@ -25,6 +25,25 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
   });
 
+  it("gets no address from another host's token", async (t) => {
+    const { admin, hv1, hv2 } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    const request = { network: 'lan', vm_id: 'vm1', nic: 'eth0', mac: macOf(9), host: 'hv2' };
+    await assert.rejects(hv2.client.allocations.create(request), { code: 'host_mismatch' });
+    await hv1.confirm(1);
+    assert.equal((await hv2.client.allocations.create(request)).host, 'hv2');
+  });
+
+  it('starts on another host once its own has reported its domain as missing', async (t) => {
+    const { admin, hv1, hv2 } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    const kept = (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' as const }));
+    await hv1.report({ kept });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+    await hv1.report({ kept, missing: [{ vm_id: 'vm1', remedy: 'wait' }] });
+    assert.equal((await hv2.declare(1)).vm.host, 'hv2');
+  });
+
   it('stays on its host when a migration fails', async (t) => {
     const { admin, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
