@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 
 const MAX_MACS = 32;
@@ -13,7 +13,10 @@ const MAX_MACS = 32;
 export function readMachine(sys = '/sys'): string[] {
   const uuid = read(join(sys, 'class/dmi/id/product_uuid'));
   const net = join(sys, 'class/net');
-  const macs = (existsSync(net) ? readdirSync(net) : []).flatMap((name) => permanentMac(join(net, name)) ?? []);
+  const nics = (existsSync(net) ? readdirSync(net) : []).map((name) => join(net, name)).filter(permanentMac);
+  // The management controllers of many servers have the same MAC on their USB interface.
+  const builtIn = nics.filter((dir) => !/\/usb\d+\//.test(realpathSync(join(dir, 'device'))));
+  const macs = (builtIn.length > 0 ? builtIn : nics).flatMap((dir) => permanentMac(dir) ?? []);
   const marks = [...new Set(macs)].map((mac) => markOf('mac', mac)).sort();
   return [...(uuid === undefined ? [] : [markOf('dmi', uuid)]), ...marks.slice(0, MAX_MACS)];
 }

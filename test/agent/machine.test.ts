@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -8,15 +8,17 @@ import { isSameMachine, MACHINE_MARK } from '../../src/api/machine.ts';
 
 type Files = Record<string, string>;
 
-function marksOf(t: TestContext, ...parts: Files[]): string[] {
+function sysOf(t: TestContext, ...parts: Files[]): string {
   const sys = mkdtempSync(join(tmpdir(), 'ippool-sys-'));
   t.after(() => rmSync(sys, { recursive: true }));
   for (const [name, text] of parts.flatMap((files) => Object.entries(files))) {
     mkdirSync(dirname(join(sys, name)), { recursive: true });
     writeFileSync(join(sys, name), `${text}\n`);
   }
-  return readMachine(sys);
+  return sys;
 }
+
+const marksOf = (t: TestContext, ...parts: Files[]) => readMachine(sysOf(t, ...parts));
 
 const board = (uuid: string): Files => ({ 'class/dmi/id/product_uuid': uuid });
 function nic(name: string, address: string, more: Files = { 'device/vendor': '' }): Files {
@@ -36,6 +38,17 @@ describe('the marks of a machine', () => {
     ];
     assert.deepEqual(marksOf(t, board('a'), nic('eno1', '00:02', bonded), ...others), marks);
     assert.deepEqual(marksOf(t), []);
+  });
+
+  it('leave out the USB interface of a management controller, unless there is no other NIC', (t) => {
+    const usb = nic('usb1/x', '00:07');
+    const marks = (...parts: Files[]) => {
+      const sys = sysOf(t, usb, ...parts);
+      symlinkSync('usb1/x', join(sys, 'class/net/bmc'));
+      return readMachine(sys);
+    };
+    assert.equal(isSameMachine(marks(nic('eth0', '00:01')), marks(nic('eth0', '00:02'))), false);
+    assert.equal(marks().length, 1);
   });
 
   it('tell a clone from a machine with another NIC', (t) => {
