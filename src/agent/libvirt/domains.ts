@@ -38,7 +38,7 @@ export interface Domains {
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
   /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
-  /** Of these incoming domains, those whose guest has moved to this host. */
+  /** Of these active domains, those whose guest has started, or has moved to this host. */
   arrived(uuids: readonly string[]): Promise<ReadonlySet<string>>;
 }
 
@@ -75,6 +75,14 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
     },
   });
   const each = async (command: string, uuids: readonly string[]) => (await virsh.each(command, uuids, signal)).outputs;
+  // A failure prints nothing, just as a domain without snapshots does, so the domain that has failed is found by bisection.
+  const snapshots = async (uuids: readonly string[]): Promise<Map<string, Snapshot[]>> => {
+    const { outputs, isPartial } = await virsh.each('snapshot-list --active', uuids, signal);
+    if (!isPartial) return new Map([...outputs].map(([uuid, output]) => [uuid, parseSnapshots(output)]));
+    if (uuids.length <= 1) return new Map();
+    const half = uuids.length >> 1;
+    return new Map([...(await snapshots(uuids.slice(0, half))), ...(await snapshots(uuids.slice(half)))]);
+  };
   return {
     list: async () => parseList((await virsh.run('list', 'list --all --uuid --id --name', signal)).stdout),
 
@@ -100,15 +108,7 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       return endings;
     },
 
-    async snapshots(uuids) {
-      const list = (some: readonly string[]) => virsh.each('snapshot-list --active', some, signal);
-      // A failure prints nothing, just as a domain without snapshots does, so each domain is then asked by itself.
-      const all = await list(uuids);
-      const results = all.isPartial ? [] : [all];
-      for (const uuid of all.isPartial ? uuids : []) results.push(await list([uuid]));
-      const outputs = results.flatMap(({ outputs: each, isPartial }) => (isPartial ? [] : [...each]));
-      return new Map(outputs.map(([uuid, output]) => [uuid, parseSnapshots(output)]));
-    },
+    snapshots,
 
     async missing(uuids) {
       // virsh has one message for any failed lookup. If the connection has broken, `hostname` fails or adds other messages.
