@@ -35,6 +35,8 @@ export interface KnownVm {
   /** Whether the agent waits for a list of the VM's images; see {@link Agent.inspect}. */
   readonly needsCheck: boolean;
   readonly isStopUnexplained: boolean;
+  /** See {@link VmRecord.isMissing}. */
+  readonly isMissing: boolean;
   /** See {@link VmRecord.wasForgotten}. */
   readonly wasForgotten: boolean;
 }
@@ -251,6 +253,11 @@ export class Agent {
     await this.#tell(id);
   }
 
+  /** Notes whether a VM keeps its addresses although the hypervisor lacks it, so that this decision outlives a restart. */
+  setMissing(id: string, isMissing: boolean): Promise<void> {
+    return this.#change(id, () => ({ isMissing: isMissing || undefined }));
+  }
+
   /** Passes on a name that differs from the one that the hypervisor reported last. */
   async rename(id: string, name: string): Promise<void> {
     const hostname = nearestHostName(name);
@@ -338,7 +345,17 @@ export class Agent {
     };
   }
 
-  #knownVm({ id, state, view, dhcp, images, unchecked, isStopUnexplained, wasForgotten }: VmRecord): KnownVm {
+  #knownVm({
+    id,
+    state,
+    view,
+    dhcp,
+    images,
+    unchecked,
+    isStopUnexplained,
+    isMissing,
+    wasForgotten,
+  }: VmRecord): KnownVm {
     const nics = this.#book.segments.flatMap((segment) => {
       const macs = new Set(dhcp.filter((entry) => segment.includes(entry)).map(({ mac }) => mac));
       return [...macs].map((mac) => ({ mac, binding: segment.binding }));
@@ -351,6 +368,7 @@ export class Agent {
       images,
       needsCheck: unchecked.length > 0,
       isStopUnexplained: isStopUnexplained ?? false,
+      isMissing: isMissing ?? false,
       wasForgotten: wasForgotten ?? false,
     };
   }

@@ -59,6 +59,8 @@ export interface VmRecord {
   readonly isStopUnexplained?: true | undefined;
   /** Whether the VM was probably in a cache that has been lost. It matters until the hypervisor has reported the VM. */
   readonly wasForgotten?: true | undefined;
+  /** Whether the VM keeps its addresses although the hypervisor lacks it. */
+  readonly isMissing?: true | undefined;
   /** What the service has yet to learn. */
   readonly news: {
     readonly hasArrived?: boolean;

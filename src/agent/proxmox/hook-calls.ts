@@ -48,7 +48,7 @@ export class HookCalls {
   }
 
   /** @returns undefined for a template, and for a VM without a bound NIC @throws Error if it has no UUID */
-  guestOf(config: VmConfig, { vms }: Cluster): Guest | undefined {
+  guestOf(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
     const nicsOf = ({ options }: VmConfig) =>
       options.template === '1' ? [] : boundNics(options, this.#agent.settings.bindings);
     const [id, nics] = [uuidOf(config.options), nicsOf(config)];

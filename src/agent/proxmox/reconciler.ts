@@ -29,8 +29,6 @@ export class Reconciler {
   readonly #hooks: HookCalls;
   readonly #files: ProxmoxFiles;
   readonly #mutex = new Mutex();
-  /** The UUIDs of the VMs that keep their addresses although their files have vanished. */
-  #missing: ReadonlySet<string> = new Set();
 
   constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
     this.#agent = agent;
@@ -54,7 +52,7 @@ export class Reconciler {
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
         byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
 
-    this.#noteMissing((id) => byUuid.has(id) || running.some(({ uuid }) => uuid === id));
+    await this.#noteMissing((id) => byUuid.has(id) || running.some(({ uuid }) => uuid === id));
     const problems: string[] = [];
     for (const id of new Set([
       ...this.#agent.list().map((vm) => vm.id),
@@ -76,7 +74,12 @@ export class Reconciler {
         problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
       }
     }
-    inspection.complete([...this.#missing].map(missingVmOf));
+    inspection.complete(
+      this.#agent
+        .list()
+        .filter(({ isMissing }) => isMissing)
+        .map(missingVmOf),
+    );
     return problems;
   }
 
@@ -84,13 +87,15 @@ export class Reconciler {
    * If most VMs of this node vanish at once, /etc/pve has probably lost its database, and their disks still exist. Each of them keeps its
    * addresses until its file returns or an operator deletes it in the pool.
    */
-  #noteMissing(exists: (uuid: string) => boolean): void {
+  async #noteMissing(exists: (uuid: string) => boolean): Promise<void> {
     const isPlaced = ({ state, vm }: KnownVm) => state !== 'unknown' && state !== 'deleted' && vm.nics.length > 0;
-    const placed = this.#agent.list().filter(isPlaced);
-    const vanished = placed.map(({ id }) => id).filter((id) => !exists(id));
-    const added = vanished.filter((id) => !this.#missing.has(id)).length;
-    const isMost = added > MAX_DESTROYED_TOGETHER && vanished.length * 2 > placed.length;
-    this.#missing = new Set(vanished.filter((id) => isMost || this.#missing.has(id)));
+    const all = this.#agent.list();
+    const placed = all.filter(isPlaced);
+    const vanished = new Set(placed.filter(({ id }) => !exists(id)));
+    const added = [...vanished].filter(({ isMissing }) => !isMissing).length;
+    const isMost = added > MAX_DESTROYED_TOGETHER && vanished.size * 2 > placed.length;
+    const changed = all.filter((vm) => vm.isMissing !== (vanished.has(vm) && (isMost || vm.isMissing)));
+    await Promise.all(changed.map(({ id, isMissing }) => this.#agent.setMissing(id, !isMissing)));
   }
 
   *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
@@ -99,7 +104,7 @@ export class Reconciler {
     // A VM that Proxmox has never had may be waiting for its file.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
     yield () => this.#agent.stopped(id);
-    if (this.#missing.has(id)) return;
+    if (this.#agent.get(id)?.isMissing) return;
     const blank = cluster.vms.find(isBlank);
     if (blank)
       throw new Error(`Its addresses stay until VM ${blank.vmid}, which may be the same VM, is restored or destroyed`);
@@ -139,7 +144,7 @@ export class Reconciler {
         for (const mac of this.#lostMacs(id, only)) yield () => agent.removeNic(id, mac);
     }
 
-    const guest = active && this.#hooks.guestOf(active, cluster);
+    const guest = active && this.#hooks.guestOf(active, { vms: configs });
     if (guest?.id !== id) return;
     if (!known) yield () => this.#hooks.start(guest, cluster);
     const nics = guest.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic));
@@ -184,7 +189,7 @@ export class Reconciler {
   }
 }
 
-function missingVmOf(vm_id: string): MissingVm {
+function missingVmOf({ id: vm_id }: KnownVm): MissingVm {
   const remedy = `It is kept because most VMs of its node have vanished from /etc/pve at once. To release it, run ippool vm delete ${vm_id}`;
   return { vm_id, remedy };
 }

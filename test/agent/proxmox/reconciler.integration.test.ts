@@ -147,6 +147,9 @@ describe('a Proxmox VM whose file has vanished', () => {
     pve1.root.define(100, configOf());
     await admin.vms.delete(uuidOf(2));
     await lists(3);
+    await pve1.host.reconnect();
+    const { agent } = pve1.host;
+    await new Reconciler(agent, new HookCalls(agent, pve1.root.files), pve1.root.files).pass();
     assert.deepEqual([await addresses(1), await addresses(3)], [[`${macOf(1)} ${IP}`], [`${macOf(3)} 10.9.0.4`]]);
   });
 });
