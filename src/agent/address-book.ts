@@ -46,6 +46,11 @@ export class AddressBook {
     this.#onComplete = undefined;
   }
 
+  /** Whether an address is in a network that this host serves. */
+  includes(place: Place): boolean {
+    return this.segments.some((segment) => segment.includes(place));
+  }
+
   /** Takes the networks of all segments from the service. @returns whether they have changed */
   async setNetworks(bindings: RegisteredHost['bindings']): Promise<boolean> {
     const changed = this.segments.filter((segment, index) => bindings[index] && segment.setNetworks(bindings[index]));
@@ -71,7 +76,7 @@ export class AddressBook {
     }
   }
 
-  /** Sets whether DHCP also answers the VMs that do not run here. */
+  /** Sets whether DHCP also answers for stopped VMs. */
   serveStopped(isServed: boolean): void {
     this.#servesStopped = isServed;
     this.#rebuild(this.segments);

@@ -56,7 +56,7 @@ export function withRun(record: VmRecord): VmRecord {
 /**
  * Takes the hypervisor's list of images. A new image may have any address that the VM has had since the last list.
  *
- * @param checked the unchecked addresses that cannot be in an image which the list lacks
+ * @param checked the unchecked addresses that the guest had already given up when the list was made, so that no later image has them
  */
 export function withImages(record: VmRecord, names: readonly ImageName[], checked: readonly Remembered[]): VmRecord {
   const images = names.map((name): Image => {
@@ -75,7 +75,7 @@ export function withSavedImage(record: VmRecord): VmRecord {
   return withImages(record, [...others, { kind }], []);
 }
 
-/** Adds the image from which a guest resumes. If the agent does not know it, it is taken for one of the last guest. */
+/** Adds the image from which a guest resumes. If the agent does not know it, it assumes the last guest's addresses. */
 export function withResumedImage(record: VmRecord): VmRecord {
   const { images, unchecked, lastRun = [] } = record;
   return withSavedImage(images.some(isSaved) ? record : { ...record, unchecked: [...lastRun, ...unchecked] });

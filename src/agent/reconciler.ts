@@ -106,7 +106,8 @@ export class Reconciler {
     const { state, news } = record;
     const { records, now } = this.#options;
     const hasNews = 'hasArrived' in news || 'isRenamed' in news || this.outcomeOf(record) !== undefined;
-    if (hasNews || isRenewalDue(record, now()) || lostOf(record).length + lostHolds(record).length > 0) return true;
+    if (hasNews || isRenewalDue(record, now()) || lostOf(record).length + this.#lostHolds(record).length > 0)
+      return true;
     return records.areChecked && (state === 'deleted' || 'removedMacs' in news || needlessHolds(record).length > 0);
   }
 
@@ -127,7 +128,7 @@ export class Reconciler {
     const told = await this.#tell(wasForgotten ? { ...before, wasForgotten } : before, view);
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
-    const hold = lostHolds(record);
+    const hold = this.#lostHolds(record);
     if (hold.length > 0) record = await records.put({ ...record, view: await this.#update(record, { hold }) });
     const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
@@ -164,6 +165,12 @@ export class Reconciler {
       record = { ...record, view: await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }) };
     }
     return { ...record, news: {} };
+  }
+
+  /** The addresses whose holds a restore has lost. */
+  #lostHolds(record: VmRecord): Place[] {
+    if (record.view.awaited !== 'this_host') return [];
+    return unprotectedOf(record).filter((place) => this.#options.book.includes(place));
   }
 
   #update({ id, view: { epoch } }: VmRecord, change: HostVmChange): Promise<HostVm> {
@@ -212,11 +219,6 @@ export class Reconciler {
     if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
     await Promise.all(segments.map((segment) => segment.withdraw()));
   }
-}
-
-/** The addresses whose holds a restore has lost. */
-function lostHolds(record: VmRecord): Place[] {
-  return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name }: DhcpEntry) {

@@ -99,13 +99,14 @@ export class Reporter {
     return response;
   }
 
-  /** An older service, or an older node of a cluster, refuses the details as unknown fields. */
+  /** An older service, or an older node of a cluster, refuses the details as unknown fields, or because of their size. */
   async #put(report: HostReport, details: Pick<HostReport, 'kept' | 'missing'>): Promise<RegisteredHost> {
     const { hosts, host } = this.#options;
     try {
       return await hosts.report(host, { ...report, ...details });
     } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 400 || Object.keys(details).length === 0) throw error;
+      const isRefused = error instanceof ApiError && (error.status === 400 || error.status === 413);
+      if (!isRefused || Object.keys(details).length === 0) throw error;
       return hosts.report(host, report);
     }
   }

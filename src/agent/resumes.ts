@@ -1,5 +1,6 @@
 // Refuses a start that could bring back a guest with an address which is no longer its own.
 import { PoolError } from '../errors.ts';
+import type { AddressBook } from './address-book.ts';
 import { isProtected, isSaved } from './memory.ts';
 import type { Image, VmRecord } from './record.ts';
 
@@ -30,9 +31,10 @@ export function refuseUnknownMemory(record: VmRecord, macs: readonly string[]): 
  * @param resumes whether the guest resumes from a saved state; undefined: the hook cannot tell. Any start may revert to a snapshot
  * @throws PoolError `address_mismatch` if an image has an address that may have gone to another VM
  */
-export function refuseLostAddress(record: VmRecord, resumes: boolean | undefined): void {
+export function refuseLostAddress(record: VmRecord, resumes: boolean | undefined, book: AddressBook): void {
   for (const image of record.images.filter((each) => resumes !== false || !isSaved(each))) {
-    const ip = image.addresses.find((address) => !isProtected(record, address))?.ip;
+    // The service tells a host nothing about a network that it no longer serves.
+    const ip = image.addresses.find((address) => book.includes(address) && !isProtected(record, address))?.ip;
     if (ip !== undefined) throw new PoolError('address_mismatch', lostText(image, ip), { ip });
   }
 }

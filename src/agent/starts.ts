@@ -107,7 +107,7 @@ export class Starts {
   }
 
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
-    const { records } = this.#options;
+    const { book, records } = this.#options;
     const { reason, resumes, force } = intent;
     if (reason === 'attach' && isLive(stored) && this.#covers(stored.dhcp, vm))
       return { record: stored, isCached: false };
@@ -124,7 +124,7 @@ export class Starts {
     if (reason === 'migrate') await records.put({ ...before, state: 'incoming' });
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
-      if (reason === 'start' && !force) refuseLostAddress(record, resumes);
+      if (reason === 'start' && !force) refuseLostAddress(record, resumes, book);
       this.#refuseUsed(record);
       return { record: await records.put(record, before), isCached };
     } catch (error) {
@@ -169,9 +169,9 @@ export class Starts {
     if (!view) return { record: cached ?? started, isCached: true };
     // A guest that boots has no use for an address that it had before.
     const isBooting = intent.reason !== 'attach';
-    const kept = before.dhcp.filter(
-      (entry) => (!isBooting || !macs.includes(entry.mac)) && !includes(view.dhcp, entry),
-    );
+    // The entries of a VM that the hypervisor has never reported may belong to another tenant's VM with the same ID.
+    const own = before.state === 'unknown' && isBooting ? [] : before.dhcp;
+    const kept = own.filter((entry) => (!isBooting || !macs.includes(entry.mac)) && !includes(view.dhcp, entry));
     const admitted = {
       ...started,
       view,
@@ -192,7 +192,7 @@ export class Starts {
       if (migration) epoch = (await hosts.updateVm(host, before.id, { migration }, { epoch: seen })).epoch ?? epoch;
       return hosts.declareVm(host, before.id, request, { epoch });
     };
-    // The service refuses a request that may be a late one. Repeating it with the current epoch shows that somebody is waiting for it.
+    // The service cannot tell an outdated epoch from a delayed request, and refuses both. A hook is waiting, so we try the current one.
     const catchUp = (error: unknown, attempt: number) => {
       const current = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
       if (typeof current !== 'number' || attempt === ATTEMPTS || isLate?.()) return undefined;
@@ -201,7 +201,7 @@ export class Starts {
     };
     const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
-      view.dhcp.some((entry) => entry.mac === mac && book.segments.some((segment) => segment.includes(entry)));
+      view.dhcp.some((entry) => entry.mac === mac && book.includes(entry));
     if (request.nics.every(isServed)) return view;
     await reporter.report(); // a network is new to this host
     return hosts.getVm(host, before.id);

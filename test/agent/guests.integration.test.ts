@@ -213,3 +213,34 @@ describe('a clone of a host', () => {
     await assert.rejects(hv.boot(2), { code: 'store_unavailable' });
   });
 });
+
+describe('a snapshot with an address in a network that its host no longer serves', () => {
+  it('does not keep its VM from starting', async (t) => {
+    const other = { name: 'new', cidr: '10.8.0.0/24', unique_mac: true };
+    const { admin, hv } = await start(t, (site) => site.admin.networks.add(other));
+    await hv.agent.stopped('vm1');
+    await hv.inspect({ vm1: [SNAPSHOT] });
+    await admin.vms.delete('vm1');
+    await hv.stop();
+    Object.assign(hv.settings.bindings[0] ?? assert.fail(), { networks: ['new'] });
+    await hv.start();
+    await hv.boot(1);
+    assert.match(hv.lines('dhcp').join(), /10\.8\.0\./);
+  });
+});
+
+describe('an agent whose report is too large for an older service', () => {
+  it('reports without the details', async (t) => {
+    const { app, hv } = await start(t);
+    const { handler } = app;
+    const statuses: number[] = [];
+    t.mock.method(app, 'handler', (request, response) => {
+      if (request.method === 'PUT') response.on('finish', () => statuses.push(response.statusCode));
+      if (Number(request.headers['content-length'] ?? 0) < 500) return handler(request, response);
+      const refusal = JSON.stringify({ error: 'The body is too large', code: 'body_too_large' });
+      return response.writeHead(413, { 'content-type': 'application/json' }).end(refusal);
+    });
+    hv.agent.inspect().complete([{ vm_id: 'vm1', remedy: 'x'.repeat(500) }]);
+    await eventually(() => assert.match(statuses.join(), /413,200/));
+  });
+});
