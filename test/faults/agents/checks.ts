@@ -70,6 +70,7 @@ export class Checks {
       if (vmId !== domain.vm.uuid || mac !== nic.mac || (host !== machine.host && migratingTo !== machine.host))
         states.set(nic, 'taken');
       else if (entryAt(machine, nic)?.ip === ip) states.set(nic, ip);
+      else if (exceptions.mayLackDhcp(machine)) states.delete(nic);
       else if (states.get(nic) === ip && !exceptions.mayShare(ip))
         stage.fail(
           'cannot renew',

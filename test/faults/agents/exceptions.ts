@@ -11,7 +11,8 @@
  * Excused:
  *   - `force` in the API, which moves a VM to another host: that VM may then run twice.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
- *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice.
+ *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
+ *     passed to that host is lost.
  *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
@@ -54,6 +55,21 @@ export class Exceptions {
 
   movedByForce(vm: Vm): void {
     this.#excuseTwins(vm, 'force');
+  }
+
+  /** Call it before the log is replaced. */
+  restores(): void {
+    const { service, machines } = this.#site;
+    for (const { ip, vmId, hosts } of service.ledger.holds) {
+      const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
+      const holders = machines.filter(({ name }) => hosts.includes(name));
+      if (!holders.every(knows)) this.#excuse([ip], 'restore and unreachable service');
+    }
+  }
+
+  /** After a restore, an agent without a cache serves a VM only once it has seen it run. */
+  mayLackDhcp(machine: Machine): boolean {
+    return this.#forgetful.has(machine) && this.#site.service.ledger.awaited.length > 0;
   }
 
   cacheLost(machine: Machine): void {

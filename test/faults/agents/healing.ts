@@ -129,7 +129,7 @@ async function applyRemedies(site: Site): Promise<void> {
       await act(
         site,
         'remedy host replace',
-        call(host, () => admin.hosts.replace(host, { force: true })),
+        call(host, () => admin.hosts.replace(host, { force: true }), 'invalid_request'),
       );
     for (const { vm_id, remedy } of shown.missing_vms ?? []) {
       if (machine.libvirt.domains.get(vm_id)?.file) continue;
@@ -137,7 +137,7 @@ async function applyRemedies(site: Site): Promise<void> {
       else await deleteVm(vm_id);
     }
     // After a restore, the operator releases what the backup has in the place of an address that a host reports, or ends what holds it.
-    for (const [, id = '', ip = ''] of shown.problems.join(' ').matchAll(/VM (\S+) has (\S+) on this host/g)) {
+    for (const [, id = '', ip = ''] of shown.problems.join(' ').matchAll(/VM ([\w-]+)(?: has|:) (10\.\S+) /g)) {
       const held = service.ledger.holds.find((hold) => hold.ip === ip && hold.vmId !== id);
       const holders = site.spots.filter(({ domain }) => domain.vm.uuid === held?.vmId);
       if (held) for (const spot of holders) await clearSpot(site, spot);

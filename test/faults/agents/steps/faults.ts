@@ -110,6 +110,7 @@ function restore(site: Site): Action {
   const begin = async () => {
     await site.service.crash();
     site.mayHaveLostHolds = true;
+    site.exceptions.restores();
     site.service.restore(site.backup!);
     await site.service.start();
   };

@@ -4,13 +4,14 @@ import type { Vm } from '../profile.ts';
 import type { Site } from '../site.ts';
 import { type Action, type Step, step } from './step.ts';
 
-/** An action whose outcome is the code of a refusal, if there is one. */
-export function call(text: string, send: () => Promise<unknown>): Action {
+/** An action whose outcome is the code of a refusal, if there is one. A 400 is an error unless its code is expected. */
+export function call(text: string, send: () => Promise<unknown>, expected?: string): Action {
   const run = () =>
     send().then(
       () => 'done',
       (error: unknown) => {
-        if (error instanceof ApiError && error.status !== 400) return `${error.code}: ${error.message}`;
+        if (error instanceof ApiError && (error.status !== 400 || error.code === expected))
+          return `${error.code}: ${error.message}`;
         if (error instanceof Unreachable) return 'unreachable';
         throw error;
       },
