@@ -90,6 +90,8 @@ class Reader {
   readonly #vms = new Map<string, string>();
   /** The VMs that the agent knows as its own. */
   readonly #known = new Set<string>();
+  /** The IDs of those that another host may be running, by {@link foldVm}. Any report of that host can settle that. */
+  readonly #contested = new Map<string, string>();
   #wake = new AbortController();
   #hasEnded = false;
 
@@ -98,6 +100,7 @@ class Reader {
   }
 
   note(events: readonly DomainEvent[]): void {
+    if (events.some(isHostEvent)) for (const id of this.#contested.values()) this.#addVm(id);
     for (const event of events) {
       const network = this.#local.served.find(event.network);
       if (!network || !isPoolEvent(event) || !('request_id' in event)) continue;
@@ -166,6 +169,10 @@ class Reader {
   #vm(id: string): LocalVm {
     const local = this.#local.get(id);
     if (local.vm.nics.length + local.held.length === 0) this.#known.delete(foldVm(id));
+    const { host, migratingTo } = local.vm;
+    if (host !== undefined && host !== this.#local.name && migratingTo === undefined)
+      this.#contested.set(foldVm(id), id);
+    else this.#contested.delete(foldVm(id));
     return local;
   }
 

@@ -109,9 +109,13 @@ function flawOf(site: Site): Flaw | undefined {
   return undefined;
 }
 
-function hasLearned({ run }: Machine, vmId: string, ip: string): boolean {
+function hasLearned({ host, run }: Machine, vmId: string, ip: string): boolean {
   const vm = run?.agent?.get(vmId)?.vm;
-  return vm?.migrating_to === null && vm.nics.some(({ addresses }) => addresses.some((address) => address.ip === ip));
+  return (
+    vm?.host === host &&
+    vm.migrating_to === null &&
+    vm.nics.some(({ addresses }) => addresses.some((address) => address.ip === ip))
+  );
 }
 
 async function applyRemedies(site: Site): Promise<void> {

@@ -44,6 +44,19 @@ describe('a VM that was deleted while it may be running', () => {
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
+  it('becomes that of its new host, in the feed too, when its own reports only a saved guest', async (t) => {
+    const { admin, hv1, hv2, declare } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    await declare({ host: 'hv2' });
+    const hosts = [];
+    for await (const { vms } of hv2.feed()) {
+      if (vms.length === 0) continue;
+      if (hosts.push(vms[0]?.vm.host) === 2) break;
+      await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'saved' as const })) });
+    }
+    assert.deepEqual(hosts, ['hv1', 'hv2']);
+  });
+
   it('stays on its host when a migration fails', async (t) => {
     const { admin, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
