@@ -7,6 +7,7 @@ import type {
   HostVmRequest,
   RegisteredHost,
 } from '../api/schemas/hosts.ts';
+import { ApiError } from './errors.ts';
 import type { Transport } from './transport.ts';
 
 /** The service sends a line at least every 15 s. Milliseconds. */
@@ -67,8 +68,17 @@ export class HostsClient {
     await this.#transport.json('DELETE', pathOf(host));
   }
 
-  report(host: string, report: HostReport): Promise<RegisteredHost> {
-    return this.#transport.json('PUT', pathOf(host), { body: report, headers: this.#headers });
+  /** A host that was declared dead returns only with a second request, which shows that the first one was not merely delayed. */
+  async report(host: string, report: HostReport): Promise<RegisteredHost> {
+    const send = (order?: Ordered): Promise<RegisteredHost> =>
+      this.#transport.json('PUT', pathOf(host), { body: report, headers: this.#headersOf(order) });
+    try {
+      return await send();
+    } catch (error) {
+      const epoch = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
+      if (typeof epoch !== 'number') throw error;
+      return send({ epoch });
+    }
   }
 
   /** Yields the host's VMs and the names of its networks, and then their changes. When it ends, report and open it again. */

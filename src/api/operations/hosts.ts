@@ -30,6 +30,10 @@ const AGENT = [
     'marks of the hardware, each KIND:HASH, separated by spaces; another machine with this host name gets 409',
   ),
 ] as const;
+const RETURN_EPOCH = header(
+  'X-Epoch',
+  'for a host that was declared dead: the epoch that the 409 of its previous report has named',
+);
 const EPOCH = header(
   'X-Epoch',
   "the VM's epoch as the agent has seen it last; if it is out of date, respond with 409 and change nothing",
@@ -61,7 +65,7 @@ export const HOST_OPERATIONS = {
     put: {
       summary: 'For agents: register a host, report its state, and confirm removals',
       ...FOR_AGENTS,
-      parameters: [host, ...AGENT, ACTOR],
+      parameters: [host, ...AGENT, RETURN_EPOCH, ACTOR],
       body: HostReport,
       bodyLimit: 2 ** 20,
       responses: { 200: RegisteredHost },

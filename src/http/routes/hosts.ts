@@ -28,7 +28,15 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
     'PUT /api/v1/hosts/{host}': async (ctx, { params, body }) => {
       const { problems = [], confirmed = [], kept = [], missing = [], recovered_from } = body;
       const recoveredFrom = recovered_from === undefined ? undefined : timeField('recovered_from', recovered_from);
-      const report = { bindings: body.bindings, problems, confirmed, kept, missing, recoveredFrom };
+      const report = {
+        bindings: body.bindings,
+        problems,
+        confirmed,
+        kept,
+        missing,
+        recoveredFrom,
+        epoch: epochOf(ctx),
+      };
       const { host, bindings } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
       respondJson(ctx, 200, { ...viewHost(host), bindings: bindings.map(viewBinding) } satisfies RegisteredHost);
     },

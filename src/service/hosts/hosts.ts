@@ -18,7 +18,7 @@ import {
   recordingConflicts,
   refuseOtherMachine,
 } from './identity.ts';
-import { type AgentReport, decideReport } from './report.ts';
+import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
 export type HostsOptions = BindingOptions & HoldTransfersOptions & IdentityOptions & StatusOptions;
@@ -46,7 +46,7 @@ export class Hosts {
     return this.#statusOf(scope, requireHost(this.#options.hosts, scope, name));
   }
 
-  /** Registers a host or notes that it is alive, and takes it off the holds that its agent confirms. @throws PoolError `host_conflict` */
+  /** Registers a host or notes that it is alive, and takes it off the holds that its agent confirms. @throws PoolError `host_conflict`, `stale_request` */
   report(scope: Scope, agent: Agent, report: AgentReport) {
     const { hosts, changes, transactions } = this.#options;
     return recordingConflicts(this.#options, scope, agent, async () => {
@@ -54,6 +54,7 @@ export class Hosts {
       let bindings: ResolvedBinding[] = [];
       await changes.run(scope, (origin) => {
         refuseOtherMachine(hosts.all.get(agent.host), agent);
+        refuseLateReport(hosts.all.get(agent.host), agent, report);
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding));
         return decideReport(this.#options, agent, report, bindings, origin);
       });

@@ -1,7 +1,8 @@
+import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { HostReported, KeptHold, MissingVm } from '../../system/hosts/events.ts';
-import type { HostTable } from '../../system/hosts/table.ts';
+import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
@@ -16,6 +17,20 @@ export interface AgentReport {
   readonly missing: readonly MissingVm[];
   /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
   readonly recoveredFrom: number | undefined;
+  /** See {@link refuseLateReport}. */
+  readonly epoch?: number | undefined;
+}
+
+/**
+ * A report that was delayed past the end of its host must not bring that host back. So the agent has to repeat it with an epoch that
+ * only this refusal names. Older agents would not do that.
+ *
+ * @throws PoolError `stale_request`
+ */
+export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }: AgentReport): void {
+  if (!host?.death || agent.version === undefined || epoch === host.death.at) return;
+  const text = `Host ${agent.host} was declared dead. If it is running again, repeat this report with X-Epoch: ${host.death.at}`;
+  throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
 }
 
 /** Stores a report if it has news, or if the last stored one is too old to be a sign of life. */

@@ -82,6 +82,19 @@ describe('the identity of a host', () => {
     await assert.rejects(hv1.report(), CONFLICT);
   });
 
+  it('does not return from the dead with a delayed report, but with one that its agent repeats', async (t) => {
+    const { admin, url, hv1 } = await start(t);
+    await admin.hosts.declareDead('hv1', { force: true });
+    const late = await fetch(`${url}/api/v1/hosts/hv1`, {
+      method: 'PUT',
+      headers: { authorization: `Bearer ${hv1.token}`, 'content-type': 'application/json', 'x-agent-version': '2.0.0' },
+      body: JSON.stringify({ bindings: [{ networks: ['lan'] }] }),
+    });
+    assert.match(await late.text(), /"stale_request"/);
+    assert.equal((await admin.hosts.get('hv1')).status, 'dead');
+    assert.equal((await hv1.report()).status, 'online');
+  });
+
   it('refuses malformed headers, and names them', async (t) => {
     const { app, hv1 } = await start(t);
     const cases = [
