@@ -165,24 +165,25 @@ export class Reconciler {
       if (definitions) yield () => agent.rename(id, listed.name);
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
+    // This comes before the images, which let the agent confirm holds: a NIC that has returned may have got its old address again.
+    const vm = localVmOf(definitions.live, agent.settings.bindings);
+    const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic)) : [];
+    if (nics.length > 0) yield () => agent.addNic({ ...vm, nics });
+    for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);
     const known = agent.get(id);
     const isStarting = listed.isActive && !observed.isUp;
     if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
-    yield* this.#nicSteps(id, listed, definitions);
+    yield* this.#removalSteps(id, definitions);
   }
 
   /**
    * A NIC keeps its addresses while either definition or an image has it: one that is unplugged with `--live` alone returns at the next
    * start, and a guest resumes with the NICs that it had.
    */
-  *#nicSteps(id: string, listed: ListedDomain, { live, persistent }: Definitions): Steps {
+  *#removalSteps(id: string, { live, persistent }: Definitions): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const served = () => agent.get(id)?.nics ?? [];
-    const vm = localVmOf(live, bindings);
-    const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(served(), nic)) : [];
-    if (nics.length > 0) yield () => agent.addNic({ ...vm, nics });
-    for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);
     const isNeeded = (nic: LocalNic) =>
       [live, persistent].some((definition) => isStillDefined(nic, definition, bindings)) ||
       this.#hooks.isPlugging(id, nic.mac) ||

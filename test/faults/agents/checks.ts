@@ -69,8 +69,8 @@ export class Checks {
       const { vmId, mac, host, migratingTo } = service.ledger.grants.get(ip) ?? {};
       if (vmId !== domain.vm.uuid || mac !== nic.mac || (host !== machine.host && migratingTo !== machine.host))
         states.set(nic, 'taken');
+      else if (exceptions.mayLackDhcp({ machine, domain })) states.delete(nic);
       else if (entryAt(machine, nic)?.ip === ip) states.set(nic, ip);
-      else if (exceptions.mayLackDhcp(machine)) states.delete(nic);
       else if (states.get(nic) === ip && !exceptions.mayShare(ip))
         stage.fail(
           'cannot renew',

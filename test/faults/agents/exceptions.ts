@@ -25,6 +25,9 @@ import type { Site, Spot } from './site.ts';
 /** As in src/agent/libvirt/missing.ts; milliseconds. */
 const GRACE_MS = 600_000;
 
+/** Longer than a slow pass over the domains; milliseconds. */
+const PASS_MS = 5000;
+
 export class Exceptions {
   readonly #site: Site;
   readonly #twins = new Set<Vm>();
@@ -67,9 +70,14 @@ export class Exceptions {
     }
   }
 
-  /** After a restore, an agent without a cache serves a VM only once it has seen it run. */
-  mayLackDhcp(machine: Machine): boolean {
-    return this.#forgetful.has(machine) && this.#site.service.ledger.awaited.length > 0;
+  /**
+   * Whether the DHCP entry of a running guest may vanish until the agent's next pass. After a restore, an agent without a cache serves a
+   * VM only once it has seen it run. And no hook tells the agent that a NIC has returned to a bridge while it is acting on its removal.
+   */
+  mayLackDhcp({ machine, domain }: Spot): boolean {
+    const { service, stage } = this.#site;
+    if (stage.time.now < (domain.qemu?.pluggedAt ?? -Infinity) + PASS_MS) return true;
+    return this.#forgetful.has(machine) && service.ledger.awaited.length > 0;
   }
 
   cacheLost(machine: Machine): void {

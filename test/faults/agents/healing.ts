@@ -99,7 +99,7 @@ function flawOf(site: Site): Flaw | undefined {
     const name = site.nameOf(vmId);
     if (migratingTo !== undefined) return ['endless migration', `${name} is migrating to ${migratingTo}`, ip, name];
     const home = living(site).find(({ host }) => host === grants.get(ip)!.host);
-    if (home && !hasLearned(home, vmId, ip))
+    if (home && !hasLearned(site, home, vmId, ip))
       return ['not in step', `${home.name} has not learned that ${name} has ${ip}`, ip, name];
     const spot = guests.find(({ domain, machine }) => domain.vm.uuid === vmId && machine.host === grants.get(ip)!.host);
     const nic = spot?.guest.nics.find(({ mac }) => mac === grants.get(ip)!.mac);
@@ -109,11 +109,13 @@ function flawOf(site: Site): Flaw | undefined {
   return undefined;
 }
 
-function hasLearned({ host, run }: Machine, vmId: string, ip: string): boolean {
+function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: string): boolean {
   const vm = run?.agent?.get(vmId)?.vm;
+  // If a user has assigned a running VM to another host, the service names the host of its guest.
+  const hosts = [host, ...guests.filter(({ domain }) => domain.vm.uuid === vmId).map(({ machine }) => machine.host)];
   return (
-    vm?.host === host &&
-    vm.migrating_to === null &&
+    vm?.migrating_to === null &&
+    hosts.includes(vm.host ?? '') &&
     vm.nics.some(({ addresses }) => addresses.some((address) => address.ip === ip))
   );
 }

@@ -24,6 +24,8 @@ export interface Qemu {
   readonly ticket: string | undefined;
   guest?: Guest | undefined;
   hasMigrated?: boolean;
+  /** When a NIC was last plugged into a plain bridge; virtual milliseconds. */
+  pluggedAt?: number;
 }
 
 /** A VM on one host. libvirt lists it while it is defined or has a process. */

@@ -32,6 +32,10 @@ export class Daemon {
     return !this.process.isKilled;
   }
 
+  get now(): number {
+    return this.#machine.stage.time.now;
+  }
+
   kill(): void {
     this.process.isKilled = true;
     this.#crash();

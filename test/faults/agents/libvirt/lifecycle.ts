@@ -116,6 +116,7 @@ export async function plug(daemon: Daemon, domain: Domain, nic: Nic): Promise<st
   await daemon.work(200);
   const qemu = domain.qemu!;
   qemu.guest!.leases.set(nic, undefined);
+  if (nic.network.isBridge) qemu.pluggedAt = daemon.now;
   qemu.nics = qemu.guest!.nics;
   daemon.emit(domain, 'device-added');
   return 'done';
