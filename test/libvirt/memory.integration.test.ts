@@ -1,0 +1,166 @@
+// Real guests whose memory outlives their QEMU process. The network is full, so vm2 on hv2 starts as soon as an address of vm1 is free.
+// Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { compared, domainOf, HOOK, macOf, nicOf, refusal, Site, uuidOf } from './site.ts';
+
+const [FIRST, SECOND, THIRD, FOURTH] = ['10.50.0.100', '10.50.0.101', '10.50.0.102', '10.50.0.103'];
+const VM = `vms/${uuidOf(1)}`;
+const TARGET = 'qemu+tcp://hv2/system';
+
+describe('the memory of a guest', { skip: missingHypervisor() }, () => {
+  let site: Site;
+  let hv1: Hypervisor;
+  let hv2: Hypervisor;
+  before(async () => {
+    site = await Site.make();
+    ({ hv1, hv2 } = site);
+    await site.serve();
+    await site.setUp(`${FIRST}-${FIRST}`);
+    await hv2.define(domainOf(2));
+    await hv1.defineGuest(domainOf(1));
+    await hv1.run('virsh start vm1');
+    await hv1.ping(FIRST);
+  });
+  after(() => site.stop());
+
+  async function addressesInGuest(): Promise<string[]> {
+    await hv1.ping(FIRST);
+    return (await hv1.inGuest(FIRST, 'ip -4 address')).match(/(?<=inet )10\.[\d.]+/g) ?? [];
+  }
+
+  async function assertNothingIsFree(): Promise<void> {
+    assert.match(await refusal(hv2, 'virsh start --paused vm2'), /ippool: Network 10\.50\.0\.0\/24 is full/);
+  }
+
+  const keptBy = (reason: string) => site.until('hosts/hv1', `.holds | length > 0 and all(.kept_by == "${reason}")`);
+  const widenRangeTo = (last: string) => site.ippool(`network update 10.50.0.0/24 --range ${FIRST}-${last}`);
+
+  /** An operator wrongly declares hv1 dead, and vm2 gets one of the addresses that it held. */
+  async function loseHolds(): Promise<void> {
+    await hv1.run('systemctl stop ippool-agent');
+    await site.api('POST', 'hosts/hv1/declare-dead?force=true');
+    await hv2.run('virsh start --paused vm2');
+    await hv1.run('systemctl start ippool-agent');
+  }
+
+  describe('in a migration that fails', () => {
+    before(() => hv2.defineGuest(domainOf(1)));
+    after(() => hv2.run('virsh undefine vm1'));
+
+    it('does not let the target start a second guest', async () => {
+      // libvirt notices that the name is taken after it has called the hook `migrate`, and calls no other hook.
+      const failure = await refusal(hv1, `virsh migrate --live --dname vm2 vm1 ${TARGET}`);
+      assert.match(failure, /already (?:defined|exists)/);
+      assert.equal((await site.api('GET', VM)).migrating_to, 'hv2');
+
+      assert.match(await refusal(hv2, 'virsh start vm1'), /ippool: The addresses of this VM belong to host hv1/);
+      await site.settledOn(1, 'hv1');
+      assert.deepEqual(await addressesInGuest(), [FIRST]);
+    });
+
+    it('does not either after an offline migration, which stores its ticket, while the agent gets no events', async (t) => {
+      const events = `$(pgrep --parent $(cat ippool-agent.service.pid) --full 'event --all')`;
+      await hv2.run(`kill -STOP ${events}`);
+      t.after(() => hv2.run(`kill -CONT ${events}`));
+      await hv1.run(`virsh migrate --offline --persistent vm1 ${TARGET}`);
+      assert.match(await refusal(hv2, 'virsh start vm1'), /ippool: The addresses of this VM belong to host hv1/);
+      await site.settledOn(1, 'hv1');
+    });
+  });
+
+  describe('that is saved', () => {
+    async function saveAndDelete(): Promise<void> {
+      await hv1.run('virsh managedsave vm1');
+      await site.api('DELETE', VM);
+      await keptBy('saved');
+    }
+
+    it('keeps the address of a deleted VM from other VMs, and resumes with it', async () => {
+      await saveAndDelete();
+      assert.match(await site.ippool('host show hv1'), new RegExp(`${FIRST} .*the saved guest`));
+      await assertNothingIsFree();
+
+      await hv1.run('virsh start vm1');
+      assert.deepEqual(await addressesInGuest(), [FIRST]);
+      assert.deepEqual(await site.addressesOf(1), [FIRST]);
+    });
+
+    it('resumes only by force once its address has gone to another VM', async () => {
+      await saveAndDelete();
+      await loseHolds();
+      assert.deepEqual(await site.addressesOf(2), [FIRST]);
+      await widenRangeTo(SECOND);
+
+      const message = await refusal(hv1, 'virsh start vm1');
+      assert.match(message, new RegExp(`ippool: The saved guest would resume with ${FIRST}.*${HOOK} force`));
+      await hv1.run(`${HOOK} force vm1; virsh start vm1`);
+      assert.deepEqual(await addressesInGuest(), [FIRST]);
+    });
+  });
+
+  describe('in a snapshot', () => {
+    const detach = async () => {
+      await hv1.run(`virsh detach-interface vm1 bridge --mac ${macOf(11)} --persistent`);
+      await hv1.machine.until(`! virsh dumpxml vm1 | grep ${macOf(11)}`);
+      await compared(hv1, 'vm1');
+    };
+
+    before(async () => {
+      await hv1.run('virsh destroy vm1; virsh undefine vm1; qemu-img create -f qcow2 /var/lib/vm1.qcow2 16M');
+      await hv2.run('virsh destroy vm2');
+      await site.api('DELETE', `vms/${uuidOf(2)}`);
+      await site.released(1);
+      await site.ippool('network update 10.50.0.0/24 --strategy lowest');
+      await hv1.defineGuest({ ...domainOf(1), nics: nicOf(1) + nicOf(11), image: '/var/lib/vm1.qcow2' });
+      await hv1.run('virsh start vm1');
+      const [first = ''] = await site.addressesOf(1);
+      await hv1.ping(first);
+      await hv1.inGuest(first, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
+    });
+
+    it('keeps the address of a NIC that was removed, and has it again after a revert', async () => {
+      await hv1.run(`virsh snapshot-create-as vm1 'two NICs'`);
+      await detach();
+      assert.deepEqual(await addressesInGuest(), [FIRST]);
+      await assertNothingIsFree();
+
+      await hv1.run(`virsh snapshot-revert vm1 'two NICs'`);
+      assert.deepEqual(await addressesInGuest(), [FIRST, SECOND]);
+      assert.deepEqual(await site.addressesOf(1), [FIRST, SECOND]);
+    });
+
+    it('keeps an address that was released', async () => {
+      await detach();
+      await hv1.run('virsh destroy vm1');
+      await site.ippool(`release ${SECOND}`);
+      await keptBy('snapshot');
+      assert.match(await site.ippool('host show hv1'), new RegExp(`${SECOND} .*the snapshot two NICs`));
+      await assertNothingIsFree();
+    });
+
+    it('is refused once its address has gone to another VM, until it is deleted', async () => {
+      await loseHolds();
+      assert.deepEqual(await site.addressesOf(2), [SECOND]);
+      await widenRangeTo(FOURTH);
+
+      const message = await refusal(hv1, `virsh snapshot-revert vm1 'two NICs'`);
+      assert.match(message, new RegExp(`ippool: The memory in the snapshot "two NICs" has ${SECOND}`));
+      await hv1.run(`virsh snapshot-delete vm1 'two NICs'`);
+      await compared(hv1, 'vm1');
+      // Even a revert that is refused brings back the snapshot's definition, with its second NIC.
+      await hv1.run(`virsh start --paused vm1; virsh domiflist vm1 | grep ${macOf(11)}`);
+      assert.deepEqual(await site.addressesOf(1), [FIRST, THIRD]);
+    });
+
+    it('does not replace a saved guest, which outlives a revert and keeps its NICs', async () => {
+      await hv1.run(`virsh snapshot-create-as vm1 earlier`);
+      await hv1.run(`virsh attach-interface vm1 bridge br0 --model virtio --mac ${macOf(12)} --live`);
+      await site.until(VM, '.nics | length == 3');
+      await hv1.run(`virsh managedsave vm1; virsh snapshot-revert vm1 earlier --force`);
+      await compared(hv1, 'vm1');
+      assert.deepEqual(await site.addressesOf(1), [FIRST, THIRD, FOURTH]);
+    });
+  });
+});
