@@ -6,6 +6,7 @@ import type { Tier } from './tiers.ts';
  */
 export const SHORT: Readonly<Record<Exclude<Tier, 'default'>, readonly string[]>> = {
   integration: [
+    'test/libvirt/memory.integration.test.ts',
     'test/libvirt/migration.integration.test.ts',
     'test/libvirt/first-vm.integration.test.ts',
     'test/container/image.integration.test.ts',
