@@ -46,7 +46,7 @@ export class ServingHosts {
   siblingsOf(network: Network, vmId: string): LocatedAllocation[] {
     const { pool, realms } = this.#options;
     const realm = realms.keyOf(network);
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- a guest uses an address whether or not the caller may see it
+    // A guest uses an address whether or not the caller may see it.
     return pool.ofVm(vmId).filter((sibling) => realms.keyOf(sibling.network) === realm);
   }
 }
