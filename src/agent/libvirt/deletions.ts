@@ -6,9 +6,9 @@ import type { HookCalls } from './hook-calls.ts';
 /** The limit keeps a hook from deadlocking if the query itself waits for that hook. */
 const MAX_WAIT_MS = 2000;
 
-/** What was seen of a domain. It proves a deletion if the domain is missing afterwards. Each sighting is a new object. */
-export interface Evidence {
-  readonly isUndefined: boolean;
+/** What was seen of a domain. It may prove a deletion if the domain is missing afterwards. Each sighting is a new object. */
+interface Evidence {
+  readonly event: 'undefined' | 'stopped' | 'saved';
 }
 
 /** Tells a deleted domain from one that is merely missing. */
@@ -31,14 +31,23 @@ export class Deletions {
    * full network. A pass is too late for that: libvirt does not list its domains while one of them is starting.
    */
   undefined(uuid: string): void {
-    this.#evidence.set(uuid, { isUndefined: true });
+    const known = this.#agent.get(uuid);
+    // A running domain only becomes transient, and the event of its stop will tell whether it has been saved.
+    const mayRun = known?.state === 'running' || known?.isStopUnexplained === true;
+    if (mayRun && !this.#evidence.has(uuid)) return;
+    this.#evidence.set(uuid, { event: 'undefined' });
     this.#urgent.add(uuid);
     this.#last = this.#last.then(() => this.#releaseMissing()).catch(() => undefined);
   }
 
   /** Call it for a stop that deletes a transient domain. */
   stopped(uuid: string): void {
-    this.#evidence.set(uuid, { isUndefined: this.#evidence.get(uuid)?.isUndefined ?? false });
+    this.#evidence.set(uuid, { event: this.#evidence.get(uuid)?.event === 'undefined' ? 'undefined' : 'stopped' });
+  }
+
+  /** Call it when a guest has been saved. Whatever was seen before does not prove a deletion any more. */
+  saved(uuid: string): void {
+    this.#evidence.set(uuid, { event: 'saved' });
   }
 
   /** Forgets all evidence. libvirtd may have restarted, and lost domains that existed when it was collected. */
@@ -48,8 +57,8 @@ export class Deletions {
 
   /** Whether a missing domain was deleted. A transient domain outlives its stop if it has been saved before. */
   isDeleted({ id, images }: KnownVm): boolean {
-    const evidence = this.#evidence.get(id);
-    return evidence !== undefined && (evidence.isUndefined || !images.some(({ kind }) => kind === 'file'));
+    const event = this.#evidence.get(id)?.event;
+    return event === 'undefined' || (event === 'stopped' && !images.some(({ kind }) => kind === 'file'));
   }
 
   /** Call it before a pass. @returns what to call after it with the domains that it has skipped; the other evidence is used up */
@@ -75,7 +84,8 @@ export class Deletions {
     if (suspects.length === 0) return;
     await this.#hooks.activity.watch(async (touched) => {
       const missing = await this.#domains.missing(suspects);
-      const deleted = missing.filter((uuid) => !touched.has(uuid) && isStopped(uuid) && this.#evidence.has(uuid));
+      const isUndefined = (uuid: string) => this.#evidence.get(uuid)?.event === 'undefined';
+      const deleted = missing.filter((uuid) => !touched.has(uuid) && isStopped(uuid) && isUndefined(uuid));
       await Promise.all(deleted.map((uuid) => this.#agent.release(uuid)));
     });
   }

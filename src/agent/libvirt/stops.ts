@@ -61,8 +61,9 @@ export class Stops {
     if (kind === 'Started' || kind === 'Resumed' || kind === 'Suspended') this.#starting.delete(uuid);
     if (kind !== 'Stopped') return;
     const ending = detail === 'Migrated' ? 'migrated' : detail === 'Saved' ? 'saved' : 'ended';
+    if (ending === 'saved') this.#deletions.saved(uuid);
     // A revert to a snapshot starts the domain again.
-    if (ending !== 'saved' && detail !== 'Snapshot') this.#deletions.stopped(uuid);
+    else if (detail !== 'Snapshot') this.#deletions.stopped(uuid);
     this.#agent.explain(uuid, ending).catch(() => undefined);
   }
 }

@@ -90,6 +90,17 @@ describe('a save file that the agent has never seen', () => {
   });
 });
 
+describe('a running domain that is undefined and then saved at once', () => {
+  it('keeps its address', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.hook('release', xmlOf(1));
+    hv1.undefine(1);
+    hv1.event(1, 'Stopped', 'Saved');
+    await hv1.reconciled();
+    assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
+  });
+});
+
 describe('a NIC that returns while the agent is down', () => {
   it('is served again, although the agent had noted its removal', async (t) => {
     const { hv1 } = await start(t, xmlOf(1, [1, 101]));
