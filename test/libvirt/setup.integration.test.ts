@@ -1,5 +1,6 @@
 // The domains of these tests run no system. A DHCP client with the same MAC stands in for each guest.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertRefused, brokenLinks, mac, stateOf } from './checks.ts';
@@ -74,6 +75,10 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
 
   const FAULTS: readonly (readonly [command: string, link: RegExp])[] = [
     ['chmod -x /etc/libvirt/hooks/qemu.d/ippool', /^Hooks: .*qemu\.d\/ippool is missing, outdated, or not executable$/],
+    [
+      `sed -i 's/Version: 2/Version: 1/' /etc/libvirt/hooks/network.d/ippool`,
+      /^Hooks: .*network\.d\/ippool .*outdated/,
+    ],
     ['rm /etc/ippool/hook.conf', /^Hooks: .*hook\.conf does not match/],
     ['systemctl stop ippool-agent', /^Agent: nothing answers/],
     ['systemctl disable ippool-agent', /^Agent: it does not start at boot/],
@@ -94,6 +99,22 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     });
   }
 
+  it('lets doctor name other hardware, which the agent reads with the rights of its unit', async () => {
+    const boot = (uuid: string) =>
+      host.run(
+        `echo ${uuid} | install -D -m 400 /dev/stdin /sys/class/dmi/id/product_uuid; systemctl restart ippool-agent`,
+      );
+    // Nothing can be added to sysfs, so a folder of links takes the place of /sys/class.
+    await host.run(`mkdir /run/sys; mount -t sysfs none /run/sys; mount -t tmpfs none /sys/class
+      ln -s /run/sys/class/* /sys/class; rm -f /sys/class/dmi`);
+    await boot(randomUUID());
+    assert.deepEqual(await brokenLinks(host), []);
+    await boot(randomUUID());
+    assert.match((await brokenLinks(host)).join('\n'), /^Agent: .*ippool host replace hv1/m);
+    await host.run('ippool host replace hv1 --force');
+    await host.machine.until('ippool doctor | grep -E "^ok +Agent +running"');
+  });
+
   it('lets doctor name a full network', async () => {
     await host.run('ippool network update lab --range 10.30.0.2');
     assert.deepEqual(await brokenLinks(host), ['Addresses: 10.30.0.0/24 is full: new VMs cannot start']);
@@ -102,7 +123,9 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
   it('is undone once its VMs are stopped, and can be done again', async () => {
     await host.run('virsh start web1');
     await assertRefused(host, '--undo', 1, /Stop them first: web1/);
-    await host.run('virsh destroy web1; ippool setup libvirt --undo');
+    // The hook notes a stop that the agent misses in the agent's folder.
+    await host.run('systemctl stop ippool-agent; virsh destroy web1; systemctl start ippool-agent');
+    await host.run('ippool setup libvirt --undo; test ! -e /var/lib/ippool-agent');
     assert.equal(await stateOf(host), untouched);
     assert.equal(await host.run('ippool setup libvirt --undo'), 'Nothing to do.\n');
     await host.run(`${SETUP}; virsh start web1`);

@@ -70,7 +70,8 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
 /** The user may have chosen a folder that has other content too. */
 function stateRemovalSteps(folder: string): Step[] {
   const run = () => {
-    for (const name of ['vms', 'networks.json']) rmSync(join(folder, name), { recursive: true, force: true });
+    for (const name of ['vms', 'stopped', 'networks.json', 'machine.json'])
+      rmSync(join(folder, name), { recursive: true, force: true });
     if (readdirSync(folder).length === 0) rmdirSync(folder);
   };
   return existsSync(folder) ? [{ text: `Remove the agent's state from ${folder}`, run }] : [];
