@@ -44,7 +44,7 @@ function anyOf(signals: readonly AbortSignal[]): AbortSignal {
   const any = new AbortController();
   for (const signal of signals) {
     if (signal.aborted) any.abort(signal.reason);
-    else signal.addEventListener('abort', () => any.abort(signal.reason), { signal: any.signal });
+    else signal.addEventListener('abort', () => any.abort(signal.reason));
   }
   return any.signal;
 }
