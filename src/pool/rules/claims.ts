@@ -10,12 +10,13 @@ import type { Span } from '../../collections/span.ts';
 import { containerOf, freezeClaim, type LimitsOf, networksOf, placeOf, shapeOf, spanOf } from './claim-keys.ts';
 import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
 import { findSameMac } from '../decide/mac.ts';
+import { placeOf as placeIn } from '../decide/release.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { reshapeRequirements } from './reshape-claims.ts';
 import { declaredPosition } from '../declaration.ts';
-import { foldCapitals } from '../normalize.ts';
+import { foldCapitals, storedOwner } from '../normalize.ts';
 import { foldVm } from '../uuid.ts';
 
 /** Derives from the events of a commit what it requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
@@ -30,6 +31,13 @@ export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[],
 
 function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdopted | IpReleased {
   return 'meta' in event && 'vm_id' in event && declaredPosition(event) !== undefined;
+}
+
+/** Where the owner of an event has an allocation under another spelling of its UUID. */
+function otherSpellingOf(network: Network, event: IpAllocated): ReturnType<typeof placeIn> | undefined {
+  const owner = storedOwner(network, { vm_id: event.vm_id, nic: event.nic });
+  const allocation = owner.vm_id === event.vm_id ? undefined : network.byOwner(owner);
+  return allocation && placeIn(network, allocation);
 }
 
 function addressesOf([first, last]: readonly [EncodedAddress, EncodedAddress]): Span {
@@ -156,7 +164,10 @@ class Draft {
     else this.claims.push(spanClaim('take', network, span));
     this.#own(IDS, event.id);
     const owner = ownerKey(event);
-    this.#own(OWNERS + network, owner);
+    const twin = stored && event.requested ? otherSpellingOf(stored, event) : undefined;
+    // An import keeps a UUID that a network has in both cases. `own` ignores the case, so the allocation in the other one stands in for it.
+    if (twin) this.#requireIntact({ network, ...twin });
+    else this.#own(OWNERS + network, owner);
     // Another node may choose another network for the same owner at the same time.
     if (event.selected && owner !== undefined) this.#change(`selected/${foldCapitals(owner)}`);
     this.#ownMac(event);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
@@ -37,6 +39,25 @@ describe(`claims, seed ${SEED}`, () => {
       new PoolReducer().types.filter((type) => type !== 'time_told' && type !== 'cursor_moved').sort(),
     );
     assert.ok(Math.min(counts.admitted, counts.refused) > sized(100, 500), JSON.stringify(counts));
+  });
+});
+
+describe('the claims of an import that keeps a UUID in both cases', () => {
+  it('hold unless another commit has added that owner meanwhile', () => {
+    const uuid = '3f2b8c1e-7a4d-4e9b-b1c6-5d0e9f8a7b6c';
+    const log = new UnitLog();
+    const origin = { at: EPOCH, actor: 'test', request_id: 'q' };
+    const allocation = (ip: string, vm_id: string) =>
+      log.unit([{ type: 'ip_allocated', network: 'net-1', ip, vm_id, nic: '', requested: true, ...origin }]);
+    assert.ok(
+      log.admit(log.unit(decideAddNetwork(log.reducer.pool, 'net-1', { cidr: parseCidr('10.0.0.0/24') }, origin))),
+    );
+    assert.ok(log.admit(allocation('10.0.0.2', uuid)));
+    const twins = ['10.0.0.3', '10.0.0.4'].map((ip) => allocation(ip, uuid.toUpperCase()));
+    assert.deepEqual(
+      twins.map((unit) => log.admit(unit)),
+      [true, false],
+    );
   });
 });
 
