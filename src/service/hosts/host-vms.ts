@@ -9,7 +9,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Assurances } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
-import { requireRegistered } from './access.ts';
+import { requireHost, requireRegistered } from './access.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { declarationFor, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
@@ -52,7 +52,10 @@ export class HostVms {
   }
 
   get(scope: Scope, agent: Agent, vmId: string): Promise<LocalVm> {
-    return this.#respond(scope, agent, vmId, () => this.#options.transactions.latest());
+    return this.#respond(scope, agent, vmId, async () => {
+      await this.#options.transactions.latest();
+      requireRegistered(this.#options.hosts, scope, agent);
+    });
   }
 
   /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */
@@ -98,7 +101,8 @@ export class HostVms {
   #respond(scope: Scope, agent: Agent, vmId: string, request: () => Promise<unknown>): Promise<LocalVm> {
     return recordingConflicts(this.#options, scope, agent, async () => {
       await request();
-      return this.#local(scope, agent).get(vmId);
+      // The request has checked the machine. If the host has been replaced since, a refusal would hide a change that is stored.
+      return new LocalVms(this.#options, scope, requireHost(this.#options.hosts, scope, agent.host)).get(vmId);
     });
   }
 

@@ -95,6 +95,18 @@ describe('the identity of a host', () => {
     assert.equal((await hv1.report()).status, 'online');
   });
 
+  it('answers a request that was stored just before the host was replaced', async (t) => {
+    const { app, hv1 } = await start(t);
+    const report = [...app.reducers.snapshot().events].find(({ type }) => type === 'host_reported');
+    const apply = app.reducers.apply.bind(app.reducers);
+    t.mock.method(app.reducers, 'apply', (event) => {
+      apply(event);
+      apply({ ...report, machine: machineOf(9).machine });
+    });
+    assert.equal((await hv1.declare(2)).dhcp.length, 1);
+    await assert.rejects(hv1.get(2), CONFLICT);
+  });
+
   it('refuses malformed headers, and names them', async (t) => {
     const { app, hv1 } = await start(t);
     const cases = [
