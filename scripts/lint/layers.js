@@ -102,6 +102,7 @@ export const LAYERS = {
   'site-dns/': {
     imports: [
       'net/',
+      'access/tenant-table.ts',
       'pool/',
       'plan/',
       'api/',
