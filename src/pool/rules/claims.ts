@@ -34,7 +34,7 @@ function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdop
 }
 
 /** Where the owner of an event has an allocation under another spelling of its UUID. */
-function otherSpellingOf(network: Network, event: IpAllocated): ReturnType<typeof placeIn> | undefined {
+function otherSpellingOf(network: Network, event: IpAllocated | IpAdopted): ReturnType<typeof placeIn> | undefined {
   const owner = storedOwner(network, { vm_id: event.vm_id, nic: event.nic });
   const allocation = owner.vm_id === event.vm_id ? undefined : network.byOwner(owner);
   return allocation && placeIn(network, allocation);
@@ -93,7 +93,7 @@ class Draft {
       case 'ip_adopted':
         this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event.from));
-        this.#own(OWNERS + network, ownerKey(event));
+        this.#ownOwner(event, this.#pool.find(network));
         this.#ownMac(event);
         return;
       case 'ip_released':
@@ -164,10 +164,7 @@ class Draft {
     else this.claims.push(spanClaim('take', network, span));
     this.#own(IDS, event.id);
     const owner = ownerKey(event);
-    const twin = stored && event.requested ? otherSpellingOf(stored, event) : undefined;
-    // An import keeps a UUID that a network has in both cases. `own` ignores the case, so the allocation in the other one stands in for it.
-    if (twin) this.#requireIntact({ network, ...twin });
-    else this.#own(OWNERS + network, owner);
+    this.#ownOwner(event, event.requested ? stored : undefined);
     // Another node may choose another network for the same owner at the same time.
     if (event.selected && owner !== undefined) this.#change(`selected/${foldCapitals(owner)}`);
     this.#ownMac(event);
@@ -177,6 +174,17 @@ class Draft {
     if (this.#released.length === 0) return false;
     const { first, last } = addressesOf(span);
     return this.#released.some((each) => each.network === network && each.first <= last && each.last >= first);
+  }
+
+  /**
+   * An import keeps a UUID that a network has in both cases. `own` ignores the case, so the allocation in the other case stands in for it.
+   *
+   * @param network undefined if the event cannot come from such an import
+   */
+  #ownOwner(event: IpAllocated | IpAdopted, network: Network | undefined): void {
+    const twin = network && otherSpellingOf(network, event);
+    if (twin) this.#requireIntact({ network: event.network, ...twin });
+    else this.#own(OWNERS + event.network, ownerKey(event));
   }
 
   /** In a network with unique MACs, no other VM may have this MAC. VMs that already share it may keep it. */

@@ -6,6 +6,7 @@ import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
+import { isAdmissible } from '../../../src/store/replicated/rule.ts';
 import { Random, SEED } from '../../faults/random.ts';
 import { checkUnique, UnitLog } from '../../store/replicated/unit-log.ts';
 import { decideAny } from '../any-change.ts';
@@ -53,6 +54,12 @@ describe('the claims of an import that keeps a UUID in both cases', () => {
       log.admit(log.unit(decideAddNetwork(log.reducer.pool, 'net-1', { cidr: parseCidr('10.0.0.0/24') }, origin))),
     );
     assert.ok(log.admit(allocation('10.0.0.2', uuid)));
+    assert.ok(log.admit(allocation('10.0.0.5', '')));
+    const from = { vm_id: '', nic: '' };
+    const adopted = { network: 'net-1', ip: '10.0.0.5', vm_id: uuid.toUpperCase(), nic: '', from, allocated_at: EPOCH };
+    assert.ok(
+      isAdmissible(log.unit([{ type: 'ip_adopted', ...adopted, ...origin }]), log.reducer.claimed, log.changes),
+    );
     const twins = ['10.0.0.3', '10.0.0.4'].map((ip) => allocation(ip, uuid.toUpperCase()));
     assert.deepEqual(
       twins.map((unit) => log.admit(unit)),
