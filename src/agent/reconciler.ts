@@ -178,11 +178,11 @@ export class Reconciler {
   }
 
   /**
-   * Registers the addresses that the pool has lost. After a restore, the host gives up only those of a stopped VM that another host
-   * has registered.
+   * Registers the addresses that the pool has lost. After a restore, the host gives up only those of a VM that does not run here
+   * and that another host has registered.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
-    const { hosts, host, reporter } = this.#options;
+    const { hosts, host, records, reporter } = this.#options;
     let record = told;
     const refusals = new Map<string, ApiError>();
     // The source of a migration has the VM until it has arrived, and the target has it afterwards.
@@ -197,11 +197,12 @@ export class Reconciler {
       }
     }
     if (refusals.size > 0) await reporter.report();
+    const isOff = told.state === 'stopped' || (told.state === 'unknown' && records.areChecked);
     const isGivenUp = ({ ip }: DhcpEntry) => {
       const refusal = refusals.get(ip);
       if (!refusal) return told.hasDeparted === true && told.state !== 'incoming';
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
-      return reporter.restoredAt === undefined || (isElsewhere && told.state === 'stopped');
+      return reporter.restoredAt === undefined || (isElsewhere && isOff);
     };
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);

@@ -30,10 +30,14 @@ async function start(t: TestContext) {
   return { admin, stale, current, recovered, holder };
 }
 
-/** Makes a cache look as if `vm1` had last started under a release without epochs. */
-function forgetEpoch({ settings }: Hypervisor): void {
+function editCache({ settings }: Hypervisor, edit: (text: string) => string): void {
   const path = join(settings.state_dir, 'vms', 'vm1.json');
-  writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/"epoch":\d+/g, '"epoch":0'));
+  writeFileSync(path, edit(readFileSync(path, 'utf8')));
+}
+
+/** Makes a cache look as if `vm1` had last started under a release without epochs. */
+function forgetEpoch(hv: Hypervisor): void {
+  editCache(hv, (text) => text.replaceAll(/"epoch":\d+/g, '"epoch":0'));
 }
 
 describe('a VM that is newer than a restored backup, and that two hosts remember', () => {
@@ -57,6 +61,17 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), current.agent.status().problems], ['current', SERVED, []]);
     await eventually(() => assert.deepEqual(stale.lines('dhcp'), []));
     await assert.rejects(stale.boot(1), { code: 'host_mismatch' });
+  });
+
+  it('is given up by a host to which it was only assigned, so that the restore can end', async (t) => {
+    const { stale, current, recovered, holder } = await start(t);
+    for (const hv of [stale, current]) forgetEpoch(hv);
+    editCache(stale, (text) => text.replace('"state":"stopped"', '"state":"unknown"'));
+    await current.start();
+    await recovered('current');
+    await stale.start();
+    await recovered('stale');
+    assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
   it('waits for an operator if its epochs are unknown, and keeps its address on the host where it runs', async (t) => {
