@@ -20,6 +20,11 @@ export class Checks {
     for (const [ip, id] of outsiders) if (grants.get(ip)?.vmId !== id) outsiders.delete(ip);
     exceptions.update();
     this.#checkGuests(guests);
+    // While a restore waits for a host, the pool gives out no address.
+    if (service.ledger.awaited.length === 0) {
+      for (const each of guests) this.#checkProtected(each);
+      this.#checkHomes();
+    }
     for (const each of guests) this.#checkDhcp(each);
     if (!this.#site.mayHaveLostHolds) this.#checkImages();
   }
@@ -55,6 +60,36 @@ export class Checks {
         stage.fail(isTwin ? 'runs twice' : 'shared address', problem, ip, ...names);
       }
     }
+  }
+
+  /** The address of a guest is allocated to its VM or held for it, whether or not another VM happens to ask for it. */
+  #checkProtected(spot: Spot & { readonly guest: Guest }): void {
+    const { stage, service, exceptions } = this.#site;
+    const { uuid, name } = spot.domain.vm;
+    for (const ip of spot.guest.addresses) {
+      if (service.ledger.grants.get(ip)?.vmId === uuid || exceptions.mayShare(ip)) continue;
+      if (service.ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid)) continue;
+      stage.fail(
+        'unprotected address',
+        `${describe(spot)} has ${ip}, which is neither its own nor held for it`,
+        ip,
+        name,
+      );
+    }
+  }
+
+  /** When all hosts have registered their VMs after a restore, none has won a VM with what it remembers of an earlier start. */
+  #checkHomes(): void {
+    const { stage, service, homes, exceptions } = this.#site;
+    for (const [vm, spot] of homes) {
+      if (spot.domain.qemu?.guest !== spot.guest || spot.domain.jobs > 0) continue;
+      const moved = service.ledger
+        .grantsOf(vm.uuid)
+        .find(({ host }) => host !== undefined && host !== spot.machine.host);
+      if (moved && !exceptions.mayShare(moved.ip))
+        stage.fail('moved by a restore', `${describe(spot)} now belongs to ${moved.host}`, moved.ip, vm.name);
+    }
+    homes.clear();
   }
 
   /** A host keeps serving the address that a guest has, for as long as the pool gives it to that guest. */

@@ -9,7 +9,8 @@
  *   - The restore of a backup that is older than the first registration of a host.
  *
  * Excused:
- *   - `force` in the API, which moves a VM to another host: that VM may then run twice.
+ *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
+ *     that has not learned of the move.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
@@ -31,6 +32,7 @@ const PASS_MS = 5000;
 export class Exceptions {
   readonly #site: Site;
   readonly #twins = new Set<Vm>();
+  readonly #forced = new Set<Vm>();
   readonly #addresses = new Set<string>();
   /** The machines whose agents have not caught up since they lost their caches. */
   readonly #forgetful = new Set<Machine>();
@@ -56,8 +58,11 @@ export class Exceptions {
     return domain.wasSaved && (isReported || this.#knownFiles.has(domain.file!));
   }
 
+  /** Call it before and after the request. */
   movedByForce(vm: Vm): void {
-    this.#excuseTwins(vm, 'force');
+    this.#forced.add(vm);
+    const isBusy = ({ domain }: Spot) => domain.vm === vm && (domain.qemu !== undefined || domain.jobs > 0);
+    if (this.#site.spots.some(isBusy)) this.#excuseTwins(vm, 'force');
   }
 
   /** Call it before the log is replaced. */
@@ -89,7 +94,9 @@ export class Exceptions {
 
   /** Call it before and after the hooks of a start. */
   starts({ machine, domain }: Spot): void {
-    if (!machine.link.isWorking && this.#site.service.ledger.awaited.includes(machine.host))
+    if (machine.link.isWorking) return;
+    if (this.#forced.has(domain.vm)) this.#excuseTwins(domain.vm, 'force');
+    if (this.#site.service.ledger.awaited.includes(machine.host))
       this.#excuseTwins(domain.vm, 'restore and unreachable service');
   }
 

@@ -5,9 +5,9 @@ import type { Routes } from './service/routes.ts';
 import { Site } from './site.ts';
 import { Stage, START as START_TIME } from './stage.ts';
 import { FAULTS } from './steps/faults.ts';
-import { OPERATOR } from './steps/operator.ts';
+import { drawMix } from './steps/mix.ts';
 import { perform, type Step } from './steps/step.ts';
-import { resume, START, USERS } from './steps/users.ts';
+import { resume, START } from './steps/users.ts';
 
 /** How often the guests act; milliseconds. */
 const TICK_MS = 500;
@@ -78,15 +78,6 @@ async function runGuests(site: Site, checks: Checks): Promise<void> {
     for (const { guest, machine } of site.guests) guest.run(TICK_MS, machine, site.machines, site.profile.leaseMs);
     checks.run();
   }
-}
-
-/** Each seed leaves out some kinds of step and favors others, so that rare combinations are common in some seeds. */
-function drawMix(stage: Stage): Step[] {
-  const vary = (each: Step) => ({
-    ...each,
-    weight: each.weight * (each === START ? 1 : stage.random.pick([0, 1, 1, 3])),
-  });
-  return [...USERS, ...OPERATOR, ...FAULTS].map(vary);
 }
 
 function takeStep(site: Site, mix: readonly Step[]): void {

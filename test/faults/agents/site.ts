@@ -5,7 +5,7 @@ import type { Guest } from './guest.ts';
 import { SERVER } from './host/agent-run.ts';
 import { Machine } from './host/machine.ts';
 import type { Domain } from './libvirt/domain.ts';
-import { drawProfile, type Profile } from './profile.ts';
+import { drawProfile, type Profile, type Vm } from './profile.ts';
 import { Link } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
 import { Service } from './service/service.ts';
@@ -33,6 +33,8 @@ export class Site {
   backup: readonly DomainEvent[] | undefined;
   /** Whether the pool may have forgotten a hold, so that only a refusal can keep an image from resuming with a lost address. */
   mayHaveLostHolds = false;
+  /** The guests that ran on their VM's host when the last backup was restored, until an operator assigns the VM to another host. */
+  readonly homes = new Map<Vm, Spot & { readonly guest: Guest }>();
   readonly #link: Link;
 
   constructor(stage: Stage, routes: Routes) {
@@ -54,6 +56,19 @@ export class Site {
 
   nameOf(vmId: string): string {
     return this.profile.vms.find(({ uuid }) => uuid === vmId)?.name ?? vmId;
+  }
+
+  /** Call it before the log is replaced. */
+  noteHomes(): void {
+    const { ledger } = this.service;
+    if (ledger.awaited.length > 0) return; // the last restore has not found all homes yet
+    this.homes.clear();
+    for (const spot of this.guests) {
+      const { machine, domain } = spot;
+      const grants = ledger.grantsOf(domain.vm.uuid);
+      const isHome = grants.every(({ host, migratingTo }) => host === machine.host && migratingTo === undefined);
+      if (grants.length > 0 && isHome) this.homes.set(domain.vm, spot);
+    }
   }
 
   /** Resolves when all hosts have registered. */

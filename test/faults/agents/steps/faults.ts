@@ -111,6 +111,7 @@ function restore(site: Site): Action {
     await site.service.crash();
     site.mayHaveLostHolds = true;
     site.exceptions.restores();
+    site.noteHomes();
     site.service.restore(site.backup!);
     await site.service.start();
   };

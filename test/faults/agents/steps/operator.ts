@@ -28,7 +28,7 @@ function nicsOf({ nics }: Vm) {
 }
 
 /** Releases the addresses of a VM, and declares it with others or with the same ones. */
-function readdress(vm: Vm, { stage, service, admin, profile }: Site): Action {
+function readdress(vm: Vm, { stage, service, admin, profile, homes }: Site): Action {
   const current = service.ledger.grantsOf(vm.uuid)[0]?.host;
   const host = stage.any([current, current, current, undefined, stage.random.pick(profile.hosts)]);
   const isSame = stage.chance(0.25);
@@ -40,15 +40,17 @@ function readdress(vm: Vm, { stage, service, admin, profile }: Site): Action {
   return call(`${vm.name} with ${ips} on ${host ?? 'no host'}`, async () => {
     await admin.vms.delete(vm.uuid);
     await stage.wait(stage.between(1, 1500));
+    homes.delete(vm);
     await admin.vms.set(vm.uuid, { nics, ...(host !== undefined && { host }) });
   });
 }
 
-function move(vm: Vm, { stage, admin, profile, exceptions }: Site): Action {
+function move(vm: Vm, { stage, admin, profile, exceptions, homes }: Site): Action {
   const host = stage.random.pick(profile.hosts);
   return call(`${vm.name} to ${host}`, () => {
     exceptions.movedByForce(vm);
-    return admin.vms.set(vm.uuid, { nics: nicsOf(vm), host, force: true });
+    homes.delete(vm);
+    return admin.vms.set(vm.uuid, { nics: nicsOf(vm), host, force: true }).finally(() => exceptions.movedByForce(vm));
   });
 }
 

@@ -1,0 +1,35 @@
+import type { Stage } from '../stage.ts';
+import { FAULTS } from './faults.ts';
+import { OPERATOR } from './operator.ts';
+import type { Step } from './step.ts';
+import { START, USERS } from './users.ts';
+
+export const STEPS: readonly Step[] = [...USERS, ...OPERATOR, ...FAULTS];
+
+/** Some faults need six or more steps of certain kinds with one VM. A theme gives those steps their weights, by name. */
+const THEMES: readonly Readonly<Record<string, number>>[] = [
+  // A request arrives after its VM has been deleted and started again.
+  { start: 20, stop: 15, undefine: 15, define: 15, 'flaky network': 25, 'deliver late requests': 4 },
+  // After a restore, two hosts remember one VM.
+  {
+    start: 20,
+    stop: 5,
+    define: 20,
+    'start a second guest': 30,
+    'move by api': 20,
+    'partition that refuses': 4,
+    'restore a backup': 8,
+  },
+];
+
+/**
+ * The steps of one seed. Most seeds leave out some kinds of step and favor others, so that rare combinations are common in some of them.
+ * One in five has a theme, beside which the other steps are rare.
+ */
+export function drawMix(stage: Stage): Step[] {
+  const theme = stage.chance(0.2) ? stage.random.pick(THEMES) : undefined;
+  return STEPS.map((each) => {
+    const varied = each.weight * (each === START ? 1 : stage.random.pick([0, 1, 1, 3]));
+    return { ...each, weight: theme ? (theme[each.name] ?? varied / 10) : varied };
+  });
+}
