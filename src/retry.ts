@@ -40,6 +40,11 @@ export async function within<T, L>(
   }
 }
 
+/** Resolves when a condition has become false, or after `maxMs`. */
+export async function waitWhile(isPending: () => boolean, maxMs: number, pollMs: number): Promise<void> {
+  for (let waited = 0; waited < maxMs && isPending(); waited += pollMs) await sleep(pollMs);
+}
+
 /** Exponential backoff: the delay after a failed attempt, in milliseconds. The first attempt is 1. */
 export function backoffMs(attempt: number, firstMs: number, maxMs: number): number {
   return Math.min(maxMs, firstMs * 2 ** (attempt - 1));

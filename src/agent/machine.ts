@@ -13,11 +13,13 @@ const MAX_MACS = 32;
 export function readMachine(sys = '/sys'): string[] {
   const uuid = read(join(sys, 'class/dmi/id/product_uuid'));
   const net = join(sys, 'class/net');
-  const nics = (existsSync(net) ? readdirSync(net) : []).map((name) => join(net, name)).filter(permanentMac);
+  const nics = (existsSync(net) ? readdirSync(net) : []).flatMap((name) => {
+    const mac = permanentMac(join(net, name));
+    return mac === undefined ? [] : [{ mac, device: realpathSync(join(net, name, 'device')) }];
+  });
   // The management controllers of many servers have the same MAC on their USB interface.
-  const builtIn = nics.filter((dir) => !/\/usb\d+\//.test(realpathSync(join(dir, 'device'))));
-  const macs = (builtIn.length > 0 ? builtIn : nics).flatMap((dir) => permanentMac(dir) ?? []);
-  const marks = [...new Set(macs)].map((mac) => markOf('mac', mac)).sort();
+  const builtIn = nics.filter(({ device }) => !/\/usb\d+\//.test(device));
+  const marks = [...new Set((builtIn.length > 0 ? builtIn : nics).map(({ mac }) => markOf('mac', mac)))].sort();
   return [...(uuid === undefined ? [] : [markOf('dmi', uuid)]), ...marks.slice(0, MAX_MACS)];
 }
 

@@ -1,7 +1,7 @@
 import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../client/client.ts';
-import type { HostsClient } from '../client/hosts.ts';
+import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { backoffMs, retry, within } from '../retry.ts';
@@ -194,8 +194,8 @@ export class Starts {
     };
     // The service cannot tell an outdated epoch from a delayed request, and refuses both. A hook is waiting, so we try the current one.
     const catchUp = (error: unknown, attempt: number) => {
-      const current = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
-      if (typeof current !== 'number' || attempt === ATTEMPTS || isLate?.()) return undefined;
+      const current = currentEpochOf(error);
+      if (current === undefined || attempt === ATTEMPTS || isLate?.()) return undefined;
       [epoch, seen] = [current, current];
       return 0;
     };

@@ -75,8 +75,8 @@ export class HostsClient {
     try {
       return await send();
     } catch (error) {
-      const epoch = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
-      if (typeof epoch !== 'number') throw error;
+      const epoch = currentEpochOf(error);
+      if (epoch === undefined) throw error;
       return send({ epoch });
     }
   }
@@ -115,4 +115,10 @@ function pathOf(host: string): string {
 
 function vmPathOf(host: string, vmId: string): string {
   return `${pathOf(host)}/vms/${encodeURIComponent(vmId)}`;
+}
+
+/** The epoch that the service names when it refuses a request as stale. Undefined for any other error. */
+export function currentEpochOf(error: unknown): number | undefined {
+  const epoch = error instanceof ApiError && error.code === 'stale_request' ? error.details.epoch : undefined;
+  return typeof epoch === 'number' ? epoch : undefined;
 }

@@ -264,7 +264,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     drifting.drifts,
   );
   const advising = { occupancy, realized: table.realizations.all };
-  const health = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
+  const healthChecks = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters });
@@ -311,8 +311,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     usage,
     forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
-    checks: health,
-    recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: health, changes }),
+    checks: healthChecks,
+    recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: healthChecks, changes }),
     ...drifting,
     ...realizing,
     verification,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
-import { sleep } from '../../retry.ts';
+import { waitWhile } from '../../retry.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
@@ -168,7 +168,7 @@ export class HookCalls {
   /** The source of an offline migration needs a moment to notice that its domain is gone. */
   async #waitForHandover(uuid: string): Promise<void> {
     const isPending = () => this.#agent.get(uuid)?.vm.migrating_to === this.#agent.settings.host;
-    for (let waited = 0; waited < HANDOVER_MS && isPending(); waited += POLL_MS) await sleep(POLL_MS);
+    await waitWhile(isPending, HANDOVER_MS, POLL_MS);
   }
 
   /** @returns undefined if there is nothing to do */

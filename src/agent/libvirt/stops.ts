@@ -1,4 +1,4 @@
-import { sleep } from '../../retry.ts';
+import { waitWhile } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import type { Deletions } from './deletions.ts';
 import type { DomainEvent } from './events.ts';
@@ -44,7 +44,7 @@ export class Stops {
   async beforeStart(uuid: string): Promise<void> {
     await this.catchUp();
     const isPending = () => this.#isWatching && this.#agent.get(uuid)?.isStopUnexplained === true;
-    for (let waited = 0; waited < MAX_WAIT_MS && isPending(); waited += POLL_MS) await sleep(POLL_MS);
+    await waitWhile(isPending, MAX_WAIT_MS, POLL_MS);
     if (this.#isWatching) this.#starting.add(uuid);
   }
 

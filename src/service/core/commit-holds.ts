@@ -28,9 +28,7 @@ export interface CommitHoldsOptions {
   readonly serving: ServingHosts;
   /** A host that needs no hold, because it has already stopped serving the addresses. */
   readonly withdrawnOn: string | undefined;
-  /** Whether a lease may expire without a hold, as it does on a node of an earlier release. */
-  readonly hasUnguardedExpiry: boolean;
-  /** Whether the store can keep epochs. */
+  /** False beside a node of an earlier release, which keeps no epochs and lets a lease expire without a hold. */
   readonly hasEpochs: boolean;
 }
 
@@ -139,7 +137,7 @@ export class CommitHolds {
   #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
     if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
     // An agent that is offline serves an address until the end that it has heard of.
-    if (this.#options.hasUnguardedExpiry && endOf(after) < endOf(before)) return [];
+    if (!this.#options.hasEpochs && endOf(after) < endOf(before)) return [];
     return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
   }
 
