@@ -47,6 +47,12 @@ export class Caller {
     if (status !== 200) throw new Error(`${node.name} answers ${status} to a change of the network`);
   }
 
+  /** Resolves when a node has applied everything that is committed, because a lookup waits for that. */
+  async catchUp(node: Node): Promise<void> {
+    const { status } = await this.#repeat(node, 'GET', '/api/v1/ip/nobody');
+    if (status !== 404) throw new Error(`${node.name} answers ${status} to a lookup`);
+  }
+
   /** Records everything that a node knows, after it has caught up. */
   async list(node: Node): Promise<void> {
     await this.#recorder.list(node.name, async () => {

@@ -3,14 +3,13 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Fault, fired } from '../faults/fault.ts';
+import { exitCodesOf, makeDoomedChanges, restartExited } from '../faults/lost-changes.ts';
 import type { EtcdCluster } from './cluster.ts';
 
 /** After 8 s without a response, a node gives up its connection. */
 const CUT_MS = 10_000;
-/** A node notices within a second or two; generous, for a busy machine. */
-const EXIT_MS = 30_000;
-/** The log went back, or the fence of the node did. */
-const EXITS = [1, 75];
+/** Generous, for a busy machine. */
+const PATIENCE_MS = 30_000;
 const MIB = 2 ** 20;
 /** Keys that fill the quota and are not ippool's. */
 const JUNK = 'junk/';
@@ -58,20 +57,16 @@ export const STORAGE: readonly Fault<EtcdCluster>[] = [
       await Promise.all(members.map((member) => member.stop()));
       for (const { name, folder } of members) cpSync(folder, join(copy, name), { recursive: true });
       await Promise.all(members.map((member) => member.start()));
-      await appears(() => caller.choose(nodes[0]!, 'random').then(isTrue, isFalse));
-      await caller.choose(nodes[0]!, 'round-robin');
+      await makeDoomedChanges(caller, nodes);
 
       await Promise.all(members.map((member) => member.kill('SIGKILL')));
       for (const { name, folder } of members) {
         rmSync(folder, { recursive: true });
         cpSync(join(copy, name), folder, { recursive: true });
       }
-      const ended = Promise.all(nodes.map((node) => node.ended()));
+      const ended = exitCodesOf(nodes);
       await Promise.all(members.map((member) => member.start()));
-      const codes = await Promise.race([ended, sleep(EXIT_MS, [])]);
-      for (const node of nodes) await node.startWithRetry();
-      const said = `the nodes have ended with ${codes.join(', ')}`;
-      return fired(codes.length === nodes.length && codes.every((code) => code !== null && EXITS.includes(code)), said);
+      return restartExited(nodes, await ended);
     },
   },
   {
@@ -90,12 +85,9 @@ export const STORAGE: readonly Fault<EtcdCluster>[] = [
   },
 ];
 
-const isTrue = () => true;
-const isFalse = () => false;
-
 /** Whether something becomes true in time. */
 async function appears(what: () => boolean | Promise<boolean>): Promise<boolean> {
-  const end = Date.now() + EXIT_MS;
+  const end = Date.now() + PATIENCE_MS;
   while (!(await what())) {
     if (Date.now() > end) return false;
     await sleep(100);
