@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { packageVersion } from '../../src/host/version.ts';
 import { runCli } from '../support/cli.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { OwnMembers } from '../support/programs/own-members.ts';
@@ -35,7 +36,8 @@ describe('the status of a cluster', { skip: missingEtcd() }, () => {
   const configOf = (id: number) => join(nodes.dataDir(id), 'cluster.json');
   const membersAre = (health: (id: number) => string) =>
     [...nodes.addresses].map(([id, address]) => `Node ${id}: ${address}  ${health(id)}`);
-  const apiNodes = (...ids: number[]) => ids.map((id) => `Node ${id}: ${nodes.node(id).url}  ippool 0.1.0`);
+  const apiNodes = (...ids: number[]) =>
+    ids.map((id) => `Node ${id}: ${nodes.node(id).url}  ippool ${packageVersion()}`);
 
   it('lists members and API nodes in order', async () => {
     const text = await show(2);

@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { packageVersion } from '../../src/host/version.ts';
+import { pageText } from '../support/page.ts';
+
+describe('the version in package.json', () => {
+  it('has the first notes in docs/operate/upgrade.md', () => {
+    assert.equal(/^## Version (.+)$/m.exec(pageText('docs/operate/upgrade.md'))?.[1], packageVersion());
+  });
+
+  it('is the tag of the image that docs/operate/kubernetes.md pushes, which the chart then pulls', () => {
+    const tags = pageText('docs/operate/kubernetes.md').match(/(?<=registry\.example\.com\/ippool:)\d\S*/g);
+    assert.deepEqual(new Set(tags), new Set([packageVersion()]));
+  });
+});
