@@ -1,4 +1,5 @@
 # Alerts for Prometheus: name this file in `rule_files`. Each runbook says what is wrong, what to look at, and what to do.
+# The runbooks are in the manual that is installed with ippool; docs/operate/monitoring.md shows how to link to another copy.
 # Every node of a cluster reports the same networks: let Alertmanager group them, by [alertname, network].
 groups:
   - name: ippool
@@ -9,7 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} is unreachable, so VMs cannot get addresses from it'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldown
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldown
 
       - alert: IppoolNetworkExhausted
         # Requests that name no pool are refused when the default pool is full, even if other pools have room.
@@ -20,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.cidr }}{{ $labels.tenant }} has no free addresses{{ with $labels.pool }} in the pool {{ . }}{{ end }}'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
 
       - alert: IppoolNetworkNearlyExhausted
         expr: |
@@ -35,7 +36,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Only {{ $value | humanizePercentage }} of {{ $labels.cidr }}{{ $labels.tenant }}{{ with $labels.pool }} (pool {{ . }}){{ end }} is free'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
       - alert: IppoolNetworkFullSoon
         expr: ippool_network_full_timestamp_seconds - time() < 30 * 86400
@@ -43,7 +44,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.cidr }} will be full in {{ $value | humanizeDuration }} at the current rate'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
 
       - alert: IppoolDiskFull
         expr: ippool_store_writable{store="journal"} == 0
@@ -51,7 +52,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot write to its data folder and is refusing changes'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldiskfull
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldiskfull
 
       - alert: IppoolDiskNearlyFull
         expr: ippool_data_disk_free_bytes / ippool_data_disk_size_bytes < 0.1
@@ -59,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Only {{ $value | humanizePercentage }} of the disk on {{ $labels.instance }} is free'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldisknearlyfull
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldisknearlyfull
 
       - alert: IppoolSlowSync
         expr: |
@@ -68,14 +69,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} needs {{ $value | humanizeDuration }} to store a change'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolslowsync
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolslowsync
 
       - alert: IppoolContradiction
         expr: increase(ippool_store_contradictions_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refused a change that would have damaged the data, which is a bug in ippool'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcontradiction
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolcontradiction
 
       - alert: IppoolOverloaded
         expr: increase(ippool_http_requests_refused_total{reason="overloaded"}[5m]) > 0
@@ -83,7 +84,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is overloaded and is refusing requests'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooloverloaded
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooloverloaded
 
       - alert: IppoolLeakSuspects
         expr: ippool_leak_suspects > 0
@@ -91,7 +92,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} addresses belong to VMs that no longer exist'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolleaksuspects
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolleaksuspects
 
       - alert: IppoolNoQuorum
         expr: ippool_store_writable{store=~"etcd|postgres"} == 0
@@ -99,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot write to {{ $labels.store }} and is refusing changes'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnoquorum
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnoquorum
 
       - alert: IppoolMemberDown
         expr: ippool_cluster_member_up == 0
@@ -107,14 +108,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Member {{ $labels.member }} is unreachable; another failure may cost the quorum'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolmemberdown
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolmemberdown
 
       - alert: IppoolLeaderChanges
         expr: changes(ippool_cluster_term[1h]) >= 3
         labels: { severity: warning }
         annotations:
           summary: 'The leader has changed {{ $value }} times within an hour'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolleaderchanges
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolleaderchanges
 
       - alert: IppoolDatabaseNearlyFull
         expr: ippool_cluster_database_bytes / ippool_cluster_database_quota_bytes > 0.8
@@ -122,7 +123,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The database of member {{ $labels.member }} has used {{ $value | humanizePercentage }} of its quota'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldatabasenearlyfull
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldatabasenearlyfull
 
       - alert: IppoolCertificateExpires
         expr: ippool_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -130,7 +131,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcertificateexpires
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolcertificateexpires
 
       - alert: IppoolProposalHalfDone
         expr: ippool_proposals_unattended > 0
@@ -138,7 +139,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Proposals that stopped partway and need an operator: {{ $value }}'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolproposalhalfdone
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolproposalhalfdone
 
       # Each node of a cluster has its own view of a host, and the node that gets its reports has the best one.
       - alert: IppoolHostOffline
@@ -147,7 +148,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The agent on {{ $labels.host }} does not report'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolhostoffline
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolhostoffline
 
       - alert: IppoolHostOutOfStep
         expr: max without (instance) (ippool_host_in_step) == 0
@@ -155,7 +156,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'DHCP or DNS on {{ $labels.host }} does not match the allocations'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolhostoutofstep
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolhostoutofstep
 
       - alert: IppoolDnsBehind
         expr: ippool_dns_lag_seconds > 120
@@ -163,7 +164,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The DNS zone {{ $labels.zone }} is not being updated'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldnsbehind
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldnsbehind
 
       - alert: IppoolDnsNamesFail
         expr: ippool_dns_failed_names > 0
@@ -171,4 +172,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Names that cannot be updated in {{ $labels.zone }}: {{ $value }}'
-          runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippooldnsnamesfail
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooldnsnamesfail

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { anchor } from '../../scripts/docs/markdown.ts';
 import { pageText, tableRows } from '../support/page.ts';
+import { anchorsIn, brokenReferences } from './references.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -42,11 +42,6 @@ function linksOf(page: string): Link[] {
     });
 }
 
-function anchorsOf(page: string): string[] {
-  const text = pageText(page).replaceAll(/^```[^]*?^```$/gm, '');
-  return [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => anchor(heading));
-}
-
 describe('README.md', () => {
   it('leads to every file in docs/', () => {
     const reached = new Set(['README.md']);
@@ -61,7 +56,7 @@ describe('README.md', () => {
 });
 
 describe('every link leads to a file, and to a heading of it,', () => {
-  const anchors = new Map(pages.map((page) => [page, anchorsOf(page)]));
+  const anchors = new Map(pages.map((page) => [page, anchorsIn(pageText(page))]));
   for (const page of pages) {
     it(`in ${page}`, () => {
       const broken = linksOf(page).filter(
@@ -77,13 +72,8 @@ describe('every link leads to a file, and to a heading of it,', () => {
 });
 
 describe('a page that a file in src/ or config/ names', () => {
-  it('exists', () => {
-    const missing = ['src', 'config'].flatMap(below).flatMap((file) =>
-      Array.from(pageText(file).matchAll(/\bdocs\/[\w/-]+\.md\b/g), ([page]) => page)
-        .filter((page) => !existsSync(join(ROOT, page)))
-        .map((page) => `${file}: ${page}`),
-    );
-    assert.deepEqual(missing, []);
+  it('exists, and has the section that the file names', () => {
+    assert.deepEqual(brokenReferences(ROOT, ['src', 'config']), []);
   });
 });
 

@@ -97,14 +97,14 @@ tests:
           - exp_labels: { severity: warning, network: nearly, cidr: 10.1.0.0/24 }
             exp_annotations:
               summary: 'Only 5% of 10.1.0.0/24 is free'
-              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
       - alertname: IppoolNetworkFullSoon
         eval_time: 10h
         exp_alerts:
           - exp_labels: { severity: warning, network: soon, cidr: 10.2.0.0/24 }
             exp_annotations:
               summary: '10.2.0.0/24 will be full in 10d 0h 0m 0s at the current rate'
-              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkfullsoon
 
   - name: a full default pool is an exhausted network, and another full pool is not
     interval: 1m
@@ -134,14 +134,14 @@ tests:
           - exp_labels: { severity: critical, cidr: 10.0.0.0/29, pool: (outside), default: 'true', state: free }
             exp_annotations:
               summary: '10.0.0.0/29 has no free addresses in the pool (outside)'
-              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworkexhausted
       - alertname: IppoolNetworkNearlyExhausted
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: warning, cidr: 10.1.0.0/24, pool: vms, default: 'true' }
             exp_annotations:
               summary: 'Only 5% of 10.1.0.0/24 (pool vms) is free'
-              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolnetworknearlyexhausted
 
   - name: a single contradiction raises an alert for one hour, and a restart raises none
     interval: 1m
@@ -155,7 +155,7 @@ tests:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
               summary: 'a refused a change that would have damaged the data, which is a bug in ippool'
-              runbook_url: https://git.example.com/ippool/docs/operate/runbooks.md#ippoolcontradiction
+              runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolcontradiction
       - { alertname: IppoolContradiction, eval_time: 65m, exp_alerts: *contradiction }
       - { alertname: IppoolContradiction, eval_time: 75m, exp_alerts: [] }
       - { alertname: IppoolContradiction, eval_time: 100m, exp_alerts: [] }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { brokenReferences } from '../docs/references.ts';
 import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
@@ -48,6 +49,20 @@ describe('the tarball of `npm pack`, installed globally', () => {
     assert.equal(await checkout.succeed(process.execPath, ['program.mjs'], project), '10.5.0.2\n');
     const flags = ['--noEmit', '--strict', '--checkJs', '--skipLibCheck', '--module', 'nodenext'];
     await checkout.succeed(join(SOURCE, 'node_modules/.bin/tsc'), [...flags, 'program.mjs'], project);
+  });
+
+  it('has every page and section that its messages and alerts name', () => {
+    assert.deepEqual(brokenReferences(join(prefix, 'lib/node_modules/ippool'), ['dist', 'config']), []);
+  });
+
+  it('has the runbooks where the alerts expect them after an install in /usr/local', () => {
+    const alerts = readFileSync(join(prefix, 'lib/node_modules/ippool/config/monitoring/alerts.yaml'), 'utf8');
+    const links = Array.from(alerts.matchAll(/runbook_url: (\S+)/g), ([, link = '']) => link);
+    assert.notDeepEqual(links, []);
+    assert.deepEqual(
+      links.filter((link) => !existsSync(new URL(link.replace(/^file:\/\/\/usr\/local\//, `file://${prefix}/`)))),
+      [],
+    );
   });
 
   it('shows koa to `npm ls`', async () => {
